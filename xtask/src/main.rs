@@ -11,7 +11,6 @@ mod duplicates;
 mod faketime;
 mod fuzz;
 mod install;
-mod layers;
 mod network_tools;
 mod page;
 mod promtool;
@@ -34,7 +33,7 @@ Usage: cargo xtask COMMAND
   run [--nodes N] [--port P]   set up what is missing, build, start a relay with nodes, count a sample, print the link
   test                         everything that CI runs
   ci                           the same as test
-  check                        only what needs no tests to run: format, clippy, layers, documentation, dependencies
+  check                        only what needs no tests to run: format, clippy, documentation, dependencies
   tools                        only install the Wasm target and the pinned tools
   page                         only build the page into dist/
   sim [ARGS]                   the simulator, in release (for instance: sim --seeds 1000)

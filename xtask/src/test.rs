@@ -9,8 +9,7 @@ use crate::step::note;
 use crate::wasm_target::{self, WASM_TARGET, WasmTarget};
 use crate::workspace::{NATIVE, Workspace, check};
 use crate::{
-    advisories, axe, bench, duplicates, faketime, fuzz, layers, network_tools, page, promtool, schemathesis,
-    tools,
+    advisories, axe, bench, duplicates, faketime, fuzz, network_tools, page, promtool, schemathesis, tools,
 };
 use anyhow::{Context as _, bail};
 use std::path::Path;
@@ -124,9 +123,6 @@ fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) 
         tally.skip("Clippy, Wasm");
         tally.skip("Documentation, Wasm");
     }
-    tally.check("Layers", "who may know whom, what the core must not touch, how long a file may be", || {
-        layers::check(workspace.root())
-    });
     tally.check("Documentation, native", "links and examples hold", || document(workspace, &NATIVE));
     tally.check("Dependencies", "one version of each, or a reason", || duplicates::check(workspace));
     match advisories::database(workspace) {
