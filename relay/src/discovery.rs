@@ -6,11 +6,11 @@
 use crate::entrance::leads_to;
 use crate::http::origin::PublicUrl;
 use crate::os;
+use base::ids::RoomName;
 use data_encoding::HEXLOWER;
 use futures_util::future::join_all;
 use mdns_sd::{IfKind, IfPredicate, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
-use shared::ids::RoomName;
-use shared::wire::fragment::{Fingerprint, Fragment};
+use node::wire::fragment::{Fingerprint, Fragment};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! Where others get in: the addresses that lead to what listens here, and the links with them.
 
 use crate::tls::is_local;
-use shared::ids::RoomName;
-use shared::wire::fragment::{Fingerprint, Fragment, Pass};
+use base::ids::RoomName;
+use node::wire::fragment::{Fingerprint, Fragment, Pass};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 

@@ -2,7 +2,7 @@
 //! nothing else may end with it.
 
 use bytes::Bytes;
-use shared::state_machine::Origin;
+use node::state_machine::Origin;
 use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
 use texts::Texts;

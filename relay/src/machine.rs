@@ -1,6 +1,6 @@
 //! Which machine this is: the members on it are lost together.
 
-use shared::ids::Hash;
+use base::ids::Hash;
 
 /// The same number for all processes on a machine, containers included: they share its running kernel. Where they should count as
 /// separate machines, they have names.

@@ -1,7 +1,7 @@
 //! Memory for requests that are read as a whole: it is allocated as their bytes arrive, and all ports of a process share one limit.
 
 use crate::fair_share::{FairShare, Share};
-use shared::limits;
+use base::limits;
 use std::future::{Future, pending};
 use std::io;
 use std::net::IpAddr;

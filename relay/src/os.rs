@@ -1,6 +1,6 @@
 //! What every part needs of the operating system.
 
-use shared::time::Time;
+use base::time::Time;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::Path;

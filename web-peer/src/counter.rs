@@ -1,18 +1,18 @@
 //! A counting worker: runs one task at a time, over inputs that were brought to it, and hands back what comes out.
 
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
+use base::time::Time;
 use bytes::Bytes;
 use js_sys::Uint8Array;
+use node::compute::{self, Blocks, Function, TaskOutput};
+use node::wire::peer::Ticket;
+use node::{BlockName, ComputeError};
 use serde::{Deserialize, Serialize};
-use shared::node::compute::{self, Blocks, Function, TaskOutput};
-use shared::node::{BlockName, ComputeError};
-use shared::time::Time;
-use shared::wire::peer::Ticket;
-use shared::words::lacks_dictionaries;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
+use words::lacks_dictionaries;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToCounter {

@@ -3,14 +3,14 @@
 
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
 use js_sys::{Array, Uint8Array};
+use node::state_machine::{Job, JobState, Origin};
 use serde::{Deserialize, Serialize};
-use shared::state_machine::{Job, JobState, Origin};
-use shared::words::{CountReport, ReportDocument};
 use std::io::{self, Read};
 use tables::Form;
 use texts::{About, By, Encoding, Kind, Note, Options, Refusal, Texts};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
+use words::{CountReport, ReportDocument};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToFiles {

@@ -4,9 +4,9 @@
 //! log of the cluster is what has been seen committed anywhere: whoever disagrees with it has broken one of them.
 
 use crate::disk::Disk;
-use shared::ids::{ClusterId, Hash, NodeId};
-use shared::node::Inspection;
-use shared::raft::{Entry, Index, Payload, Role, Term};
+use base::ids::{ClusterId, Hash, NodeId};
+use node::Inspection;
+use raft::{Entry, Index, Payload, Role, Term};
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

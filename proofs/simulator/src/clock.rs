@@ -1,6 +1,6 @@
 //! Virtual time: a queue of what is going to happen.
 
-use shared::time::Time;
+use base::time::Time;
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 

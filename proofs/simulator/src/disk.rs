@@ -1,16 +1,16 @@
 //! What a member's process leaves behind when it dies.
 
 use crate::stores::Stores;
+use base::ids::{ClusterId, Hash};
+use base::rng::Rng;
 use bytes::Bytes;
-use shared::ids::{ClusterId, Hash};
-use shared::node::{BlockError, BlockName, Persist, PersistOp, PersistSequence, Stored};
-use shared::raft::{self, Entry, Index};
-use shared::rng::Rng;
-use shared::storage::StorageError;
+use node::storage::StorageError;
+use node::{BlockError, BlockName, Persist, PersistOp, PersistSequence, Stored};
+use raft::{Entry, Index};
 use std::collections::{BTreeMap, VecDeque};
 
 /// A log and blocks, each with writes that are under way. A batch of log writes is there as a whole or not at all,
-/// and never before an earlier one: that is what `shared::storage` promises, and is held to where `stores` has it.
+/// and never before an earlier one: that is what `node::storage` promises, and is held to where `stores` has it.
 #[derive(Default)]
 pub struct Disk {
     durable: Log,

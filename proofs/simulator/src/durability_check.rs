@@ -4,8 +4,8 @@
 //! at messages and disks finds a broken promise at once; two leaders or a lost entry come of it only now and then.
 
 use crate::checker::Violation;
-use shared::ids::NodeId;
-use shared::raft::{AppendOutcome, Index, Message, Stored, Term};
+use base::ids::NodeId;
+use raft::{AppendOutcome, Index, Message, Stored, Term};
 use std::collections::BTreeMap;
 
 #[derive(Default)]

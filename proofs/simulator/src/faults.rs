@@ -2,9 +2,9 @@
 
 use crate::network::Weather;
 use crate::targeted_crash::TargetedCrash;
-use shared::ids::NodeId;
-use shared::rng::Rng;
-use shared::time::Duration;
+use base::ids::NodeId;
+use base::rng::Rng;
+use base::time::Duration;
 
 #[derive(Clone, Debug)]
 pub enum Fault {

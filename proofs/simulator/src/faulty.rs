@@ -1,9 +1,9 @@
 //! Members that count wrong, in some runs: every count is verified there, and no lie may get into a result.
 
 use crate::checker::Violation;
-use shared::ids::NodeId;
-use shared::node::compute::faulty::FaultyCounter;
-use shared::state_machine::State;
+use base::ids::NodeId;
+use node::compute::faulty::FaultyCounter;
+use node::state_machine::State;
 use std::collections::BTreeMap;
 
 #[derive(Debug)]

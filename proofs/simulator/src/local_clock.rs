@@ -3,8 +3,8 @@
 //! A driver reads the wall clock once when it starts and counts on from there, so a step of the wall clock shows in the
 //! next process, which may well begin before the last one ended. A machine that sleeps stops both.
 
-use shared::rng::Rng;
-use shared::time::{Duration, Time};
+use base::rng::Rng;
+use base::time::{Duration, Time};
 
 /// Leases rely on rates that differ by less than a tenth.
 const DRIFT_PPM_MAX: u64 = 45_000;

@@ -3,12 +3,12 @@
 use crate::disk::Disk;
 use crate::local_clock::{ProcessClock, WallClock};
 use crate::targeted_crash::Footing;
-use shared::ids::{ClusterId, Hash, NodeId};
-use shared::node::{BlockName, Input, Node, NodeConfig, NodeError, Outgoing, PersistSequence, Ready};
-use shared::recording::{Recorder, Start, StartError};
-use shared::rng::Rng;
-use shared::time::{Duration, Time};
-use shared::wire::session::{Claim, Eligibility, Profile};
+use base::ids::{ClusterId, Hash, NodeId};
+use base::rng::Rng;
+use base::time::{Duration, Time};
+use node::recording::{Recorder, Start, StartError};
+use node::wire::session::{Claim, Eligibility, Profile};
+use node::{BlockName, Input, Node, NodeConfig, NodeError, Outgoing, PersistSequence, Ready};
 use std::collections::BTreeMap;
 
 pub struct Member {

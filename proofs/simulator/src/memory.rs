@@ -1,9 +1,9 @@
 //! Tabs without a disk, in a third of the runs. Such a tab loses everything when it dies, and comes back as somebody new.
 
 use crate::checker::Violation;
-use shared::ids::{Kind, NodeId};
-use shared::raft::Membership;
-use shared::rng::Rng;
+use base::ids::{Kind, NodeId};
+use base::rng::Rng;
+use raft::Membership;
 use std::collections::BTreeSet;
 
 #[derive(Debug)]

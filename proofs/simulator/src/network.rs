@@ -1,9 +1,9 @@
 //! Who is connected, who hears whom, and how long it takes: the relay as its members see it on a bad day.
 
-use shared::ids::{ClusterId, NodeId};
-use shared::program::Level;
-use shared::rng::Rng;
-use shared::time::Duration;
+use base::ids::{ClusterId, NodeId};
+use base::rng::Rng;
+use base::time::Duration;
+use node::program::Level;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

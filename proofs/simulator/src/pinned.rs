@@ -1,8 +1,8 @@
 //! One run whose every byte is known: a build for another processor, the Wasm of a tab above all, has to come to the same.
 
 use crate::{Options, Recording, run};
-use shared::ids::Hash;
-use shared::recording::{Fingerprint, Reader, Record, Replay};
+use base::ids::Hash;
+use node::recording::{Fingerprint, Reader, Record, Replay};
 
 const SEED: u64 = 5;
 

@@ -2,8 +2,8 @@
 
 use crate::checker::Violation;
 use crate::stores;
-use shared::node::{self, NodeConfig};
-use shared::raft::Mutation;
+use node::NodeConfig;
+use raft::Mutation;
 use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq)]

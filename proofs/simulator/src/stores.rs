@@ -1,13 +1,13 @@
 //! The product's own stores on a simulated disk. One sync fails now and then, processes end and the power fails at any moment.
 
 use crate::disk::{Disk, Log};
-use redb::StorageBackend;
-use shared::node::{BlockName, PersistOp};
-use shared::rng::Rng;
-use shared::storage::{
+use base::rng::Rng;
+use node::storage::{
     BlockStore, CopiedFile, IndexFile, LogStore, MemoryBackend, MemoryDisk, MemoryName, StorageError,
 };
-use shared::wire::session::Kind;
+use node::wire::session::Kind;
+use node::{BlockName, PersistOp};
+use redb::StorageBackend;
 use std::io;
 
 /// Few processes live longer.

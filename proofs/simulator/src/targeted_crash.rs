@@ -5,11 +5,11 @@
 //! after the other, are Figure 3.7 of the dissertation: logs with tails that nobody else has, and an old tail that
 //! spreads again under a later leader.
 
-use shared::ids::NodeId;
-use shared::node::Inspection;
-use shared::raft::{Index, Position, Term};
-use shared::rng::Rng;
-use shared::time::Duration;
+use base::ids::NodeId;
+use base::rng::Rng;
+use base::time::Duration;
+use node::Inspection;
+use raft::{Index, Position, Term};
 
 /// A series of deaths, each waiting for its moment. Whoever fell before gets up when the next one falls.
 #[derive(Clone, Copy, Debug)]

@@ -1,11 +1,11 @@
 //! What happened, for a person to read: in the words of `wordraft replay`, all members in one.
 
 use crate::world::START;
-use shared::ids::NodeId;
-use shared::node::{Input, Inspection, Ready};
-use shared::recording::{Teller, Told};
-use shared::time::Time;
-use shared::wire::session::Profile;
+use base::ids::NodeId;
+use base::time::Time;
+use node::recording::{Teller, Told};
+use node::wire::session::Profile;
+use node::{Input, Inspection, Ready};
 use std::fmt::Write as _;
 
 #[derive(Default)]

@@ -1,9 +1,9 @@
 //! Members whose programs are upgraded one after the other, in every other run: the cluster begins with programs of several levels.
 
-use shared::node::NodeConfig;
-use shared::program::{Level, Program};
-use shared::rng::Rng;
-use shared::time::Duration;
+use base::rng::Rng;
+use base::time::Duration;
+use node::NodeConfig;
+use node::program::{Level, Program};
 
 /// Draws for itself, so that other runs stay as they were.
 #[derive(Debug)]

@@ -1,18 +1,18 @@
 //! What people do meanwhile, and what they may rely on: a reference model that counts every text by itself.
 
 use crate::checker::Violation;
+use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
+use base::rng::Rng;
 use bytes::Bytes;
-use shared::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
-use shared::node::api::{Reply, Request, RequestError};
-use shared::node::{Input, RequestId};
-use shared::program::Level;
-use shared::rng::Rng;
-use shared::state_machine::{
+use node::api::{Reply, Request, RequestError};
+use node::program::Level;
+use node::state_machine::{
     BlockRef, DeletedResult, Deletion, JobKind, JobOptions, JobState, Retention, State,
 };
-use shared::words::sample::{Sample, SampleOptions};
-use shared::words::{Mode, Partial, Sequences, Summary, Table, safe_cut};
+use node::{Input, RequestId};
 use std::collections::{BTreeMap, BTreeSet};
+use words::sample::{Sample, SampleOptions};
+use words::{Mode, Partial, Sequences, Summary, Table, safe_cut};
 
 /// Texts are small here, so that a document has a dozen chunks all the same.
 const CHUNK_BYTES: usize = 400;

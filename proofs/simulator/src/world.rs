@@ -15,12 +15,12 @@ use crate::targeted_crash::TargetedCrash;
 use crate::transcript::Transcript;
 use crate::upgrades::Upgrades;
 use crate::workload::Workload;
-use shared::ids::NodeId;
-use shared::node::{BlockOp, ComputeTask, Input, NodeConfig, Outgoing, PersistSequence, Ready, RequestId};
-use shared::rng::Rng;
-use shared::time::{Duration, Time};
-use shared::wire::peer::PeerMessage;
-use shared::wire::session::{Frame, Kind, Peer};
+use base::ids::NodeId;
+use base::rng::Rng;
+use base::time::{Duration, Time};
+use node::wire::peer::PeerMessage;
+use node::wire::session::{Frame, Kind, Peer};
+use node::{BlockOp, ComputeTask, Input, NodeConfig, Outgoing, PersistSequence, Ready, RequestId};
 use std::collections::BTreeMap;
 use std::fmt;
 

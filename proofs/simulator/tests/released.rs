@@ -1,13 +1,13 @@
 //! Frames and commands of earlier releases are read and written as ever: `released/` has some of every kind.
 
 use data_encoding::HEXLOWER;
-use shared::node::Input;
-use shared::program::Level;
-use shared::raft::{Message, Payload};
-use shared::recording::{Reader, Record};
-use shared::state_machine::Stamped;
-use shared::wire::peer::PeerMessage;
-use shared::wire::session::Frame;
+use node::Input;
+use node::program::Level;
+use node::recording::{Reader, Record};
+use node::state_machine::Stamped;
+use node::wire::peer::PeerMessage;
+use node::wire::session::Frame;
+use raft::{Message, Payload};
 use simulator::{Options, run};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

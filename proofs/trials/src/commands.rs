@@ -1,6 +1,6 @@
 //! Commands with the manifests in them, as they stand in a log, and snapshots of what they lead to.
 
-use shared::state_machine::{Stamped, StateMachine};
+use node::state_machine::{Stamped, StateMachine};
 
 /// Any number of commands, each behind its length in two bytes; or a snapshot.
 pub fn run(bytes: &[u8]) {

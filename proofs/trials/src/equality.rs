@@ -1,9 +1,9 @@
 //! One text, one table: whatever the code that counts it, wherever it is cut, in whatever order its parts are joined.
 
 use crate::{mode_of, texts};
-use shared::ids::Hash;
-use shared::rng::Rng;
-use shared::words::{Ability, Mode, Partial, Table, count_by, load_dictionaries, reference};
+use base::ids::Hash;
+use base::rng::Rng;
+use words::{Ability, Mode, Partial, Table, count_by, load_dictionaries, reference};
 
 /// What the tables of the first texts come to, in every build. They change with the rules for words, which have to show then
 /// (`Mode::recipe` and the byte of the mode), and the test says what to write here.

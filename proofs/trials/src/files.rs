@@ -1,6 +1,6 @@
 //! Files as anybody may bring them: whatever is in one, its reader ends, and tells of texts one after the other.
 
-use shared::limits;
+use base::limits;
 use std::io::{self, Cursor, Write as _};
 use texts::{About, Kind, Options, Refusal, Texts};
 use zip::ZipWriter;

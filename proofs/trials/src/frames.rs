@@ -1,10 +1,10 @@
 //! What a relay, a node, or who replays a recording may be sent.
 
 use bytes::Bytes;
-use shared::recording::Reader;
-use shared::wire::peer::PeerMessage;
-use shared::wire::pieces::{Arrived, Joiner};
-use shared::wire::session::{ClientFrame, Frame, RelayFrame};
+use node::recording::Reader;
+use node::wire::peer::PeerMessage;
+use node::wire::pieces::{Arrived, Joiner};
+use node::wire::session::{ClientFrame, Frame, RelayFrame};
 
 pub fn run(bytes: &[u8]) {
     if let Ok(frame) = ClientFrame::decode(bytes) {

@@ -12,7 +12,7 @@ pub mod tables;
 mod tests;
 mod texts;
 
-use shared::words::{Mode, WordOptions};
+use words::{Mode, WordOptions};
 
 pub struct Trial {
     pub name: &'static str,

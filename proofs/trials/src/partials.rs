@@ -1,18 +1,18 @@
 //! Partials as other members give them: true to the hashes that name them, with anything in them.
 
 use crate::{mode_of, texts};
+use base::codec;
+use base::ids::Hash;
+use base::limits::{PARTIAL_LANDMARKS_MAX, PARTIAL_SEGMENT_BYTES};
+use base::rng::Rng;
+use base::time::Time;
 use bytes::Bytes;
+use node::compute::{self, Blocks, Function, Landmark, TaskOutput, task_key};
+use node::state_machine::{JobKind, JobOptions};
+use node::{BlockName, ComputeError};
 use serde::{Deserialize, Serialize};
-use shared::codec;
-use shared::ids::Hash;
-use shared::limits::{PARTIAL_LANDMARKS_MAX, PARTIAL_SEGMENT_BYTES};
-use shared::node::compute::{self, Blocks, Function, Landmark, TaskOutput, task_key};
-use shared::node::{BlockName, ComputeError};
-use shared::rng::Rng;
-use shared::state_machine::{JobKind, JobOptions};
-use shared::time::Time;
-use shared::words::{ENCODING_VERSION, Mode, Partial, Table, Totals, WordRange};
 use std::collections::BTreeMap;
+use words::{ENCODING_VERSION, Mode, Partial, Table, Totals, WordRange};
 
 /// What stands in front of a stored partial's table. A segment there is a hash, and the first landmark in it; here it comes
 /// without the hash, which nobody could guess.

@@ -1,8 +1,8 @@
 //! What the members of a simulated cluster sent each other and wrote down: every kind of it, and all of it sound.
 
-use shared::node::Input;
-use shared::raft::Payload;
-use shared::recording::{Reader, Record};
+use node::Input;
+use node::recording::{Reader, Record};
+use raft::Payload;
 use simulator::{Options, Recording, run};
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! Tables: read whole and in blocks, merged, and put together again from ranges of words.
 
 use crate::{mode_of, texts};
-use shared::rng::Rng;
-use shared::words::{
+use base::rng::Rng;
+use words::{
     DecodeError, Entry, Mode, Summary, Table, TableReader, TableWriter, Totals, count_all, is_landmark,
 };
 

@@ -1,5 +1,5 @@
 use super::*;
-use shared::rng::Rng;
+use base::rng::Rng;
 
 /// The fuzzers have no place in CI, and need not: what they run is tried here, with inputs that are spoilt at random.
 #[test]

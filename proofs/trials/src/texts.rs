@@ -1,12 +1,12 @@
 //! Random texts of everything that some rule for words knows.
 
+use base::rng::Rng;
 use icu_properties::CodePointMapData;
 use icu_properties::props::Script;
-use shared::rng::Rng;
-use shared::words::reference::FRAGMENTS;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
+use words::reference::FRAGMENTS;
 
 /// Where the characters of each script are.
 static SCRIPTS: LazyLock<Vec<Vec<RangeInclusive<u32>>>> = LazyLock::new(|| {

@@ -1,14 +1,14 @@
 //! The cluster and its members.
 
+use base::ids::{ClusterId, JobId, Kind, NodeId};
+use base::limits;
+use base::time::Time;
+use node::api::{self, BlockedView, Happening, IncompleteView, Problem, RoleView, TroubleCode, What};
+use node::program::{Level, Program};
+use node::state_machine::{MemberPolicy, Quarantine};
+use node::wire::peer::StoreStatus;
+use node::wire::session::Eligibility;
 use serde::{Deserialize, Serialize};
-use shared::ids::{ClusterId, JobId, Kind, NodeId};
-use shared::limits;
-use shared::node::api::{self, BlockedView, Happening, IncompleteView, Problem, RoleView, TroubleCode, What};
-use shared::program::{Level, Program};
-use shared::state_machine::{MemberPolicy, Quarantine};
-use shared::time::Time;
-use shared::wire::peer::StoreStatus;
-use shared::wire::session::Eligibility;
 use utoipa::ToSchema;
 
 /// The cluster as one node sees it: `GET cluster`, `status --json`, the event `cluster`.

@@ -2,16 +2,16 @@
 
 use crate::intake::Refusal;
 use crate::service::{Taken, TakenText};
+use base::ids::DocumentId;
+use base::time::Time;
+use node::api::IncompleteView;
+use node::state_machine::{Document, TextFields};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
-use shared::ids::DocumentId;
-use shared::node::api::IncompleteView;
-use shared::state_machine::{Document, TextFields};
-use shared::time::Time;
-use shared::words::CountReport;
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
+use words::CountReport;
 
 /// A document as JSON shows it. Times are microseconds since 1970.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]

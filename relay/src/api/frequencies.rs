@@ -3,8 +3,8 @@
 use crate::service::Frequencies;
 use measures::{Gathered, per_million};
 use serde::{Deserialize, Serialize};
-use shared::words::{Mode, ReportWord};
 use utoipa::ToSchema;
+use words::{Mode, ReportWord};
 
 /// A page of a word list. `cursor` leads to the next one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]

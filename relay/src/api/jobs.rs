@@ -1,12 +1,12 @@
 //! Counts: what is asked for, how far it is, and what came out.
 
+use base::ids::{DocumentId, JobId, NodeId};
+use base::time::Time;
+use node::state_machine::{DeletedResult, Deletion, Job, JobState};
+use node::wire::peer::{JobProgress, Stage, WorkerProgress};
 use serde::{Deserialize, Serialize};
-use shared::ids::{DocumentId, JobId, NodeId};
-use shared::state_machine::{DeletedResult, Deletion, Job, JobState};
-use shared::time::Time;
-use shared::wire::peer::{JobProgress, Stage, WorkerProgress};
-use shared::words::{CountReport, Mode, ReportWord, Totals};
 use utoipa::ToSchema;
+use words::{CountReport, Mode, ReportWord, Totals};
 
 /// A job as JSON shows it. Times are microseconds since 1970.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]

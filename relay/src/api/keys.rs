@@ -1,11 +1,11 @@
 //! Keys as JSON, in paths and in parameters.
 
+use base::time::Duration;
 use data_encoding::BASE64;
+use node::api::KeyView;
+use node::state_machine::{Key, KeyEvent, KeyHappened, Version};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Deserializer, Serialize};
-use shared::node::api::KeyView;
-use shared::state_machine::{Key, KeyEvent, KeyHappened, Version};
-use shared::time::Duration;
 use std::str::FromStr;
 use utoipa::ToSchema;
 

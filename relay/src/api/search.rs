@@ -2,11 +2,11 @@
 
 use super::trends::{GroupView, groups};
 use measures::{Association, Collocation, Dispersion, Part, Spread, per_million};
+use node::state_machine::TextFields;
 use search::{Line, Reach};
 use serde::{Deserialize, Serialize};
-use shared::state_machine::TextFields;
-use shared::words::{Mode, ReportWord};
 use utoipa::ToSchema;
+use words::{Mode, ReportWord};
 
 /// A page of a concordance. `cursor` leads to the next one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]

@@ -2,8 +2,8 @@
 
 use measures::{Spectrum, Variety, Window};
 use serde::{Deserialize, Serialize};
-use shared::words::Mode;
 use utoipa::ToSchema;
+use words::Mode;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct VarietyList {

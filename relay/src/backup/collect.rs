@@ -7,13 +7,13 @@
 use super::format::{Manifest, Missing, RECORD_BYTES_MAX, Writer};
 use crate::driver::NodeHandle;
 use crate::service::ServiceResult;
+use base::ids::{ClusterId, Hash};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream};
-use shared::block::BlockRef;
-use shared::ids::{ClusterId, Hash};
-use shared::node::api::{ErrorCode, RequestError};
-use shared::raft::Index;
-use shared::state_machine::{JobState, State, StateMachine};
+use node::api::{ErrorCode, RequestError};
+use node::block::BlockRef;
+use node::state_machine::{JobState, State, StateMachine};
+use raft::Index;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc};

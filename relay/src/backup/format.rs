@@ -4,13 +4,13 @@
 //! the manifest, and the seal: a hash over the kinds, lengths and hashes of all that comes before. What breaks off has no seal, or
 //! says in the end why.
 
+use base::ids::{ClusterId, Hash, JobId};
+use base::limits;
 use bytes::{Bytes, BytesMut};
+use node::block::BlockRef;
+use node::state_machine::{Job, JobState, State};
+use raft::Index;
 use serde::{Deserialize, Serialize};
-use shared::block::BlockRef;
-use shared::ids::{ClusterId, Hash, JobId};
-use shared::limits;
-use shared::raft::Index;
-use shared::state_machine::{Job, JobState, State};
 
 const MAGIC: &[u8; 15] = b"wordraft backup";
 

@@ -3,9 +3,9 @@
 //! Only frames between members suffer. Presence is not touched: a member behind a cut link still looks connected, and the
 //! others have to find out by themselves, as they would in a network.
 
+use base::ids::{NodeId, RoomName};
+use base::rng::{Rng, Seed};
 use serde::{Deserialize, Serialize};
-use shared::ids::{NodeId, RoomName};
-use shared::rng::{Rng, Seed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

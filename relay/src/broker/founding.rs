@@ -3,9 +3,9 @@
 use super::reservation::own_cluster;
 use super::room::{Founding, Room};
 use super::{Broker, ConnectionId, Link, Offered, Seat, keeps};
-use shared::ids::{ClusterId, NodeId, RoomName};
-use shared::limits;
-use shared::wire::session::{Claim, Class, Profile, RelayFrame};
+use base::ids::{ClusterId, NodeId, RoomName};
+use base::limits;
+use node::wire::session::{Claim, Class, Profile, RelayFrame};
 use std::collections::BTreeMap;
 
 impl<L: Link> Broker<L> {

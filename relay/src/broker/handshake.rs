@@ -1,12 +1,12 @@
 //! Who gets in: the checks on a `Hello` before the broker hears of it.
 
 use crate::os;
-use shared::codec::DecodeError;
-use shared::ids::{NodeId, RoomName};
-use shared::limits;
-use shared::wire::identity::{Nonce, RoomToken};
-use shared::wire::invitation::{Credential, Denial, Permission};
-use shared::wire::session::{Claim, ClientFrame, Eligibility, Profile, Refusal};
+use base::codec::DecodeError;
+use base::ids::{NodeId, RoomName};
+use base::limits;
+use node::wire::identity::{Nonce, RoomToken};
+use node::wire::invitation::{Credential, Denial, Permission};
+use node::wire::session::{Claim, ClientFrame, Eligibility, Profile, Refusal};
 
 /// What a relay asks of everybody who wants in.
 #[derive(Clone, Debug, Default)]
@@ -116,12 +116,12 @@ fn check_profile(profile: &Profile) -> Result<(), Refusal> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::ids::ClusterId;
-    use shared::wire::SESSION_VERSION;
-    use shared::wire::identity::Identity;
-    use shared::wire::invitation::Invitation;
-    use shared::wire::minute::Minute;
-    use shared::wire::session::{Frame, Hello, Kind};
+    use base::ids::ClusterId;
+    use node::wire::SESSION_VERSION;
+    use node::wire::identity::Identity;
+    use node::wire::invitation::Invitation;
+    use node::wire::minute::Minute;
+    use node::wire::session::{Frame, Hello, Kind};
 
     const NONCE: Nonce = [5; 32];
 
@@ -227,7 +227,7 @@ mod tests {
         let send = |head: usize, bulk: usize| {
             let frame = Frame { head: vec![0; head].into(), bulk: vec![0; bulk].into() };
             let to = NodeId::from_bytes([0; 10]);
-            decode(&ClientFrame::Send { to, class: shared::wire::session::Class::Bulk, frame }.encode())
+            decode(&ClientFrame::Send { to, class: node::wire::session::Class::Bulk, frame }.encode())
         };
         assert!(send(limits::FRAME_HEAD_BYTES_MAX, limits::FRAME_BULK_BYTES_MAX).is_ok());
         assert!(send(limits::FRAME_HEAD_BYTES_MAX + 1, 0).is_err());

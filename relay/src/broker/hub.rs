@@ -9,12 +9,12 @@ use crate::broker::rooms::RoomRecords;
 use crate::broker::{
     Admitted, Broker, ConnectionId, Gate, Link, Offered, TakeoverCandidate, Traffic, Unreserved,
 };
+use base::ids::{ClusterId, NodeId, RoomName};
+use base::limits;
 use claims::Claims;
 use duplicates::Doubts;
-use shared::ids::{ClusterId, NodeId, RoomName};
-use shared::limits;
-use shared::wire::cutter::Cutter;
-use shared::wire::session::{Class, ClientFrame, Frame, Kind, Refusal, RelayFrame};
+use node::wire::cutter::Cutter;
+use node::wire::session::{Class, ClientFrame, Frame, Kind, Refusal, RelayFrame};
 use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;

@@ -1,12 +1,12 @@
 //! Frames between those who write them and the one who sends them on.
 
 use crate::broker::{Offered, Outbox};
+use base::limits;
 use bytes::Bytes;
 use futures_util::{Sink, SinkExt as _};
-use shared::limits;
-use shared::wire::cutter::Cutter;
-use shared::wire::outbox::Wanted;
-use shared::wire::session::{Carrier, Class, Refusal};
+use node::wire::cutter::Cutter;
+use node::wire::outbox::Wanted;
+use node::wire::session::{Carrier, Class, Refusal};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;

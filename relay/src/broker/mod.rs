@@ -19,17 +19,17 @@ mod tests;
 
 pub use handshake::{Admitted, Gate};
 pub(crate) use handshake::{checked, decode, protocol};
+pub use node::wire::outbox::{Offered, Outbox};
 pub use reservation::Unreserved;
-pub use shared::wire::outbox::{Offered, Outbox};
 pub use takeover::TakeoverCandidate;
 
+use base::ids::{ClusterId, NodeId, RoomName};
+use base::limits;
+use node::program::Level;
+use node::wire::invitation::Permission;
+use node::wire::session::{Claim, Class, Frame, Peer, Presence, Profile, Refusal, RelayFrame, Welcome};
 use reservation::own_cluster;
 use room::{Founding, Room, Verdict};
-use shared::ids::{ClusterId, NodeId, RoomName};
-use shared::limits;
-use shared::program::Level;
-use shared::wire::invitation::Permission;
-use shared::wire::session::{Claim, Class, Frame, Peer, Presence, Profile, Refusal, RelayFrame, Welcome};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The connection to one node. Frames are queued: the broker never waits.

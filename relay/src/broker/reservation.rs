@@ -5,9 +5,9 @@
 
 use super::room::{Founding, Room};
 use super::{Broker, ConnectionId, Link, Member, Offered, Seat, keeps};
-use shared::ids::{ClusterId, NodeId, RoomName};
-use shared::limits;
-use shared::wire::session::{Claim, Class, Kind, Profile, Refusal, RelayFrame};
+use base::ids::{ClusterId, NodeId, RoomName};
+use base::limits;
+use node::wire::session::{Claim, Class, Kind, Profile, Refusal, RelayFrame};
 
 /// How many clusters without data are remembered. Members of one that is forgotten are refused, as are those of any other cluster.
 const UNUSED_MAX: usize = limits::ROOMS_MAX;

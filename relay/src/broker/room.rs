@@ -1,10 +1,10 @@
 //! One room: its cluster, and the connected members.
 
 use super::{ConnectionId, Link, Member, Offered, TakeoverCandidate};
-use shared::ids::{ClusterId, NodeId};
-use shared::limits;
-use shared::program::Level;
-use shared::wire::session::{Claim, Class, Peer, Presence, Profile, Refusal, RelayFrame};
+use base::ids::{ClusterId, NodeId};
+use base::limits;
+use node::program::Level;
+use node::wire::session::{Claim, Class, Peer, Presence, Profile, Refusal, RelayFrame};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug)]

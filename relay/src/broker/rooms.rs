@@ -1,8 +1,8 @@
 //! Which cluster owns which room: three small files in the relay's directory.
 
+use base::ids::{ClusterId, RoomName};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use shared::ids::{ClusterId, RoomName};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;

@@ -1,11 +1,11 @@
 //! Decides which member takes over a room whose cluster was only in memory and has lost most of its voters. The members' side is in
-//! `shared::node::membership::takeover`.
+//! `node::membership::takeover`.
 
 use super::room::{Founding, Room};
 use super::{Broker, ConnectionId, Link, Member, Offered, Seat};
-use shared::ids::{ClusterId, NodeId, RoomName};
-use shared::raft::Position;
-use shared::wire::session::{Class, RelayFrame};
+use base::ids::{ClusterId, NodeId, RoomName};
+use node::wire::session::{Class, RelayFrame};
+use raft::Position;
 use std::collections::BTreeSet;
 
 /// A member that asks to found a new cluster with its copy of the lost one's state.

@@ -4,8 +4,8 @@ mod reservation;
 mod takeover;
 
 use super::*;
-use shared::wire::outbox::Wanted;
-use shared::wire::session::Kind;
+use node::wire::outbox::Wanted;
+use node::wire::session::Kind;
 use std::cell::RefCell;
 use std::fmt::Write as _;
 use std::rc::Rc;

@@ -6,13 +6,13 @@ use super::output::Output;
 use ::relay::http::{KEY_HEADER, NAME_HEADER};
 use ::relay::person;
 use ::relay::tls::trust;
+use node::wire::host::{HOST_HEADER, is_loopback};
+use node::wire::invitation::Permission;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::header::{HeaderMap, HeaderName};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use shared::wire::host::{HOST_HEADER, is_loopback};
-use shared::wire::invitation::Permission;
 use std::time::Duration;
 use tokio::time::timeout;
 

@@ -8,11 +8,11 @@ use super::table_file::TableFile;
 use super::watch::Told;
 use super::{Global, documents, input, jobs, progress, reading, report, retry, signals, upload, watch};
 use ::relay::api::{JobView, Options, RefusedFile, Submission};
+use base::ids::{DocumentId, JobId};
+use base::limits;
 use indicatif::ProgressBar;
 use reqwest::Method;
 use serde::Deserialize;
-use shared::ids::{DocumentId, JobId};
-use shared::limits;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 

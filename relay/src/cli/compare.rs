@@ -13,14 +13,14 @@ use super::text_table::{Align, TextTable};
 use super::{Global, input, progress, report};
 use ::relay::api::RefusedFile;
 use ::relay::service::Hidden;
+use base::limits;
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Typical};
 use reqwest::Method;
 use serde::de::DeserializeOwned;
-use shared::limits;
-use shared::words::{Mode, Table, as_counted};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use tables::Sheet;
+use words::{Mode, Table, as_counted};
 
 /// Find words that are unusually frequent in one text compared with another (keywords)
 ///

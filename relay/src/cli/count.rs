@@ -12,16 +12,16 @@ use super::texts::{Text, Texts};
 use super::{Global, input, local, progress, report};
 use ::relay::api::RefusedFile;
 use ::relay::service::Hidden;
+use base::limits;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
-use shared::limits;
-use shared::words::{
-    ByCount, CSV_HEADER, CountReport, CountedWord, Mode, Overview, ReportDocument, Sums, Table, Top, Totals,
-    WordOptions, put_csv_line,
-};
 use std::ffi::OsStr;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Instant;
+use words::{
+    ByCount, CSV_HEADER, CountReport, CountedWord, Mode, Overview, ReportDocument, Sums, Table, Top, Totals,
+    WordOptions, put_csv_line,
+};
 
 /// Words in a report when nobody asks for another number.
 const TOP_DEFAULT: u32 = 10;

@@ -11,10 +11,10 @@ use super::text_table::{Align, TextTable};
 use super::{Global, fields, input, relative_time, upload};
 use ::relay::api::{DescribedText, DocumentList, DocumentView, MissingChunks};
 use ::relay::service::{by_name, some_of};
+use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
+use node::state_machine::TextFields;
 use reqwest::Method;
-use shared::ids::DocumentId;
-use shared::state_machine::TextFields;
 use std::path::PathBuf;
 
 /// List, add, read and delete stored texts

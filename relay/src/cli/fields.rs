@@ -7,9 +7,9 @@ use super::output::Output;
 use super::reading::first_text;
 use ::relay::api::{Described, DescribedText, Description};
 use ::relay::intake;
+use node::state_machine::{TextFields, check_fields};
 use reqwest::Method;
 use serde_json::json;
-use shared::state_machine::{TextFields, check_fields};
 use std::path::Path;
 
 /// The field that names the group of a text.

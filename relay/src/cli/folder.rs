@@ -9,9 +9,9 @@ use ::relay::api::ClusterView;
 use ::relay::driver::idle::IdleNode;
 use ::relay::driver::{DataDirectory, NodeHandle, RelayAddress, earlier_folders, has_data_here};
 use ::relay::http::CLUSTER_HEADER;
+use base::ids::ClusterId;
+use node::api::Event;
 use reqwest::Method;
-use shared::ids::ClusterId;
-use shared::node::api::Event;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

@@ -5,8 +5,8 @@ use super::reading::first_text;
 use ::relay::api::url_part;
 use ::relay::service::{Hidden, stop_lists};
 use clap::builder::PossibleValuesParser;
-use shared::words::Mode;
 use std::path::PathBuf;
+use words::Mode;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Hiding {

@@ -6,12 +6,12 @@ use super::link::Link;
 use super::output::Output;
 use super::{Global, qr, until};
 use ::relay::api::LinkList;
+use node::wire::fragment::{Fragment, Pass};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
+use node::wire::minute::Minute;
 use reqwest::Method;
 use serde_json::json;
-use shared::wire::fragment::{Fragment, Pass};
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Invitation, Permission};
-use shared::wire::minute::Minute;
 
 /// Print a link for others to join
 ///

@@ -9,9 +9,9 @@ use super::text_table::{Align, TextTable};
 use super::watch::{self, Told};
 use super::{Global, progress, relative_time, report};
 use ::relay::api::{DeletedView, JobList, JobView, StateView, WordList};
+use base::ids::JobId;
+use base::limits;
 use reqwest::Method;
-use shared::ids::JobId;
-use shared::limits;
 
 /// List, show, watch, cancel and delete counts
 #[derive(Debug, clap::Args)]

@@ -10,11 +10,11 @@ use super::text_table::{Align, TextTable};
 use super::{Global, watch};
 use ::relay::api::{KeyChanged, KeyEventView, KeyList, KeyRow, Ttl, ValueView, key_path, url_part};
 use ::relay::http::{CHANGED_BY_HEADER, TTL_HEADER};
+use base::limits;
 use clap::builder::NonEmptyStringValueParser;
+use node::state_machine::{Key, Version};
 use percent_encoding::percent_decode;
 use reqwest::{Method, RequestBuilder, Response, header};
-use shared::limits;
-use shared::state_machine::{Key, Version};
 use std::io::Read as _;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -122,7 +122,7 @@ impl FromStr for Expected {
 fn reachable(text: &str) -> Result<Key, String> {
     match text {
         "." | ".." => Err("this key cannot be part of a URL: choose another one".to_owned()),
-        _ => text.parse().map_err(|error: shared::state_machine::KeyError| error.to_string()),
+        _ => text.parse().map_err(|error: node::state_machine::KeyError| error.to_string()),
     }
 }
 

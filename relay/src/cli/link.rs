@@ -1,9 +1,9 @@
 //! Links to rooms: `http://HOST:PORT/r/ROOM#SECRET`.
 
 use ::relay::http::origin::PublicUrl;
-use shared::ids::RoomName;
-use shared::wire::fragment::{Fingerprint, Fragment, Pass};
-use shared::wire::invitation::Credential;
+use base::ids::RoomName;
+use node::wire::fragment::{Fingerprint, Fragment, Pass};
+use node::wire::invitation::Credential;
 use std::fmt;
 use std::net::SocketAddr;
 use std::str::FromStr;
@@ -122,7 +122,7 @@ impl FromStr for Link {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::wire::identity::RoomToken;
+    use node::wire::identity::RoomToken;
 
     #[test]
     fn links_fall_into_relay_room_and_secret() {

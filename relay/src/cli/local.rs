@@ -7,10 +7,10 @@ use super::reading::Reading;
 use super::texts::{self, Texts};
 use ::relay::service::Whole;
 use indicatif::ProgressBar;
-use shared::storage::ReadBuffer;
-use shared::words::{Lane, Mode, Overview, Seam, Sums, Table, Task, Totals};
+use node::storage::ReadBuffer;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use words::{Lane, Mode, Overview, Seam, Sums, Table, Task, Totals};
 
 /// A text up to this size is one thread's; the others take the next ones.
 const SMALL_BYTES: u64 = 4 << 20;
@@ -182,9 +182,9 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::limits::OPEN_EDGE_BYTES_MAX;
-    use shared::storage::READ_BYTES;
-    use shared::words::count_all;
+    use base::limits::OPEN_EDGE_BYTES_MAX;
+    use node::storage::READ_BYTES;
+    use words::count_all;
 
     fn count_texts(mode: Mode, texts: &[&[u8]], threads: usize) -> Table {
         let directory = tempfile::tempdir().unwrap();

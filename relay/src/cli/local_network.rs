@@ -5,8 +5,8 @@ use super::link::Link;
 use super::output::printable;
 use ::relay::discovery::{self, Announcement, Certificate, FoundRelay};
 use ::relay::host::RunningRelay;
-use shared::ids::RoomName;
-use shared::wire::fragment::Pass;
+use base::ids::RoomName;
+use node::wire::fragment::Pass;
 use std::path::{Path, PathBuf};
 
 /// How to find a relay, and get in, without a whole link. `wordraft relay` has options of its own by these names.

@@ -9,15 +9,15 @@ use super::reading::Reading;
 use super::texts::{self, Text, Texts};
 use ::relay::service::Hidden;
 use indicatif::ProgressBar;
-use shared::storage::ReadBuffer;
-use shared::words::{
-    Blocks, FoundSequences, Mode, Overview, SeenSequences, SequenceLane, SequenceLength, SequenceSeam, Totals,
-};
+use node::storage::ReadBuffer;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, PoisonError};
 use tempfile::SpooledTempFile;
+use words::{
+    Blocks, FoundSequences, Mode, Overview, SeenSequences, SequenceLane, SequenceLength, SequenceSeam, Totals,
+};
 
 /// Phrases stay in memory up to this size.
 const MEMORY_BYTES: usize = 64 << 20;
@@ -264,7 +264,7 @@ fn unable(error: io::Error) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::words::{ByCount, Sequences, Table};
+    use words::{ByCount, Sequences, Table};
 
     #[test]
     fn many_threads_and_texts_come_to_what_one_counts() {

@@ -7,8 +7,8 @@ use super::local_phrases;
 use super::output::Output;
 use super::table_file::TableFile;
 use super::{Global, input, progress, reading};
-use shared::words::{CountReport, SequenceLength};
 use std::time::Instant;
+use words::{CountReport, SequenceLength};
 
 /// Count the phrases (n-grams) of files
 ///

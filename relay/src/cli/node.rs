@@ -9,9 +9,9 @@ use ::relay::driver::{
 };
 use ::relay::http::origin::PublicUrl;
 use ::relay::standalone::{self, StandaloneError, StandaloneNode};
-use shared::wire::fragment::Pass;
-use shared::wire::invitation::Permission;
-use shared::wire::session::Refusal;
+use node::wire::fragment::Pass;
+use node::wire::invitation::Permission;
+use node::wire::session::Refusal;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};

@@ -174,10 +174,10 @@ mod tests {
     use axum::response::{IntoResponse as _, Response};
     use axum::routing::{MethodRouter, post, put};
     use axum::{Json, Router};
+    use base::ids::RoomName;
     use indicatif::ProgressBar;
+    use node::NodeConfig;
     use serde_json::{Value, json};
-    use shared::ids::RoomName;
-    use shared::node::NodeConfig;
     use std::sync::{Arc, Mutex};
 
     const TEXT: &str = "one two two, and some more words";

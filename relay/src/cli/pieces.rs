@@ -4,7 +4,7 @@ use super::failure::Failure;
 use super::input::Input;
 #[cfg(unix)]
 use ::relay::intake::{HEAD_BYTES, WINDOW_BYTES, is_plain};
-use shared::storage::{READ_BYTES, ReadBuffer};
+use node::storage::{READ_BYTES, ReadBuffer};
 #[cfg(unix)]
 use std::fs::File;
 use std::io::{self, Read};

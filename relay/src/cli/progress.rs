@@ -3,7 +3,7 @@
 use super::size::show;
 use super::watch::Told;
 use indicatif::{HumanDuration, ProgressBar, ProgressStyle};
-use shared::wire::peer::Stage;
+use node::wire::peer::Stage;
 use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(120);

@@ -1,6 +1,6 @@
 //! Times as people read them.
 
-use shared::time::{Duration, Time};
+use base::time::{Duration, Time};
 use std::time::SystemTime;
 
 fn now() -> Time {

@@ -3,9 +3,9 @@
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::size::thousands;
+use base::time::Time;
+use node::recording::{End, ReadError, Reader, Record, Replay, Rest, Start, Teller, Told, Topic};
 use serde_json::json;
-use shared::recording::{End, ReadError, Reader, Record, Replay, Rest, Start, Teller, Told, Topic};
-use shared::time::Time;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -4,9 +4,9 @@ use super::failure::Failure;
 use super::output::{Output, first_columns, printable};
 use super::size::{counted, show, thousands};
 use super::text_table::WORD_COLUMNS_MAX;
-use shared::limits;
-use shared::words::{CountReport, ReportDocument, ReportWord};
+use base::limits;
 use unicode_width::UnicodeWidthStr as _;
+use words::{CountReport, ReportDocument, ReportWord};
 
 /// Columns of the longest bar beside a word's count.
 const BAR_COLUMNS: u64 = 30;

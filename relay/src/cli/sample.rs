@@ -3,8 +3,8 @@
 use super::failure::Failure;
 use super::output::Output;
 use super::size;
-use shared::limits;
-use shared::words::sample::{Sample, SampleOptions};
+use base::limits;
+use words::sample::{Sample, SampleOptions};
 
 /// Generate a sample text in many scripts
 #[derive(Debug, clap::Args)]

@@ -3,12 +3,12 @@
 use super::failure::Failure;
 use super::size::counted;
 use serde::Serialize;
-use shared::words::CountReport;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use tables::{Form, Row, Sheet};
 use tempfile::NamedTempFile;
+use words::CountReport;
 
 /// Of the file that is not whole yet, where an interrupted process finds it.
 static UNFINISHED: Mutex<Option<PathBuf>> = Mutex::new(None);

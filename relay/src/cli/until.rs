@@ -1,8 +1,8 @@
 //! When something ends, as people write it: a time, or how long from now.
 
 use ::relay::api::Ttl;
-use shared::time::{Duration, Time};
-use shared::wire::minute::Minute;
+use base::time::{Duration, Time};
+use node::wire::minute::Minute;
 use std::time::SystemTime;
 
 /// `7d`, `2027-01-31T18:00Z`, or with another offset from UTC and with seconds, as `date -Is` writes it.

@@ -4,8 +4,8 @@ use super::client::Client;
 use super::failure::{Failure, Kind};
 use super::sse::{Event, Events};
 use ::relay::api::{JobView, ProgressView, StateView};
+use base::ids::JobId;
 use serde::de::DeserializeOwned;
-use shared::ids::JobId;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 

@@ -1,7 +1,7 @@
 //! Time for a node: the wall clock once, a monotonic clock since then, and both again after the machine has slept.
 
-use shared::limits;
-use shared::time::{Duration, Time};
+use base::limits;
+use base::time::{Duration, Time};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 #[derive(Clone, Copy, Debug)]

@@ -3,10 +3,10 @@
 use super::clock::Clock;
 use super::runner::Completion;
 use super::storage::BlockAccess;
+use base::time::Time;
 use bytes::Bytes;
-use shared::node::compute::{self, Blocks, Function, TaskOutput};
-use shared::node::{BlockError, BlockName, ComputeError, ComputeTask, Input, Ticket};
-use shared::time::Time;
+use node::compute::{self, Blocks, Function, TaskOutput};
+use node::{BlockError, BlockName, ComputeError, ComputeTask, Input, Ticket};
 use std::collections::BTreeMap;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -2,8 +2,8 @@
 
 use super::RelayAddress;
 use crate::os::{make_folders, random_bytes, replace_file};
-use shared::storage::StorageError;
-use shared::wire::identity::Identity;
+use node::storage::StorageError;
+use node::wire::identity::Identity;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};

@@ -2,9 +2,9 @@
 
 use super::runner::Completion;
 use crate::os::free_bytes;
-use shared::histogram::Histogram;
-use shared::limits;
-use shared::node::Input;
+use base::histogram::Histogram;
+use base::limits;
+use node::Input;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

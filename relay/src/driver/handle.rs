@@ -3,16 +3,16 @@
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
 use super::runner::Order;
-use shared::histogram::Histogram;
-use shared::ids::{NodeId, RoomName};
-use shared::limits;
-use shared::node::api::{ErrorCode, Event, Reply, Request, RequestError};
-use shared::node::{Measures, RequestId};
-use shared::state_machine::Author;
-use shared::storage::StorageError;
+use base::histogram::Histogram;
+use base::ids::{NodeId, RoomName};
+use base::limits;
+use node::api::{ErrorCode, Event, Reply, Request, RequestError};
+use node::state_machine::Author;
+use node::storage::StorageError;
 #[cfg(test)]
-use shared::wire::session::Kind;
-use shared::wire::session::{Profile, Refusal};
+use node::wire::session::Kind;
+use node::wire::session::{Profile, Refusal};
+use node::{Measures, RequestId};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,4 +1,4 @@
-//! The native driver: carries out what a [`Node`](shared::node::Node) asks for, with files, threads, timers and a relay.
+//! The native driver: carries out what a [`Node`](node::Node) asks for, with files, threads, timers and a relay.
 //!
 //! It decides nothing. Its parts mirror those of the worker in a tab and of the simulator: [`transport`], `storage`,
 //! `clock`, `compute`.
@@ -21,15 +21,15 @@ pub use recording::{RecordingError, RecordingOptions};
 pub use transport::{RelayAddress, Way};
 
 use crate::os::{host_name, random_bytes};
+use base::ids::NodeId;
+use base::limits;
 use clock::Clock;
+use node::program::Program;
+use node::recording::Start;
+use node::wire::session::{Kind, Profile};
+use node::{NodeConfig, NodeError};
 use recording::Recording;
 use runner::Runner;
-use shared::ids::NodeId;
-use shared::limits;
-use shared::node::{NodeConfig, NodeError};
-use shared::program::Program;
-use shared::recording::Start;
-use shared::wire::session::{Kind, Profile};
 use std::path::PathBuf;
 use std::sync::Arc;
 

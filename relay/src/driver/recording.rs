@@ -1,9 +1,9 @@
 //! Writes what a node is told into a file, on a thread of its own: a node waits for no recording.
 
-use shared::limits;
-use shared::node::{Input, Ready};
-use shared::recording::{self, End, Recorder, Start, broken_off};
-use shared::time::Time;
+use base::limits;
+use base::time::Time;
+use node::recording::{self, End, Recorder, Start, broken_off};
+use node::{Input, Ready};
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::PathBuf;

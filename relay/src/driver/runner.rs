@@ -6,17 +6,17 @@ use super::handle::{NodeEnd, NodeHandle};
 use super::recording::Recording;
 use super::storage::Storage;
 use super::transport::{Transport, TransportEvent};
-use serde::Serialize;
-use shared::codec;
-use shared::ids::{ClusterId, NodeId};
-use shared::limits;
-use shared::node::api::{Event, Reply, Request, RequestError};
-use shared::node::{
+use base::codec;
+use base::ids::{ClusterId, NodeId};
+use base::limits;
+use base::time::{Duration, Time};
+use node::api::{Event, Reply, Request, RequestError};
+use node::storage::StorageError;
+use node::wire::session::{ClientFrame, Frame, Profile, RelayFrame};
+use node::{
     Deadline, Input, Measures, Node, Outgoing, PersistOp, PersistSequence, Ready, RelayNotice, RequestId,
 };
-use shared::storage::StorageError;
-use shared::time::{Duration, Time};
-use shared::wire::session::{ClientFrame, Frame, Profile, RelayFrame};
+use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};

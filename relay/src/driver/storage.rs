@@ -4,14 +4,14 @@ use super::data_directory::{DataDirectory, DataError};
 use super::disk::DiskMeter;
 use super::runner::Completion;
 use crate::os::{folder_of, free_bytes, random_bytes, replace_file, sync_folder};
+use base::ids::ClusterId;
+use base::limits;
 use bytes::Bytes;
+use node::storage::{BlockStore, CopyOnWrite, IndexFile, LogStore, StorageError};
+use node::wire::identity::Identity;
+use node::{BlockError, BlockName, BlockOp, BlockOutcome, Input, Persist, Stored};
 use redb::StorageBackend;
 use redb::backends::{FileBackend, InMemoryBackend};
-use shared::ids::ClusterId;
-use shared::limits;
-use shared::node::{BlockError, BlockName, BlockOp, BlockOutcome, Input, Persist, Stored};
-use shared::storage::{BlockStore, CopyOnWrite, IndexFile, LogStore, StorageError};
-use shared::wire::identity::Identity;
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
@@ -140,7 +140,7 @@ fn file_backend(path: &Path) -> Result<FileBackend, StorageError> {
 
 pub(super) fn open_log(
     directory: &DataDirectory,
-) -> Result<(LogStore, Option<ClusterId>, shared::raft::Stored), DataError> {
+) -> Result<(LogStore, Option<ClusterId>, raft::Stored), DataError> {
     let path = directory.log_path();
     file_backend(&path)
         .and_then(LogStore::open)

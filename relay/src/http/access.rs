@@ -8,15 +8,15 @@ use crate::os;
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use shared::ids::RoomName;
-use shared::state_machine::{Author, Job, JobState};
-use shared::time::Time;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Credential, Denial, Permission};
-use shared::wire::minute::Minute;
-use shared::words::{Mode, Summary};
+use base::ids::RoomName;
+use base::time::Time;
+use node::state_machine::{Author, Job, JobState};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Credential, Denial, Permission};
+use node::wire::minute::Minute;
 use std::ops::Deref;
 use std::str::FromStr;
+use words::{Mode, Summary};
 
 /// The cluster of a room whose members are all away: a node that starts looks for its data.
 pub const CLUSTER_HEADER: HeaderName = HeaderName::from_static("wordraft-cluster");
@@ -274,15 +274,15 @@ pub trait InPath: FromStr {
     const PARAMETER: &'static str;
 }
 
-impl InPath for shared::ids::DocumentId {
+impl InPath for base::ids::DocumentId {
     const PARAMETER: &'static str = "document";
 }
 
-impl InPath for shared::ids::JobId {
+impl InPath for base::ids::JobId {
     const PARAMETER: &'static str = "job";
 }
 
-impl InPath for shared::ids::NodeId {
+impl InPath for base::ids::NodeId {
     const PARAMETER: &'static str = "node";
 }
 

@@ -2,10 +2,10 @@
 
 use super::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName};
+use base::ids::{Hash, NodeId};
+use base::limits;
+use node::state_machine::Author;
 use percent_encoding::percent_decode_str;
-use shared::ids::{Hash, NodeId};
-use shared::limits;
-use shared::state_machine::Author;
 
 /// Percent-encoded, as headers have no other letters than English ones.
 pub const NAME_HEADER: HeaderName = HeaderName::from_static("wordraft-client");

@@ -13,8 +13,8 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::StatusCode;
-use shared::ids::NodeId;
-use shared::node::api::{Problem, ProblemCode};
+use base::ids::NodeId;
+use node::api::{Problem, ProblemCode};
 
 /// The cluster as this node sees it
 #[utoipa::path(

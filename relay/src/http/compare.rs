@@ -11,8 +11,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use measures::{ComparisonReport, ExplainedWord};
 use serde::{Deserialize, Serialize};
-use shared::words::Mode;
 use utoipa::{IntoParams, ToSchema};
+use words::Mode;
 
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]

@@ -16,13 +16,13 @@ use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
+use base::ids::JobId;
 use futures_util::Stream;
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{JobState, Retention};
 use serde::Deserialize;
-use shared::ids::JobId;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::{JobState, Retention};
-use shared::words::Mode;
 use utoipa::IntoParams;
+use words::Mode;
 
 /// [`Options`], and how the body is to be read.
 #[derive(Clone, Debug, Deserialize, IntoParams)]

@@ -21,13 +21,13 @@ use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use base::ids::DocumentId;
+use base::limits;
 use futures_util::Stream;
+use node::api::{ClusterView, RequestError};
+use node::state_machine::{Document, Retention};
+use node::wire::invitation::Permission;
 use serde::{Deserialize, Serialize};
-use shared::ids::DocumentId;
-use shared::limits;
-use shared::node::api::{ClusterView, RequestError};
-use shared::state_machine::{Document, Retention};
-use shared::wire::invitation::Permission;
 use utoipa::IntoParams;
 
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]

@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use node::api::{ErrorCode, RequestError};
 use serde::Serialize;
-use shared::node::api::{ErrorCode, RequestError};
 use utoipa::ToSchema;
 
 /// The shape of every refusal.

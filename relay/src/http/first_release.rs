@@ -5,9 +5,9 @@ use crate::api::JobView;
 use axum::extract::FromRequestParts;
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
-use shared::state_machine::Job;
-use shared::words::Mode;
+use node::state_machine::Job;
 use std::convert::Infallible;
+use words::Mode;
 
 /// What a request reveals about the program that sent it.
 pub struct Sender {

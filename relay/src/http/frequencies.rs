@@ -9,12 +9,12 @@ use crate::api::FrequencyList;
 use crate::service::{Found, Frequencies, Order, Place, Selection, result_of};
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
+use base::ids::JobId;
+use base::limits;
 use serde::Deserialize;
-use shared::ids::JobId;
-use shared::limits;
-use shared::words::prefix_as_counted;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use words::prefix_as_counted;
 
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]

@@ -4,8 +4,8 @@ use super::Shared;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
+use node::api::{ClusterView, TroubleCode};
 use serde::Serialize;
-use shared::node::api::{ClusterView, TroubleCode};
 use std::time::Duration;
 use utoipa::ToSchema;
 

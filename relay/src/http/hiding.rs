@@ -7,8 +7,8 @@ use crate::api::{StopWordList, StopWordLists};
 use crate::service::{Hidden, stop_lists};
 use axum::Json;
 use serde::Deserialize;
-use shared::words::Mode;
 use utoipa::IntoParams;
+use words::Mode;
 
 /// What is hidden still counts: no figure changes.
 #[derive(Clone, Debug, Deserialize, IntoParams)]

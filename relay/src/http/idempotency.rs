@@ -6,8 +6,8 @@
 use super::error::{ApiError, ApiResult};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use shared::ids::{DocumentId, Hash, JobId};
-use shared::limits;
+use base::ids::{DocumentId, Hash, JobId};
+use base::limits;
 use utoipa::IntoParams;
 use utoipa::openapi::path::{Parameter, ParameterBuilder, ParameterIn};
 use utoipa::openapi::{ObjectBuilder, Type};

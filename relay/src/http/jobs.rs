@@ -12,13 +12,13 @@ use axum::Json;
 use axum::extract::rejection::JsonRejection;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use base::ids::JobId;
+use base::limits;
+use node::state_machine::{Job, JobKind, JobOptions, JobState};
+use node::wire::invitation::Permission;
 use serde::Deserialize;
-use shared::ids::JobId;
-use shared::limits;
-use shared::state_machine::{Job, JobKind, JobOptions, JobState};
-use shared::wire::invitation::Permission;
-use shared::words::SequenceLength;
 use utoipa::IntoParams;
+use words::SequenceLength;
 
 impl Options {
     pub fn check(&self) -> ApiResult<(JobOptions, JobKind)> {

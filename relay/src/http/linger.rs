@@ -3,8 +3,8 @@
 use axum::body::HttpBody as _;
 use axum::body::{Body, BodyDataStream, Bytes};
 use axum::extract::Request;
+use base::limits;
 use futures_util::{Stream, StreamExt as _};
-use shared::limits;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 

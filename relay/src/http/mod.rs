@@ -50,10 +50,10 @@ use crate::broker::hub::Hub;
 use crate::driver::NodeHandle;
 use crate::entrance::Entrance;
 use axum::Router;
+use base::ids::RoomName;
 use description::Described;
-use shared::ids::RoomName;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::Permission::{Contribute, Manage, View};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::Permission::{Contribute, Manage, View};
 use std::sync::Arc;
 use utoipa_axum::routes;
 

@@ -3,7 +3,7 @@
 use crate::broker::hub::Hub;
 use crate::driver::NodeHandle;
 use axum::http::HeaderValue;
-use shared::ids::RoomName;
+use base::ids::RoomName;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};

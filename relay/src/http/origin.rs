@@ -2,7 +2,7 @@
 
 use super::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName, Request, StatusCode, Version, header};
-use shared::wire::host::{HOST_HEADER, is_loopback};
+use node::wire::host::{HOST_HEADER, is_loopback};
 use std::str::FromStr;
 use url::{Host, Url};
 

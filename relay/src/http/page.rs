@@ -48,7 +48,7 @@ pub async fn serve(request: Request) -> Response {
 
 fn is_room_link(path: &str) -> bool {
     path.strip_prefix("r/")
-        .is_some_and(|room| room.trim_end_matches('/').parse::<shared::ids::RoomName>().is_ok())
+        .is_some_and(|room| room.trim_end_matches('/').parse::<base::ids::RoomName>().is_ok())
 }
 
 async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response {

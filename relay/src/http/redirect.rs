@@ -4,8 +4,8 @@ use super::error::{ApiError, ApiResult};
 use crate::driver::NodeHandle;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
-use shared::node::api::ClusterView;
-use shared::wire::host::is_loopback;
+use node::api::ClusterView;
+use node::wire::host::is_loopback;
 
 /// Every route that a node answers has it.
 pub const PARAMETER: &str = "redirect";

@@ -10,15 +10,15 @@ use crate::service::{FoundLines, Stored};
 use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
+use base::ids::DocumentId;
+use base::limits;
 use data_encoding::HEXLOWER;
+use node::state_machine::Document;
 use search::{Place, QueryError, Reach, Sort, Wanted};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
-use shared::ids::DocumentId;
-use shared::limits;
-use shared::state_machine::Document;
-use shared::words::{Mode, as_counted};
 use utoipa::{IntoParams, ToSchema};
+use words::{Mode, as_counted};
 
 /// What every question is about.
 #[derive(Clone, Debug, Deserialize, IntoParams)]

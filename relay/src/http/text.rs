@@ -4,8 +4,8 @@ use super::error::{ApiError, ApiResult};
 use super::keep_alive::Reading;
 use axum::body::{Body, BodyDataStream, Bytes};
 use axum::http::StatusCode;
+use base::limits;
 use futures_util::{Stream, StreamExt as _};
-use shared::limits;
 
 /// Ends with an error where the text breaks off, or pauses for too long.
 pub fn text(body: Body, reading: Reading) -> impl Stream<Item = ApiResult<Bytes>> {

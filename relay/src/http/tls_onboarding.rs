@@ -9,7 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use bytes::Bytes;
-use shared::wire::fragment::Fingerprint;
+use node::wire::fragment::Fingerprint;
 use std::sync::Arc;
 
 const PAGE: &str = include_str!("tls_onboarding.html");

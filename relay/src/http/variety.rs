@@ -8,9 +8,9 @@ use crate::api::{VarietyList, VarietyView};
 use crate::service::Varieties;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
+use base::limits;
 use measures::Window;
 use serde::Deserialize;
-use shared::limits;
 use utoipa::IntoParams;
 
 #[derive(Clone, Debug, Deserialize, IntoParams)]

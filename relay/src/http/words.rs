@@ -13,14 +13,14 @@ use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use base::ids::JobId;
+use base::limits;
+use node::state_machine::{Job, JobResult};
 use serde::Deserialize;
-use shared::ids::JobId;
-use shared::limits;
-use shared::state_machine::{Job, JobResult};
-use shared::words::{CSV_HEADER, ReportWord, prefix_as_counted, put_csv_line};
 use std::io;
 use tokio::sync::mpsc;
 use utoipa::{IntoParams, ToSchema};
+use words::{CSV_HEADER, ReportWord, prefix_as_counted, put_csv_line};
 
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]

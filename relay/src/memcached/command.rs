@@ -1,7 +1,7 @@
 //! Commands of memcached's text protocol, line by line.
 
-use shared::state_machine::{Key, Until};
-use shared::time::{Duration, Time};
+use base::time::{Duration, Time};
+use node::state_machine::{Key, Until};
 use std::str::FromStr;
 
 /// The prefix of memcached's keys in the key-value store, so that they cannot collide with other keys.

@@ -7,8 +7,8 @@ mod command;
 mod connection;
 
 use crate::driver::NodeHandle;
+use base::limits;
 use connection::Connection;
-use shared::limits;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -5,10 +5,10 @@
 
 use crate::driver::NodeHandle;
 use crate::os;
-use shared::ids::{NodeId, RoomName};
-use shared::node::api::{ClusterView, Event, Happening, ProblemCode, What};
-use shared::state_machine::MemberPolicy;
-use shared::time::Time;
+use base::ids::{NodeId, RoomName};
+use base::time::Time;
+use node::api::{ClusterView, Event, Happening, ProblemCode, What};
+use node::state_machine::MemberPolicy;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::sync::broadcast::Receiver;

@@ -10,7 +10,7 @@ use crate::server::listener::{Routes, Server};
 use crate::server::relay;
 use axum::response::Redirect;
 use axum::routing::get;
-use shared::wire::invitation::Credential;
+use node::wire::invitation::Credential;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -6,10 +6,10 @@ use crate::driver::{
     self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeEnd, NodeHandle, StartError, Way,
 };
 use crate::http::OnDemandNode;
-use shared::ids::RoomName;
-use shared::node::NodeConfig;
-use shared::node::api::TroubleCode;
-use shared::wire::session::Refusal;
+use base::ids::RoomName;
+use node::NodeConfig;
+use node::api::TroubleCode;
+use node::wire::session::Refusal;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use crate::os::random_bytes;
 use crate::os::replace_file;
 use data_encoding::BASE32_NOPAD;
-use shared::wire::invitation::Invitation;
+use node::wire::invitation::Invitation;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -84,9 +84,9 @@ pub(super) fn make(directory: &Path) -> Result<String, SecretError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::ids::RoomName;
-    use shared::wire::identity::RoomToken;
-    use shared::wire::invitation::Permission;
+    use base::ids::RoomName;
+    use node::wire::identity::RoomToken;
+    use node::wire::invitation::Permission;
 
     #[test]
     fn loopback_needs_none_and_others_keep_theirs() {

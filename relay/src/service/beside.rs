@@ -6,10 +6,10 @@ use crate::driver::NodeHandle;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, stream};
-use shared::state_machine::{JobResult, TablePart};
-use shared::words::{DecodeError, Merge, Stream, TableReader, WordRange};
+use node::state_machine::{JobResult, TablePart};
 use std::thread::available_parallelism;
 use tokio::runtime::Handle;
+use words::{DecodeError, Merge, Stream, TableReader, WordRange};
 
 /// Blocks of a table that are on their way while the one before them is read.
 const BLOCKS_AHEAD: usize = 4;

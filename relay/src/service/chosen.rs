@@ -4,10 +4,10 @@ use super::conditions::{Condition, has_condition, no_field, value_of};
 use super::names::{Names, by_name, some_of, with_copies, without_copies};
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
+use base::ids::DocumentId;
 use futures_util::future::try_join;
-use shared::ids::DocumentId;
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::{Document, TextFields};
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::{Document, TextFields};
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -191,9 +191,9 @@ pub(super) fn refusal(code: ErrorCode, message: String) -> RequestError {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use shared::ids::Hash;
-    use shared::state_machine::BlockRef;
-    use shared::time::Time;
+    use base::ids::Hash;
+    use base::time::Time;
+    use node::state_machine::BlockRef;
 
     pub fn document(id: u8, name: &str, text: &str) -> Document {
         let block = BlockRef { hash: Hash::of(text.as_bytes()), bytes: text.len() as u32 };

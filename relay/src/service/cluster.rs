@@ -2,9 +2,9 @@
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use shared::ids::NodeId;
-use shared::node::api::{ClusterView, MemberAnswer, Reply, Request};
-use shared::state_machine::{Action, MemberPolicy};
+use base::ids::NodeId;
+use node::api::{ClusterView, MemberAnswer, Reply, Request};
+use node::state_machine::{Action, MemberPolicy};
 
 impl NodeHandle {
     pub async fn cluster(&self) -> ServiceResult<ClusterView> {

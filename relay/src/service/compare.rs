@@ -8,11 +8,11 @@ use super::{Hidden, ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use futures_util::future::{try_join, try_join_all};
 use measures::{ComparedTexts, Comparison, ComparisonReport, ExplainedWord, KeyWord, Typical};
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::JobResult;
-use shared::words::{Entry, as_counted};
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::JobResult;
 use std::ops::ControlFlow;
 use tokio::task::spawn_blocking;
+use words::{Entry, as_counted};
 
 impl NodeHandle {
     /// The words that are typical of each side: up to `top`, of those that come `min` times in one of them.

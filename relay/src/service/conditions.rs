@@ -3,8 +3,8 @@
 use super::ServiceResult;
 use super::chosen::AllFields;
 use super::fields::neat;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::TextFields;
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::TextFields;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 

@@ -2,10 +2,10 @@
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
+use base::ids::DocumentId;
 use bytes::Bytes;
-use shared::ids::DocumentId;
-use shared::node::api::{Reply, Request};
-use shared::state_machine::{BlockRef, Document};
+use node::api::{Reply, Request};
+use node::state_machine::{BlockRef, Document};
 
 impl NodeHandle {
     pub async fn documents(&self) -> ServiceResult<Vec<Document>> {

@@ -4,9 +4,9 @@ use super::ServiceResult;
 use super::chosen::{AllFields, refusal, unknown};
 use super::names::{Copies, Names, without_copies};
 use crate::driver::NodeHandle;
-use shared::ids::DocumentId;
-use shared::node::api::{ErrorCode, Request, RequestError};
-use shared::state_machine::{Document, TextFields, check_fields};
+use base::ids::DocumentId;
+use node::api::{ErrorCode, Request, RequestError};
+use node::state_machine::{Document, TextFields, check_fields};
 use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization as _;
 

@@ -1,8 +1,8 @@
 //! In how many texts words are, and how evenly.
 
 use measures::{Gathered, Part};
-use shared::words::{Entry, Mode, Table};
 use std::collections::HashMap;
+use words::{Entry, Mode, Table};
 
 /// Words that are looked up in each text.
 #[derive(Debug)]

@@ -1,8 +1,8 @@
 //! Words that a table leaves out, such as stop words. They still count: no figure changes.
 
-use shared::words::{Mode, for_each_place};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use words::{Mode, for_each_place};
 
 /// Each language with its stop words, one a line.
 const STOP_WORDS: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));

@@ -2,9 +2,9 @@
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use shared::ids::{DocumentId, JobId};
-use shared::node::api::{Reply, Request};
-use shared::state_machine::{Job, JobKind, JobOptions};
+use base::ids::{DocumentId, JobId};
+use node::api::{Reply, Request};
+use node::state_machine::{Job, JobKind, JobOptions};
 
 impl NodeHandle {
     /// `job`: its id, where that must not be by chance.

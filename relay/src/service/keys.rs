@@ -2,10 +2,10 @@
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
+use base::time::Duration;
 use bytes::Bytes;
-use shared::node::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request, RequestError};
-use shared::state_machine::{CacheOperation, Condition, Key, KeyChange, KeyEvent, KeyOperation, Version};
-use shared::time::Duration;
+use node::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request, RequestError};
+use node::state_machine::{CacheOperation, Condition, Key, KeyChange, KeyEvent, KeyOperation, Version};
 
 /// `version`: a watch after it misses nothing that is not in here.
 #[derive(Clone, Debug, PartialEq)]

@@ -36,7 +36,7 @@ pub use report::report;
 pub use whole::Whole;
 pub use words::{Found, Order, Place, Selection, deleted_result, result_of};
 
-use shared::node::api::{ErrorCode, RequestError};
+use node::api::{ErrorCode, RequestError};
 
 pub type ServiceResult<T> = Result<T, RequestError>;
 

@@ -2,9 +2,9 @@
 
 use super::ServiceResult;
 use super::chosen::AllFields;
-use shared::ids::{DocumentId, Hash};
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::Document;
+use base::ids::{DocumentId, Hash};
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::Document;
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -5,8 +5,8 @@ use crate::driver::NodeHandle;
 use crate::intake::{self, Options, Refusal, Told};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
-use shared::node::api::RequestError;
-use shared::state_machine::{Document, Retention};
+use node::api::RequestError;
+use node::state_machine::{Document, Retention};
 use tokio::sync::mpsc;
 
 /// Separates the texts of an archive, so that their words stay apart.

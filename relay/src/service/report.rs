@@ -3,11 +3,11 @@
 use super::ServiceResult;
 use super::table::StoredTable;
 use crate::driver::NodeHandle;
+use base::ids::DocumentId;
 use futures_util::future::try_join_all;
-use shared::ids::DocumentId;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::{Document, Job, JobKind, JobResult, WorkerShare};
-use shared::words::{CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{Document, Job, JobKind, JobResult, WorkerShare};
+use words::{CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
 
 /// The report of a job and its result, with the `top` most frequent words. Words that the summary shows only in part
 /// are looked up in the table, and so is a `top` that is longer than the summary's.

@@ -6,13 +6,13 @@ use super::conditions::has_condition;
 use super::names::with_copies;
 use super::words::result_of;
 use crate::driver::NodeHandle;
+use base::ids::{DocumentId, JobId};
 use futures_util::future::{try_join, try_join3};
-use shared::ids::{DocumentId, JobId};
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::{Document, Job, JobKind, JobOptions, JobResult, JobState};
-use shared::words::Mode;
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{Document, Job, JobKind, JobOptions, JobResult, JobState};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use words::Mode;
 
 /// Words in the summary of a count that a comparison asks for: as many as the page keeps of one.
 const TOP: u32 = 50;

@@ -3,8 +3,8 @@
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use bytes::Bytes;
-use shared::node::api::{Reply, Request};
-use shared::raft::Index;
+use node::api::{Reply, Request};
+use raft::Index;
 
 impl NodeHandle {
     /// As a snapshot has it, with every change that was acknowledged before, and the entry after which it is this one.

@@ -2,10 +2,10 @@
 
 use super::ServiceResult;
 use crate::driver::NodeHandle;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::JobResult;
-use shared::words::{CountedWord, DecodeError, Entry, SummaryWord, TableReader, Top};
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::JobResult;
 use std::ops::ControlFlow;
+use words::{CountedWord, DecodeError, Entry, SummaryWord, TableReader, Top};
 
 /// The table of a result, and the node to get its blocks from.
 pub struct StoredTable<'a> {

@@ -2,18 +2,18 @@
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
+use base::ids::{DocumentId, Hash, UploadId};
+use base::limits;
+use base::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{Stream, StreamExt as _};
-use shared::ids::{DocumentId, Hash, UploadId};
-use shared::limits;
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::{Document, Origin, Retention};
-use shared::time::Duration;
-use shared::words::Chunker;
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::{Document, Origin, Retention};
 use std::future::Future;
 use std::pin::{Pin, pin};
 use tokio::time::Instant;
+use words::Chunker;
 
 impl NodeHandle {
     /// Stores a text. It is durable, and survives any minority of failures, when this returns. A text that breaks off with an

@@ -1,8 +1,8 @@
 //! The words of several texts, on their way to one count.
 
-use shared::words::{Found, Mode};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use words::{Found, Mode};
 
 /// Texts come from any number of threads, and none waits for another: whoever has one takes what is idle, and brings it back.
 pub struct Whole {

@@ -3,14 +3,14 @@
 use super::table::StoredTable;
 use super::{Hidden, ServiceResult};
 use crate::driver::NodeHandle;
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState};
 use serde::Deserialize;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState};
-use shared::words::{Entry, Top};
 use std::fmt;
 use std::ops::ControlFlow;
 use std::str::FromStr;
 use utoipa::ToSchema;
+use words::{Entry, Top};
 
 /// By count, highest first, then by word; or by word in byte order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]

@@ -3,6 +3,7 @@
 use super::addresses::{self, LOCAL};
 use super::certificates::TlsError;
 use crate::{entrance, os};
+use node::wire::fragment::Fingerprint;
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, NameConstraints,
@@ -10,7 +11,6 @@ use rcgen::{
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use sha2::{Digest as _, Sha256};
-use shared::wire::fragment::Fingerprint;
 use std::fs;
 use std::io;
 use std::net::IpAddr;

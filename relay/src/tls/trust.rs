@@ -1,13 +1,13 @@
 //! Programs trust a relay's own authority because the link that they were given names it.
 
 use super::provider;
+use node::wire::fragment::Fingerprint;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use sha2::{Digest as _, Sha256};
-use shared::wire::fragment::Fingerprint;
 use std::sync::Arc;
 
 /// For connections that trust this authority and nobody else.

@@ -2,22 +2,22 @@
 //!
 //! `cargo xtask bench browser` runs this with real texts, in rounds, and it prints what came out. Nothing is judged by time.
 
+use base::codec;
+use base::ids::Hash;
+use base::time::Time;
 use bytes::Bytes;
+use node::compute::{self, Blocks, task_key};
+use node::state_machine::JobKind;
+use node::wire::peer::Ticket;
+use node::{BlockName, ComputeError, Function, TaskOutput};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shared::codec;
-use shared::ids::Hash;
-use shared::node::compute::{self, Blocks, task_key};
-use shared::node::{BlockName, ComputeError, Function, TaskOutput};
-use shared::state_machine::JobKind;
-use shared::time::Time;
-use shared::wire::peer::Ticket;
-use shared::words::sample::{Sample, SampleOptions};
-use shared::words::{Chunker, Mode};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use testkit::{Browser, Tab, TestRelay};
+use words::sample::{Sample, SampleOptions};
+use words::{Chunker, Mode};
 
 const BRIDGE_VERSION: u8 = 1;
 

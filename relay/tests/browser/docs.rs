@@ -1,6 +1,6 @@
 //! The page on which the API can be tried works under the policy that it is sent with.
 
-use shared::wire::identity::RoomToken;
+use node::wire::identity::RoomToken;
 use testkit::cluster::PATIENCE;
 use testkit::{Browser, TestRelay};
 

@@ -1,7 +1,7 @@
 //! Machines of their own. Tabs that open the page by http from elsewhere may store nothing; servers beside them may.
 
+use node::wire::identity::RoomToken;
 use serde_json::Value;
-use shared::wire::identity::RoomToken;
 use tempfile::TempDir;
 use testkit::cli::wordraft_binary;
 use testkit::cluster::{PATIENCE, members};

@@ -1,8 +1,8 @@
 //! People leave a computer that others use after them.
 
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
 use serde_json::json;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Invitation, Permission};
 use std::path::Path;
 use std::time::Duration;
 use testkit::cluster::{PATIENCE, members};

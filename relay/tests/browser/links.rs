@@ -1,8 +1,8 @@
 //! The links under *Invite people*, as people copy them and as phones read them.
 
+use node::wire::identity::RoomToken;
 use rqrr::PreparedImage;
 use serde_json::json;
-use shared::wire::identity::RoomToken;
 use testkit::cluster::PATIENCE;
 use testkit::{Browser, Http, Tab, TestRelay};
 

@@ -2,8 +2,8 @@
 
 use crate::kit::{PATIENCE, TestRelay};
 use crate::peer::{Peer, Read, cluster, profile};
-use shared::program::{Level, Program};
-use shared::wire::session::{Claim, ClientFrame, Hello, Profile, RelayFrame};
+use node::program::{Level, Program};
+use node::wire::session::{Claim, ClientFrame, Hello, Profile, RelayFrame};
 use std::time::Duration;
 use testkit::Browser;
 

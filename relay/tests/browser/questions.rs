@@ -1,8 +1,8 @@
 //! Somebody asks the texts on the page, and sends the others a link to the answer.
 
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
 use serde_json::json;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Invitation, Permission};
 use testkit::cluster::PATIENCE;
 use testkit::{Browser, Cluster, Http, Tab, TestRelay};
 

@@ -3,10 +3,10 @@
 //! `cargo xtask upgrade-test` builds the earlier release and runs this.
 
 use crate::clients::Clients;
+use base::rng::Rng;
 use linearizability::Operation;
+use node::program::Level;
 use serde_json::{Value, json};
-use shared::program::Level;
-use shared::rng::Rng;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};

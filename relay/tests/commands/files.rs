@@ -1,8 +1,8 @@
 //! Files as people have them: read to the same words on the command line, over HTTP, and on the cluster.
 
 use crate::everyday::{self, PAGE, PICTURE, RUSSIAN, in_windows_1251};
+use node::program::Level;
 use serde_json::{Value, json};
-use shared::program::Level;
 use testkit::archive::pack;
 use testkit::{TestRelay, wordraft};
 

@@ -1,7 +1,7 @@
 //! Links that give less than the room's own, made and used on the command line.
 
+use node::program::Level;
 use serde_json::Value;
-use shared::program::Level;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};

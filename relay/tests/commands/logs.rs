@@ -2,8 +2,8 @@
 
 #![cfg(unix)]
 
+use node::wire::identity::RoomToken;
 use serde_json::Value;
-use shared::wire::identity::RoomToken;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,7 +1,7 @@
 //! `wordraft words`, `find`, `collocates`, `dispersion` and `variety`: files here and texts on a cluster give the same answers.
 
+use node::program::Level;
 use serde_json::{Value, json};
-use shared::program::Level;
 use std::path::Path;
 use testkit::{Finished, TestRelay, wordraft};
 

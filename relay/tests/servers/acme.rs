@@ -2,9 +2,9 @@
 
 use crate::pebble::Pebble;
 use crate::place::{NAME, free_port};
+use node::wire::identity::RoomToken;
 use reqwest::tls::TlsInfo;
 use reqwest::{Client, StatusCode, header, redirect};
-use shared::wire::identity::RoomToken;
 use std::path::PathBuf;
 use std::process::Command;
 use tempfile::TempDir;

@@ -1,22 +1,22 @@
 //! A count that is cancelled occupies nobody any more, however long its tasks are.
 
+use base::ids::{DocumentId, Hash, JobId, RoomName};
+use base::time::Time;
 use bytes::Bytes;
+use node::api::{Reply, Request};
+use node::compute::{self, Blocks, Function, TaskOutput};
+use node::state_machine::{JobKind, JobOptions, JobState, Retention};
+use node::{BlockName, ComputeError, NodeConfig};
 use relay::driver::{
     ComputePool, DataDirectory, Launch, NodeHandle, RelayAddress, RunTask, Way, cores, launch,
 };
-use shared::ids::{DocumentId, Hash, JobId, RoomName};
-use shared::node::api::{Reply, Request};
-use shared::node::compute::{self, Blocks, Function, TaskOutput};
-use shared::node::{BlockName, ComputeError, NodeConfig};
-use shared::state_machine::{JobKind, JobOptions, JobState, Retention};
-use shared::time::Time;
-use shared::words::Mode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use testkit::cluster::PATIENCE;
 use testkit::{TestRelay, until};
+use words::Mode;
 
 /// `ROUNDS=100 cargo test -p wordraft --test servers cancel:: -- --nocapture` prints how long it takes until all members are free.
 fn rounds() -> usize {

@@ -1,18 +1,18 @@
 //! Whole clusters: hosted nodes and nodes over sockets, with real files.
 
 use crate::kit::{self, PATIENCE, TestRelay};
+use base::ids::{DocumentId, Hash, JobId};
+use base::rng::Rng;
+use node::NodeConfig;
+use node::api::{ClusterView, Event, Reply, Request, RoleView};
+use node::state_machine::{JobKind, JobOptions, JobResult, JobState, Retention};
+use node::wire::session::Profile;
 use relay::driver::{NodeHandle, NodeOptions, RelayAddress, start_node};
-use shared::ids::{DocumentId, Hash, JobId};
-use shared::node::NodeConfig;
-use shared::node::api::{ClusterView, Event, Reply, Request, RoleView};
-use shared::rng::Rng;
-use shared::state_machine::{JobKind, JobOptions, JobResult, JobState, Retention};
-use shared::wire::session::Profile;
-use shared::words::{Chunker, Mode};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::timeout;
+use words::{Chunker, Mode};
 
 async fn join(relay: RelayAddress, directory: &Path) -> NodeHandle {
     let options = NodeOptions {

@@ -1,7 +1,7 @@
 //! Counts of which a member is lost in the middle, whoever it is and however it goes.
 
+use base::rng::Rng;
 use serde_json::{Value, json};
-use shared::rng::Rng;
 use std::time::{Duration, Instant};
 use testkit::{Browser, Cluster, Tab, TestNode, TestRelay, Text};
 

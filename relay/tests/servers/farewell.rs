@@ -2,12 +2,12 @@
 
 use crate::kit::{PATIENCE, TestRelay};
 use crate::peer::{Peer, Read, profile};
+use base::ids::RoomName;
 use futures_util::StreamExt as _;
+use node::NodeConfig;
+use node::program::Level;
+use node::wire::session::{ClientFrame, Kind, Profile, RelayFrame};
 use relay::driver::{NodeOptions, RelayAddress, start_node};
-use shared::ids::RoomName;
-use shared::node::NodeConfig;
-use shared::program::Level;
-use shared::wire::session::{ClientFrame, Kind, Profile, RelayFrame};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio::time::timeout;

@@ -1,8 +1,8 @@
 //! Members that joined by invitation come and go as they like, and the cluster does not depend on them.
 
 use futures_util::future::join_all;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Invitation, Permission};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use testkit::cli::wordraft_binary;

@@ -1,9 +1,9 @@
 //! Keys over HTTP and on the command line, with real processes.
 
+use base::limits;
 use reqwest::Method;
 use reqwest::header::{ETAG, IF_MATCH, IF_NONE_MATCH};
 use serde_json::Value;
-use shared::limits;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use testkit::cluster::{PATIENCE, members};

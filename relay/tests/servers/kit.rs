@@ -1,9 +1,9 @@
 //! A relay on a free port.
 
+use base::ids::RoomName;
+use node::NodeConfig;
 use relay::driver::RelayAddress;
 use relay::host::{self, RelayOptions, RunningRelay};
-use shared::ids::RoomName;
-use shared::node::NodeConfig;
 use std::path::Path;
 use std::time::Duration;
 

@@ -1,11 +1,11 @@
 //! Members that count wrong on purpose, each a process of its own: where several members count each part, nothing of it
 //! gets into a result, and the liars are named.
 
+use base::ids::RoomName;
+use node::NodeConfig;
+use node::compute::faulty::FaultyCounter;
 use relay::driver::{ComputePool, DataDirectory, Launch, RelayAddress, Way, launch};
 use serde_json::Value;
-use shared::ids::RoomName;
-use shared::node::NodeConfig;
-use shared::node::compute::faulty::FaultyCounter;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;

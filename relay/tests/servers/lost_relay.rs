@@ -1,11 +1,11 @@
 //! The relay's process or machine goes, and the other members go on.
 
 use crate::kit::{self, PATIENCE, TestRelay};
+use node::NodeConfig;
+use node::api::{ClusterView, Consistency, Event, Reply, Request, What};
+use node::state_machine::KeyChange;
 use relay::driver::{NodeHandle, NodeOptions, RelayAddress, start_node};
 use relay::host;
-use shared::node::NodeConfig;
-use shared::node::api::{ClusterView, Consistency, Event, Reply, Request, What};
-use shared::state_machine::KeyChange;
 use std::path::Path;
 use tempfile::TempDir;
 use testkit::{Http, until};

@@ -1,10 +1,10 @@
 //! Clients of memcached, against the nodes of a relay.
 
+use base::ids::RoomName;
+use node::NodeConfig;
+use node::api::{Consistency, KeyQuery};
+use node::state_machine::Condition;
 use relay::host::{self, RelayOptions, RunningRelay};
-use shared::ids::RoomName;
-use shared::node::NodeConfig;
-use shared::node::api::{Consistency, KeyQuery};
-use shared::state_machine::Condition;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tempfile::TempDir;

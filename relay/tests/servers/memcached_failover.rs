@@ -1,7 +1,7 @@
 //! Clients of memcached count and swap while one leader after the other is killed: is what they are told one history?
 
+use base::rng::Rng;
 use linearizability::{Answer, Condition, Operation, Request, check};
-use shared::rng::Rng;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,13 +1,13 @@
 //! Peers that speak the relay's protocol by hand.
 
 use crate::kit::{PATIENCE, TestRelay};
+use base::ids::{ClusterId, RoomName};
 use futures_util::{SinkExt as _, StreamExt as _};
-use shared::ids::{ClusterId, RoomName};
-use shared::wire::SESSION_VERSION;
-use shared::wire::identity::{Identity, RoomToken};
-use shared::wire::invitation::Credential;
-use shared::wire::pieces::{Arrived, Joiner};
-use shared::wire::session::{Claim, ClientFrame, Hello, Kind, Profile, RelayFrame, Welcome};
+use node::wire::SESSION_VERSION;
+use node::wire::identity::{Identity, RoomToken};
+use node::wire::invitation::Credential;
+use node::wire::pieces::{Arrived, Joiner};
+use node::wire::session::{Claim, ClientFrame, Hello, Kind, Profile, RelayFrame, Welcome};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;

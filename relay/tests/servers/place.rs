@@ -1,8 +1,8 @@
 //! Where a test puts a server that has TLS.
 
+use node::wire::fragment::Fingerprint;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use sha2::{Digest as _, Sha256};
-use shared::wire::fragment::Fingerprint;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 

@@ -2,7 +2,7 @@
 
 use crate::kit::TestRelay;
 use crate::peer::{Peer, Read};
-use shared::wire::session::{ClientFrame, Kind, Presence, Profile, RelayFrame};
+use node::wire::session::{ClientFrame, Kind, Presence, Profile, RelayFrame};
 
 #[tokio::test]
 async fn others_see_where_a_server_connects_from_and_never_where_a_tab_does() {

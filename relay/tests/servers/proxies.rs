@@ -3,19 +3,19 @@
 use crate::kit::{PATIENCE, TestRelay};
 use crate::place::{NAME, Place};
 use crate::proxy::{self, Host, Kind, Proxy};
+use base::ids::RoomName;
+use base::time::Time;
 use futures_util::StreamExt as _;
+use node::compute::{self, Blocks, Function, TaskOutput};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::Credential;
+use node::wire::session::Refusal;
+use node::{BlockName, ComputeError, NodeConfig};
 use relay::driver::{
     ComputePool, DataDirectory, Launch, NodeEnd, NodeHandle, RelayAddress, RunTask, Way, launch,
 };
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
-use shared::ids::RoomName;
-use shared::node::compute::{self, Blocks, Function, TaskOutput};
-use shared::node::{BlockName, ComputeError, NodeConfig};
-use shared::time::Time;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::Credential;
-use shared::wire::session::Refusal;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};

@@ -1,7 +1,7 @@
 //! Results of counts on a small store: they make way for new ones, and go with their texts.
 
+use node::program::Level;
 use serde_json::{Value, json};
-use shared::program::Level;
 use testkit::{Cluster, TestRelay, wordraft};
 
 /// No word comes twice, so the table of a count is about as long as its texts.

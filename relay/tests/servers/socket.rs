@@ -2,19 +2,17 @@
 
 use crate::kit::{self, TestRelay};
 use crate::peer::{self, Peer, Read, cluster, profile};
+use base::limits;
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
+use node::program::{Level, Program};
+use node::wire::SESSION_VERSION;
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Credential, Invitation, Permission};
+use node::wire::minute::Minute;
+use node::wire::pieces::{Cut, Lane, SIGN_OF_LIFE};
+use node::wire::session::{Claim, Class, ClientFrame, Frame, Hello, Presence, Profile, Refusal, RelayFrame};
 use relay::socket::CLOSE_REFUSED;
-use shared::limits;
-use shared::program::{Level, Program};
-use shared::wire::SESSION_VERSION;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Credential, Invitation, Permission};
-use shared::wire::minute::Minute;
-use shared::wire::pieces::{Cut, Lane, SIGN_OF_LIFE};
-use shared::wire::session::{
-    Claim, Class, ClientFrame, Frame, Hello, Presence, Profile, Refusal, RelayFrame,
-};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 use tokio_tungstenite::tungstenite::{Error as SocketError, Message};

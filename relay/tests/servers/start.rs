@@ -1,16 +1,16 @@
 //! What keeps a relay or a node from starting, in words that help.
 
 use crate::kit::{self, TestRelay, options};
+use base::ids::RoomName;
+use node::NodeConfig;
+use node::api::{Reply, Request, RoleView};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::Credential;
+use node::wire::session::Refusal;
 use relay::driver::{
     Connection, DataError, NodeEnd, NodeHandle, NodeOptions, RelayAddress, StartError, start_node,
 };
 use relay::host::{self, HostError};
-use shared::ids::RoomName;
-use shared::node::NodeConfig;
-use shared::node::api::{Reply, Request, RoleView};
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::Credential;
-use shared::wire::session::Refusal;
 use testkit::until;
 
 fn node_options(relay: RelayAddress, directory: &std::path::Path) -> NodeOptions {

@@ -1,11 +1,11 @@
 //! Texts on real disks: servers that are killed while texts come in, disks that are full, and bytes that turn into others.
 
+use base::ids::{Hash, RoomName};
+use node::NodeConfig;
+use node::api::{Reply, Request};
 use relay::driver::{NodeOptions, RelayAddress, start_node};
 use reqwest::Method;
 use serde_json::Value;
-use shared::ids::{Hash, RoomName};
-use shared::node::NodeConfig;
-use shared::node::api::{Reply, Request};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
@@ -142,7 +142,7 @@ async fn assert_no_orphan_is_left(relay: &TestRelay, mut servers: Vec<Server>) {
             threads: Some(1),
             record: None,
             voter: true,
-            config: NodeConfig { orphan_age: shared::time::Duration::from_secs(2), ..NodeConfig::default() },
+            config: NodeConfig { orphan_age: base::time::Duration::from_secs(2), ..NodeConfig::default() },
         };
         nodes.push(start_node(options).await.expect("a node on the same disk"));
     }

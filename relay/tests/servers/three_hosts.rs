@@ -1,6 +1,6 @@
 //! Five servers on three hosts, of which the relay's has three: whichever host is lost, the others go on.
 
-use shared::wire::identity::RoomToken;
+use node::wire::identity::RoomToken;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::Command;

@@ -1,12 +1,12 @@
 //! A relay with TLS: who trusts it, and what those find who come without.
 
 use crate::kit::{PATIENCE, TestRelay};
+use node::NodeConfig;
+use node::wire::fragment::{Fingerprint, Fragment};
 use relay::driver::{Connection, NodeHandle, NodeOptions, RelayAddress, start_node};
 use relay::tls::{Source, trust};
 use reqwest::{Client, StatusCode, header, redirect};
 use sha2::{Digest as _, Sha256};
-use shared::node::NodeConfig;
-use shared::wire::fragment::{Fingerprint, Fragment};
 use std::path::Path;
 use tokio::time::timeout;
 

@@ -1,6 +1,6 @@
 //! A worker that counts texts of languages without spaces between words, too: several times as large.
 
 fn main() {
-    shared::words::load_dictionaries();
+    words::load_dictionaries();
     web_peer::counter::run();
 }

@@ -6,11 +6,11 @@ use super::{
     Attachment, CallId, Connection, SelfView, Start, StorageView, ToPage, ToWorker, UploadOptions,
     UploadProgress, in_pieces,
 };
+use base::ids::DocumentId;
+use base::limits;
 use futures_channel::oneshot;
 use gloo_timers::callback::Timeout;
-use shared::ids::DocumentId;
-use shared::limits;
-use shared::node::api::{Event, Reply, Request, RequestError};
+use node::api::{Event, Reply, Request, RequestError};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::Future;

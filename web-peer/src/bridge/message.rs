@@ -1,8 +1,8 @@
 //! Messages as JavaScript values.
 
+use base::codec::{self, DecodeError};
 use js_sys::{Array, Uint8Array};
 use serde::{Serialize, de::DeserializeOwned};
-use shared::codec::{self, DecodeError};
 use wasm_bindgen::prelude::*;
 use web_sys::Blob;
 

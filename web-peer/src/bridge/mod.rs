@@ -14,12 +14,12 @@ pub use client::{Client, ClientError, Notice};
 pub use message::{Attachment, READY, fits, from_value, post, post_with};
 pub use pieces::in_pieces;
 
+use base::ids::{DocumentId, NodeId, RoomName};
+use base::time::Duration;
+use node::api::{Event, Reply, Request, RequestError};
+use node::state_machine::{Origin, Retention};
+use node::wire::invitation::Credential;
 use serde::{Deserialize, Serialize};
-use shared::ids::{DocumentId, NodeId, RoomName};
-use shared::node::api::{Event, Reply, Request, RequestError};
-use shared::state_machine::{Origin, Retention};
-use shared::time::Duration;
-use shared::wire::invitation::Credential;
 
 /// Where workers keep everything, in the origin's private file system.
 pub const FOLDER: &str = "wordraft";

@@ -1,7 +1,7 @@
 //! What is too much for one message, or for one input of the node.
 
+use base::codec;
 use serde::Serialize;
-use shared::codec;
 
 /// In their order. What has more than `bytes_max` bytes is a piece by itself.
 pub fn in_pieces<T: Serialize>(all: Vec<T>, count_max: usize, bytes_max: usize) -> Vec<Vec<T>> {

@@ -1,11 +1,11 @@
 //! What the page does with too much, and with a node that is gone.
 
 use super::{CallId, Client, Notice, Start, ToWorker, UploadOptions, fits, in_pieces};
+use base::limits;
 use bytes::Bytes;
 use futures_channel::oneshot;
-use shared::limits;
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::{KeyChange, Retention};
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::{KeyChange, Retention};
 use std::cell::Cell;
 use wasm_bindgen_test::wasm_bindgen_test;
 use web_sys::Blob;

@@ -7,9 +7,9 @@ use super::model::Model;
 use super::place::{self, Place};
 use super::text;
 use crate::bridge::StorageView;
-use shared::node::api::{BlockedView, ClusterView, MemberView, RoleView};
-use shared::state_machine::Quarantine;
-use shared::wire::invitation::Permission;
+use node::api::{BlockedView, ClusterView, MemberView, RoleView};
+use node::state_machine::Quarantine;
+use node::wire::invitation::Permission;
 use std::rc::Rc;
 use yew::prelude::*;
 

@@ -5,10 +5,10 @@
 
 use super::controller::Controller;
 use super::model::{Action, Deletion};
+use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
-use shared::ids::DocumentId;
-use shared::node::api::{ErrorCode, Request};
-use shared::state_machine::Document;
+use node::api::{ErrorCode, Request};
+use node::state_machine::Document;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use web_sys::HtmlElement;

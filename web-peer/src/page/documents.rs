@@ -6,10 +6,10 @@ use super::describe::Describe;
 use super::format::{bytes, plural};
 use super::model::Model;
 use super::{place, text};
-use shared::state_machine::Document;
-use shared::wire::invitation::Permission;
-use shared::words::Mode;
+use node::state_machine::Document;
+use node::wire::invitation::Permission;
 use std::rc::Rc;
+use words::Mode;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -1,7 +1,7 @@
 //! What people have said about texts, and of which texts it is true.
 
-use shared::ids::DocumentId;
-use shared::state_machine::{Document, TextFields};
+use base::ids::DocumentId;
+use node::state_machine::{Document, TextFields};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
@@ -128,7 +128,7 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::time::Time;
+    use base::time::Time;
     use wasm_bindgen_test::wasm_bindgen_test;
 
     fn text(id: u8, name: &str) -> Rc<Document> {

@@ -1,6 +1,6 @@
 //! Numbers, sizes and times as people read them.
 
-use shared::time::Time;
+use base::time::Time;
 
 /// `1234567` as `1,234,567`.
 pub fn count(number: u64) -> String {

@@ -8,8 +8,8 @@ use super::model::{Model, Problem, Upload};
 use super::reading::BroughtFile;
 use super::rules::{Rules, use_mode};
 use super::text;
-use shared::words::sample::{Sample, SampleOptions};
 use web_sys::{Blob, DragEvent, HtmlInputElement, HtmlTextAreaElement};
+use words::sample::{Sample, SampleOptions};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 

@@ -3,11 +3,11 @@
 use super::copyable::Copyable;
 use super::place::{Address, LinksOfRelay, Place};
 use super::{qr, text};
-use shared::time::{Duration, Time};
-use shared::wire::fragment::Pass;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Invitation, Permission};
-use shared::wire::minute::Minute;
+use base::time::{Duration, Time};
+use node::wire::fragment::Pass;
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
+use node::wire::minute::Minute;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

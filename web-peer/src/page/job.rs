@@ -5,9 +5,9 @@ use super::format::{bytes, percent, plural, time_left};
 use super::model::Model;
 use super::result::ResultView;
 use super::text;
-use shared::ids::JobId;
-use shared::state_machine::{Job, JobState};
-use shared::wire::peer::{JobProgress, WorkerProgress};
+use base::ids::JobId;
+use node::state_machine::{Job, JobState};
+use node::wire::peer::{JobProgress, WorkerProgress};
 use std::rc::Rc;
 use yew::prelude::*;
 

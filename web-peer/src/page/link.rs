@@ -3,8 +3,8 @@
 
 use super::kept;
 use super::place::{Place, reload, session};
-use shared::ids::{Hash, RoomName};
-use shared::wire::fragment::{Fragment, Pass, split_question};
+use base::ids::{Hash, RoomName};
+use node::wire::fragment::{Fragment, Pass, split_question};
 use std::cell::RefCell;
 use wasm_bindgen::JsValue;
 use web_sys::{Url, window};

@@ -1,7 +1,7 @@
 //! The lists of texts and counts that the page loads, merged with the events that arrive before the answer.
 
-use shared::ids::{DocumentId, JobId};
-use shared::node::api::Event;
+use base::ids::{DocumentId, JobId};
+use node::api::Event;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What events have changed since the lists were requested: of these, a list may show an earlier state.
@@ -49,8 +49,8 @@ mod tests {
     use super::super::model::{Action, Model};
     use super::*;
     use crate::bridge::Notice;
-    use shared::state_machine::Document;
-    use shared::time::Time;
+    use base::time::Time;
+    use node::state_machine::Document;
     use std::rc::Rc;
     use wasm_bindgen_test::wasm_bindgen_test;
     use yew::Reducible as _;

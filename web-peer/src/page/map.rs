@@ -1,8 +1,8 @@
 //! The cluster as a drawing: members on a circle around the relay.
 
-use shared::ids::NodeId;
-use shared::node::api::{ClusterView, MemberView, RoleView};
-use shared::wire::session::Kind;
+use base::ids::NodeId;
+use node::api::{ClusterView, MemberView, RoleView};
+use node::wire::session::Kind;
 use std::f64::consts::TAU;
 use std::rc::Rc;
 use yew::prelude::*;

@@ -5,14 +5,14 @@ use super::lists::{Changed, merge};
 use super::reading::BroughtFile;
 use crate::bridge::{Connection, Notice, SelfView, StorageView, UploadProgress};
 use crate::files::TextsOfJob;
-use shared::ids::{DocumentId, JobId, NodeId};
-use shared::node::api::{ClusterView, Event, Happening, MemberView};
-use shared::state_machine::{Document, Job, JobKind, JobState};
-use shared::wire::peer::JobProgress;
-use shared::words::Mode;
+use base::ids::{DocumentId, JobId, NodeId};
+use node::api::{ClusterView, Event, Happening, MemberView};
+use node::state_machine::{Document, Job, JobKind, JobState};
+use node::wire::peer::JobProgress;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
+use words::Mode;
 use yew::Reducible;
 
 /// Lines of the time line that the page keeps.

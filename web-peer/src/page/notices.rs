@@ -5,8 +5,8 @@ use super::place::Place;
 use super::{format, text};
 use crate::bridge::Connection;
 use gloo_timers::callback::Timeout;
-use shared::node::api::{ClusterView, TroubleCode};
-use shared::wire::session::Kind;
+use node::api::{ClusterView, TroubleCode};
+use node::wire::session::Kind;
 use std::rc::Rc;
 use yew::prelude::*;
 

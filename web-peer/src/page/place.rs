@@ -2,12 +2,12 @@
 
 use super::link;
 use crate::bridge::FormerSlot;
+use base::ids::{NodeId, RoomName};
 use js_sys::{Array, Reflect};
-use shared::ids::{NodeId, RoomName};
-use shared::node::friendly_name;
-use shared::wire::fragment::{Fingerprint, Fragment, Pass};
-use shared::wire::host::is_loopback;
-use shared::wire::invitation::{Credential, Invitation, Permission};
+use node::friendly_name;
+use node::wire::fragment::{Fingerprint, Fragment, Pass};
+use node::wire::host::is_loopback;
+use node::wire::invitation::{Credential, Invitation, Permission};
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortSignal, Headers, RequestInit, Response, window};

@@ -6,7 +6,7 @@ use crate::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use js_sys::Uint8Array;
-use shared::state_machine::Origin;
+use node::state_machine::Origin;
 use texts::{HEAD_BYTES, Kind, WINDOW_BYTES};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;

@@ -7,11 +7,11 @@ use super::hiding::{Hidden, Hiding, use_hidden};
 use super::top::{SHOWN, Top, Wanted, use_top, use_typed};
 use super::{place, text};
 use crate::files::TextsOfJob;
-use shared::ids::JobId;
-use shared::state_machine::{Job, JobResult};
-use shared::words::Totals;
+use base::ids::JobId;
+use node::state_machine::{Job, JobResult};
 use std::rc::Rc;
 use tables::Form;
+use words::Totals;
 use yew::prelude::*;
 
 /// Texts in the list on the page; `wordraft jobs show` has all.

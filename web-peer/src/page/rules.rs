@@ -2,8 +2,8 @@
 
 use super::ask::mode_of_address;
 use super::place;
-use shared::words::{Mode, WordOptions};
 use web_sys::HtmlSelectElement;
+use words::{Mode, WordOptions};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

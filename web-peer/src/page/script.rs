@@ -3,11 +3,11 @@
 
 use super::controller::describe;
 use crate::bridge::Client;
+use base::limits;
 use bytes::Bytes;
 use js_sys::{Array, Error, Function, JsString, Object, Promise, Reflect, Uint8Array};
-use shared::limits;
-use shared::node::api::{Consistency, ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::{Key, KeyChange, Rejection};
+use node::api::{Consistency, ErrorCode, Reply, Request, RequestError};
+use node::state_machine::{Key, KeyChange, Rejection};
 use std::future::Future;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::future_to_promise;

@@ -4,13 +4,13 @@ use super::controller::Controller;
 use super::reading::Files;
 use crate::bridge::Attachment;
 use crate::files::{FromFiles, TextsOfJob, ToFiles};
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::{Job, JobResult, JobState};
-use shared::words::{CSV_HEADER, Entry, put_csv_line};
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::{Job, JobResult, JobState};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use tables::Form;
 use web_sys::{Blob, BlobPropertyBag};
+use words::{CSV_HEADER, Entry, put_csv_line};
 
 /// Lines of one count that are held in the page's own memory.
 const LINES_BYTES: usize = 64 << 10;

@@ -6,13 +6,13 @@ use super::format::{bytes, count, figure, plural, seconds};
 use super::model::Model;
 use super::place::{self, Place};
 use crate::bridge::{Connection, StoragePlace, StorageView};
-use shared::node::api::trouble::NOTHING_SURVIVES;
-use shared::node::api::{ClusterView, IncompleteView, MemberView, RoleView};
-use shared::node::{NoVote, Standing};
-use shared::state_machine::{DeletedResult, Deletion, Job, JobState, TextFields};
-use shared::wire::fragment::Pass;
-use shared::wire::peer::{JobProgress, Stage};
-use shared::words::Mode;
+use node::api::trouble::NOTHING_SURVIVES;
+use node::api::{ClusterView, IncompleteView, MemberView, RoleView};
+use node::state_machine::{DeletedResult, Deletion, Job, JobState, TextFields};
+use node::wire::fragment::Pass;
+use node::wire::peer::{JobProgress, Stage};
+use node::{NoVote, Standing};
+use words::Mode;
 
 pub fn connection(model: &Model) -> String {
     match &model.connection {

@@ -1,7 +1,7 @@
 //! A list of texts to tick.
 
-use shared::ids::DocumentId;
-use shared::state_machine::Document;
+use base::ids::DocumentId;
+use node::state_machine::Document;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;

@@ -2,9 +2,9 @@
 
 use super::format::{self, bytes, count, plural, seconds};
 use super::model::Model;
-use shared::node::api::What;
-use shared::state_machine::MemberPolicy;
-use shared::wire::session::Kind;
+use node::api::What;
+use node::state_machine::MemberPolicy;
+use node::wire::session::Kind;
 use yew::prelude::*;
 
 /// Lines on show; the rest is behind a button.

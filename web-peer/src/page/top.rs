@@ -3,12 +3,12 @@
 use super::answer::{parameters, use_latest};
 use super::chart::Bar;
 use super::hiding::Hidden;
+use base::ids::JobId;
 use gloo_timers::future::TimeoutFuture;
+use node::state_machine::JobResult;
 use serde::Deserialize;
-use shared::ids::JobId;
-use shared::state_machine::JobResult;
-use shared::words::SummaryWord;
 use web_sys::HtmlInputElement;
+use words::SummaryWord;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 

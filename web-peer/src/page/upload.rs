@@ -6,14 +6,14 @@ use super::place;
 use super::reading::{BroughtFile, ReadText, Reading};
 use crate::bridge::{Client, UploadOptions};
 use crate::files::RefusedFile;
+use base::ids::{DocumentId, JobId};
+use base::limits;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
-use shared::ids::{DocumentId, JobId};
-use shared::limits;
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::Retention;
-use shared::words::Mode;
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::Retention;
 use std::collections::BTreeMap;
+use words::Mode;
 use yew::platform::spawn_local;
 
 /// Texts on their way at a time.

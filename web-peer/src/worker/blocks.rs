@@ -1,11 +1,11 @@
 //! Work on the store of blocks, a piece per turn of the event loop: a megabyte on its way to the disk must not make a vote
 //! wait. Reading a counter's inputs and storing its outputs is such work as well, and keeps its place in the queue.
 
+use base::limits;
 use bytes::Bytes;
-use shared::limits;
-use shared::node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, TaskOutput};
-use shared::storage::BlockStore;
-use shared::wire::peer::Ticket;
+use node::storage::BlockStore;
+use node::wire::peer::Ticket;
+use node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, TaskOutput};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Bytes that are written with one sync: small blocks share one, a chunk has its own. The node stands still meanwhile, some

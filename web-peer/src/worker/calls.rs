@@ -2,11 +2,11 @@
 
 use super::tell_page;
 use crate::bridge::{CallId, ToPage, fits};
+use base::codec;
+use base::limits;
 use futures_channel::oneshot;
-use shared::codec;
-use shared::limits;
-use shared::node::RequestId;
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
+use node::RequestId;
+use node::api::{ErrorCode, Reply, Request, RequestError};
 use std::collections::BTreeMap;
 
 /// As many answers as may be waited for fit into one message if none is larger. Those to changes are not.

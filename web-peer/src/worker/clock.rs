@@ -1,9 +1,9 @@
 //! Time for the node, and turns for everybody else.
 
+use base::limits;
+use base::time::{Duration, Time};
 use gloo_timers::callback::Timeout;
-use shared::limits;
-use shared::node::Deadline;
-use shared::time::{Duration, Time};
+use node::Deadline;
 use wasm_bindgen::prelude::*;
 use web_sys::{MessageChannel, Performance, WorkerGlobalScope};
 

@@ -11,16 +11,16 @@ use super::tell_page;
 use super::transport::{Link, LinkOutcome};
 use super::upload::Upload;
 use crate::bridge::{Attachment, CallId, SelfView, StoragePlace, StorageView, ToPage, ToWorker, in_pieces};
+use base::ids::ClusterId;
+use base::limits;
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
-use shared::ids::ClusterId;
-use shared::limits;
-use shared::node::api::{Event, Request};
-use shared::node::{
+use node::api::{Event, Request};
+use node::storage::{BlockStore, LogStore, StorageError};
+use node::wire::session::{ClientFrame, Profile, RelayFrame};
+use node::{
     Deadline, Input, Node, Outgoing, Persist, PersistOp, PersistSequence, Ready, RelayNotice, RequestId,
 };
-use shared::storage::{BlockStore, LogStore, StorageError};
-use shared::wire::session::{ClientFrame, Profile, RelayFrame};
 use std::collections::BTreeMap;
 use wasm_bindgen::JsValue;
 

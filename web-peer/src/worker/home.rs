@@ -4,13 +4,12 @@ use super::clock::scope;
 use super::slots::{Directory, Slot, browser_domain, take_slot};
 use super::storage::{BlockFiles, Inventory, OpfsFile};
 use crate::bridge::{Start, StoragePlace};
+use base::ids::ClusterId;
+use base::limits;
+use node::storage::{BlockStore, LogStore, StorageError};
+use node::wire::identity::Identity;
+use node::{Stored, friendly_name};
 use redb::backends::InMemoryBackend;
-use shared::ids::ClusterId;
-use shared::limits;
-use shared::node::{Stored, friendly_name};
-use shared::raft;
-use shared::storage::{BlockStore, LogStore, StorageError};
-use shared::wire::identity::Identity;
 use std::io;
 use std::ops::Range;
 
@@ -221,7 +220,7 @@ pub fn is_name(name: &str) -> bool {
 
 /// A domain need not be secret, only different elsewhere; the seed itself must stay here, so it is hashed.
 fn first_bytes(seed: &[u8; 32]) -> [u8; 8] {
-    let hash = shared::ids::Hash::of(seed);
+    let hash = base::ids::Hash::of(seed);
     let mut bytes = [0; 8];
     bytes.copy_from_slice(&hash.as_bytes()[..8]);
     bytes

@@ -1,4 +1,4 @@
-//! The driver in a tab: carries out what a [`Node`](shared::node::Node) asks for, with OPFS, workers, timers and a WebSocket.
+//! The driver in a tab: carries out what a [`Node`](node::Node) asks for, with OPFS, workers, timers and a WebSocket.
 //!
 //! It decides nothing. Its parts mirror those of the native driver and of the simulator: `transport`, `storage`, `clock`,
 //! `counting`.
@@ -24,19 +24,19 @@ use crate::bridge::{
     Attachment, FormerSlot, READY, SelfView, Start, StoragePlace, ToPage, ToWorker, from_value, post,
 };
 use crate::failure::report_panics;
+use base::ids::ClusterId;
+use base::rng::Rng;
+use base::time::Duration;
 use clock::{Clock, scope};
 use counting::{Pool, pool_size};
 use driver::{Driver, End, Parts};
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
 use home::Home;
-use shared::ids::ClusterId;
-use shared::node::NodeConfig;
-use shared::recording::Start as NodeStart;
-use shared::rng::Rng;
-use shared::time::Duration;
-use shared::wire::invitation::{Credential, Permission};
-use shared::wire::session::{Eligibility, Kind, Profile};
+use node::NodeConfig;
+use node::recording::Start as NodeStart;
+use node::wire::invitation::{Credential, Permission};
+use node::wire::session::{Eligibility, Kind, Profile};
 use signal::{Signal, Signals};
 use slots::SLOTS_MAX;
 use std::ops::Range;

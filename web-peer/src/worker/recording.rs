@@ -5,11 +5,11 @@
 
 use super::clock::scope;
 use crate::bridge::{Attachment, ToPage, post_with};
+use base::limits;
+use base::time::Time;
 use js_sys::{Array, Uint8Array};
-use shared::limits;
-use shared::node::{Input, Ready};
-use shared::recording::{End, Recorder, Start, StartError};
-use shared::time::Time;
+use node::recording::{End, Recorder, Start, StartError};
+use node::{Input, Ready};
 use std::cell::RefCell;
 use web_sys::Blob;
 

@@ -4,7 +4,7 @@ use super::counting::CounterSignal;
 use super::transport::LinkSignal;
 use crate::bridge::{Attachment, CallId, ToPage, ToWorker};
 use futures_channel::{mpsc, oneshot};
-use shared::node::api::{Reply, Request, RequestError};
+use node::api::{Reply, Request, RequestError};
 
 pub enum Signal {
     Page(ToWorker, Attachment),

@@ -3,14 +3,14 @@
 use super::clock::after;
 use super::signal::{Signal, Signals};
 use super::transport::{LinkEvent, LinkSignal};
+use base::limits;
+use base::time::Duration;
 use gloo_timers::callback::Timeout;
-use shared::limits;
-use shared::time::Duration;
-use shared::wire::SESSION_VERSION;
-use shared::wire::cutter::Cutter;
-use shared::wire::outbox::{Offered, Outbox};
-use shared::wire::pieces::{Arrived, Joiner, PieceError};
-use shared::wire::session::{Class, ClientFrame};
+use node::wire::SESSION_VERSION;
+use node::wire::cutter::Cutter;
+use node::wire::outbox::{Offered, Outbox};
+use node::wire::pieces::{Arrived, Joiner, PieceError};
+use node::wire::session::{Class, ClientFrame};
 use wasm_bindgen::prelude::*;
 use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
@@ -170,9 +170,9 @@ fn reason_of(event: &CloseEvent) -> String {
 mod tests {
     use super::*;
     use crate::worker::signal;
+    use base::ids::NodeId;
     use bytes::Bytes;
-    use shared::ids::NodeId;
-    use shared::wire::session::Frame;
+    use node::wire::session::Frame;
     use wasm_bindgen_test::wasm_bindgen_test;
 
     /// A socket that keeps what it is given, and leaves it unsent until it is told otherwise.

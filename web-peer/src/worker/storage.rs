@@ -1,9 +1,9 @@
-//! Files of the browser's private file system (OPFS) as disks for `shared::storage`.
+//! Files of the browser's private file system (OPFS) as disks for `node::storage`.
 
 use crate::failure::text_of;
+use node::BlockName;
+use node::storage::{BlockStore, CopiedFile, StorageError};
 use redb::StorageBackend;
-use shared::node::BlockName;
-use shared::storage::{BlockStore, CopiedFile, StorageError};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;

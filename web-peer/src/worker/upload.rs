@@ -5,21 +5,21 @@ use super::slots::pause;
 use super::tell_page;
 use crate::bridge::{CallId, ToPage, UploadOptions, UploadProgress};
 use crate::failure::text_of;
+use base::ids::{DocumentId, Hash, UploadId};
+use base::limits;
+use base::time::Duration;
 use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
 use js_sys::Uint8Array;
-use shared::ids::{DocumentId, Hash, UploadId};
-use shared::limits;
-use shared::node::api::{ErrorCode, Reply, Request, RequestError};
-use shared::state_machine::Origin;
-use shared::time::Duration;
-use shared::words::Chunker;
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::Origin;
 use std::cell::Cell;
 use std::rc::Rc;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Blob;
+use words::Chunker;
 
 /// Read at once from a file.
 const SLICE_BYTES: u64 = 1 << 20;

@@ -3,7 +3,7 @@
 use super::clock::scope;
 use super::signal::{Signal, Signals, Usage};
 use super::slots::pause;
-use shared::time::Duration;
+use base::time::Duration;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::StorageEstimate;

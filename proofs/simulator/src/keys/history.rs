@@ -2,9 +2,9 @@
 
 use super::PASSING;
 use super::version_check::VersionCheck;
+use base::time::{Duration, Time};
 use linearizability::{Answer, Condition, Operation, Request, Unproven, Violation, check_within};
-use shared::state_machine::Version;
-use shared::time::{Duration, Time};
+use node::state_machine::Version;
 use std::collections::BTreeMap;
 
 /// Histories of one run take a few steps for each operation. One that takes many more is left without a verdict.

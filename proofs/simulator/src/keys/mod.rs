@@ -13,7 +13,7 @@ mod version_check;
 pub use clients::{Clients, Turn};
 pub use history::Judgement;
 
-use shared::state_machine::Key;
+use node::state_machine::Key;
 
 /// Few, so that clients get in each other's way.
 const KEYS: usize = 4;

@@ -1,7 +1,7 @@
 //! A version names one change for ever, and every put writes a value that no other writes: so whatever anybody is
 //! told, by whichever member, has to agree both ways. A change that is applied twice shows as a value with two versions.
 
-use shared::state_machine::{KeyEvent, KeyHappened, State, Version};
+use node::state_machine::{KeyEvent, KeyHappened, State, Version};
 use std::collections::BTreeMap;
 
 use super::{KEYS, key};
@@ -85,7 +85,7 @@ impl VersionCheck {
         }
         Some((0..KEYS).try_for_each(|number| {
             // What is over is there until the leader takes it out.
-            let entry = state.keys.with_prefix("", None, shared::time::Time::ZERO);
+            let entry = state.keys.with_prefix("", None, base::time::Time::ZERO);
             let mut entry = entry.filter(|(known, _)| **known == key(number));
             let there = match entry.next() {
                 Some((_, entry)) => Some((entry.version, self::number(&entry.value)?)),

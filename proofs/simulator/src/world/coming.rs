@@ -4,11 +4,11 @@ use super::{Due, World, recovery::blocks};
 use crate::disk::Disk;
 use crate::member::Member;
 use crate::network::Room;
-use shared::ids::{Hash, NodeId};
-use shared::program::Program;
-use shared::state_machine::JobState;
-use shared::time::Duration;
-use shared::wire::session::{Eligibility, Kind, Profile};
+use base::ids::{Hash, NodeId};
+use base::time::Duration;
+use node::program::Program;
+use node::state_machine::JobState;
+use node::wire::session::{Eligibility, Kind, Profile};
 
 impl World {
     pub(super) fn newcomer(&mut self, kind: Kind) {

@@ -4,12 +4,12 @@ use super::{Due, World};
 use crate::checker::Violation;
 use crate::keys::Turn;
 use crate::workload::Call;
-use shared::ids::NodeId;
-use shared::node::Input;
-use shared::program::{Level, Program};
-use shared::storage::StorageError;
-use shared::time::Duration;
-use shared::wire::session::{Peer, Presence, Profile};
+use base::ids::NodeId;
+use base::time::Duration;
+use node::Input;
+use node::program::{Level, Program};
+use node::storage::StorageError;
+use node::wire::session::{Peer, Presence, Profile};
 
 impl World {
     pub(super) fn happen(&mut self, due: Due) -> Result<(), Violation> {

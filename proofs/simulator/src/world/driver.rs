@@ -6,12 +6,12 @@ use crate::disk::Disk;
 use crate::keys::Clients;
 use crate::member::Member;
 use crate::targeted_crash::Footing;
+use base::ids::{Hash, NodeId};
+use base::time::{Duration, Time};
 use bytes::Bytes;
-use shared::ids::{Hash, NodeId};
-use shared::node::api::Event;
-use shared::node::compute::{self, Blocks};
-use shared::node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, ComputeTask, Input, Ready};
-use shared::time::{Duration, Time};
+use node::api::Event;
+use node::compute::{self, Blocks};
+use node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, ComputeTask, Input, Ready};
 use std::mem;
 
 impl World {

@@ -3,12 +3,12 @@
 
 use super::{Due, World};
 use crate::checker::Violation;
+use base::ids::NodeId;
+use base::time::Duration;
 use bytes::Bytes;
-use shared::ids::NodeId;
-use shared::node::Outgoing;
-use shared::time::Duration;
-use shared::wire::PEER_VERSION;
-use shared::wire::session::{Class, Frame, Kind, Peer, Presence, Profile};
+use node::Outgoing;
+use node::wire::PEER_VERSION;
+use node::wire::session::{Class, Frame, Kind, Peer, Presence, Profile};
 
 impl World {
     pub(super) fn foreign_comes(&mut self) {

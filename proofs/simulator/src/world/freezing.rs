@@ -2,10 +2,10 @@
 
 use super::{Due, Sleep, World};
 use crate::checker::Violation;
-use shared::ids::NodeId;
-use shared::limits;
-use shared::node::Input;
-use shared::time::Duration;
+use base::ids::NodeId;
+use base::limits;
+use base::time::Duration;
+use node::Input;
 
 impl World {
     /// A second freeze may make a sleep longer, never shorter.

@@ -1,9 +1,9 @@
 //! Members that joined by invitation: a class that comes together, and goes home together with its disks.
 
 use super::{Due, World};
-use shared::ids::NodeId;
-use shared::time::Duration;
-use shared::wire::session::{Eligibility, Kind};
+use base::ids::NodeId;
+use base::time::Duration;
+use node::wire::session::{Eligibility, Kind};
 
 impl World {
     /// They come to a room that somebody has founded, one class at a time.

@@ -5,10 +5,10 @@ use super::{Due, World};
 use crate::faults::Fault;
 use crate::member::Member;
 use crate::targeted_crash::Footing;
-use shared::ids::NodeId;
-use shared::node::{BlockName, Input};
-use shared::time::Duration;
-use shared::wire::session::{Kind, Presence};
+use base::ids::NodeId;
+use base::time::Duration;
+use node::wire::session::{Kind, Presence};
+use node::{BlockName, Input};
 
 /// More than this many members would only make runs slow.
 const MEMBERS_MAX: usize = 7;

@@ -3,9 +3,9 @@
 //! without this member has everything that this one had.
 
 use super::World;
-use shared::ids::NodeId;
-use shared::raft::{Entry, Index, Payload, Position, Stored};
-use shared::time::Duration;
+use base::ids::NodeId;
+use base::time::Duration;
+use raft::{Entry, Index, Payload, Position, Stored};
 
 impl World {
     pub(super) fn log_gets_old(&mut self, node: NodeId, down: Duration) {

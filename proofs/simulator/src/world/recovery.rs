@@ -3,13 +3,13 @@
 use super::{Due, World};
 use crate::checker::Violation;
 use crate::member::Member;
-use shared::ids::{Hash, NodeId};
-use shared::limits;
-use shared::node::{BlockName, Input};
-use shared::program::{Level, Program};
-use shared::raft::Membership;
-use shared::state_machine::{BlockRef, JobState, State};
-use shared::time::Duration;
+use base::ids::{Hash, NodeId};
+use base::limits;
+use base::time::Duration;
+use node::program::{Level, Program};
+use node::state_machine::{BlockRef, JobState, State};
+use node::{BlockName, Input};
+use raft::Membership;
 
 impl World {
     pub(super) fn end_trouble(&mut self) -> Result<(), Violation> {

@@ -2,11 +2,11 @@
 
 use super::{Due, World};
 use crate::network::Room;
-use shared::ids::NodeId;
-use shared::node::{Input, RelayNotice};
-use shared::program::Program;
-use shared::time::Duration;
-use shared::wire::session::{Claim, Peer, Presence, Welcome};
+use base::ids::NodeId;
+use base::time::Duration;
+use node::program::Program;
+use node::wire::session::{Claim, Peer, Presence, Welcome};
+use node::{Input, RelayNotice};
 
 /// From what the relay learns to whom it tells, a connection that opens or closes for one.
 const NEWS_DELAY: Duration = Duration::from_millis(1);

@@ -2,10 +2,10 @@
 
 use super::{Due, World};
 use crate::workload::Call;
-use shared::ids::NodeId;
-use shared::node::api::Request;
-use shared::node::{Input, RequestId};
-use shared::time::Duration;
+use base::ids::NodeId;
+use base::time::Duration;
+use node::api::Request;
+use node::{Input, RequestId};
 
 /// As servers do.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);

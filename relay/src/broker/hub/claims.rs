@@ -2,7 +2,7 @@
 //! would keep the room, and lock them out.
 
 use crate::broker::mailbox::lock;
-use shared::ids::RoomName;
+use base::ids::RoomName;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;

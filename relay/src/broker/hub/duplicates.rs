@@ -4,9 +4,9 @@
 use super::{Attachment, Hub};
 use crate::broker::mailbox::lock;
 use crate::broker::{Admitted, ConnectionId};
-use shared::ids::RoomName;
-use shared::limits;
-use shared::wire::session::Refusal;
+use base::ids::RoomName;
+use base::limits;
+use node::wire::session::Refusal;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use tokio::sync::oneshot;

@@ -1,7 +1,7 @@
 //! What is recorded, and when.
 
 use super::*;
-use shared::wire::session::{Claim, Kind, Profile};
+use node::wire::session::{Claim, Kind, Profile};
 
 fn admitted(number: u8, claim: Claim) -> Admitted {
     let profile = Profile::new("Ash", Kind::Server);

@@ -1,7 +1,7 @@
 //! Who goes on where most voters are gone for good.
 
 use super::*;
-use shared::raft::{Index, Position, Term};
+use raft::{Index, Position, Term};
 use std::collections::BTreeSet;
 
 #[test]

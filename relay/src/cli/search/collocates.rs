@@ -15,12 +15,12 @@ use super::{Texts, answer, local, nowhere};
 use ::relay::api::{CollocateList, CollocateSort, CollocateView, RefusedFile};
 use ::relay::service::{Beside, Whole};
 use ::search::{Counter, Reach};
+use base::limits;
 use reqwest::Method;
-use shared::limits;
-use shared::words::as_counted;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use tables::{Cell, Sheet};
+use words::as_counted;
 
 /// Find words that occur near another more often than by chance (collocates)
 #[derive(Debug, clap::Args)]

@@ -12,10 +12,10 @@ use ::relay::api::RefusedFile;
 use ::relay::service::by_name;
 use ::search::{Query, Reach, Stretch, Stretches};
 use indicatif::ProgressBar;
-use shared::storage::ReadBuffer;
-use shared::words::CountError;
+use node::storage::ReadBuffer;
 use std::num::NonZeroUsize;
 use std::sync::Mutex;
+use words::CountError;
 
 /// What was made of each text, with the name that it would have as a document; and files that are none.
 pub type Found<T> = (Vec<(String, Text<T>)>, Vec<RefusedFile>);

@@ -12,9 +12,9 @@ use super::{NO_WORDS, Texts, answer, local};
 use ::relay::api::{RefusedFile, VarietyList, VarietyView};
 use ::relay::service::Whole;
 use ::search::{Query, Reach, Reader};
+use base::limits;
 use measures::{Spectrum, Window};
 use reqwest::Method;
-use shared::limits;
 use std::path::PathBuf;
 use tables::{Cell, Sheet};
 

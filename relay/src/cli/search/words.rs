@@ -13,11 +13,11 @@ use super::{NO_WORDS, Texts, answer, local};
 use ::relay::api::{FrequencyList, RefusedFile};
 use ::relay::service::Frequencies;
 use ::search::{Counter, Query, Reach};
+use base::limits;
 use reqwest::Method;
-use shared::limits;
-use shared::words::{ByCount, Table, prefix_as_counted};
 use std::path::PathBuf;
 use tables::Sheet;
+use words::{ByCount, Table, prefix_as_counted};
 
 /// List words with their frequency, range and dispersion
 #[derive(Debug, clap::Args)]

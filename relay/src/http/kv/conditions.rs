@@ -2,7 +2,7 @@
 
 use crate::http::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
-use shared::state_machine::{Condition, Version};
+use node::state_machine::{Condition, Version};
 
 pub fn tag(version: Version) -> HeaderValue {
     HeaderValue::try_from(format!("\"{version}\"")).expect("digits between quotes")

@@ -18,11 +18,11 @@ use axum::extract::rejection::BytesRejection;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use base::limits;
 use conditions::{Read, tag};
+use node::api::{Consistency, KeyQuery};
+use node::state_machine::{Key, Version};
 use serde::Deserialize;
-use shared::limits;
-use shared::node::api::{Consistency, KeyQuery};
-use shared::state_machine::{Key, Version};
 use utoipa::IntoParams;
 
 /// Seconds that a key has left, in the answer to a read.

@@ -8,11 +8,11 @@ use crate::service::KeyChanges;
 use axum::http::StatusCode;
 use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
+use base::limits;
+use base::time::Duration;
 use futures_util::Stream;
-use shared::limits;
-use shared::node::api::{Consistency, KeyQuery};
-use shared::state_machine::Version;
-use shared::time::Duration;
+use node::api::{Consistency, KeyQuery};
+use node::state_machine::Version;
 use std::convert::Infallible;
 use tokio::sync::mpsc;
 
@@ -140,8 +140,8 @@ impl Watch {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use shared::node::api::Reply;
-    use shared::state_machine::{KeyEvent, KeyHappened};
+    use node::api::Reply;
+    use node::state_machine::{KeyEvent, KeyHappened};
     use tokio::sync::broadcast;
 
     #[tokio::test]

@@ -1,6 +1,6 @@
 //! Prometheus' text format, version 0.0.4.
 
-use shared::histogram::Histogram;
+use base::histogram::Histogram;
 use std::fmt::Write as _;
 
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";

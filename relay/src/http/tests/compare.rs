@@ -3,7 +3,7 @@
 use super::{Server, error_of};
 use measures::{ComparedTexts, ComparisonReport, Typical};
 use serde_json::{Value, json};
-use shared::words::{Mode, count_all};
+use words::{Mode, count_all};
 
 /// Words that come up to so often, each text with some of its own.
 fn text(of: usize, often: usize) -> String {

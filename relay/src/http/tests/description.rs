@@ -2,10 +2,10 @@
 
 use super::{Server, entrance, error_of, fake};
 use crate::http::{AppState, OpenUploads, described, router};
+use base::ids::RoomName;
+use node::wire::identity::RoomToken;
 use reqwest::{Method, StatusCode};
 use serde_json::Value;
-use shared::ids::RoomName;
-use shared::wire::identity::RoomToken;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

@@ -1,22 +1,20 @@
 //! A cluster of one that keeps everything in memory and counts at once: what the routes need of a node, and no more.
 
 use crate::driver::NodeHandle;
-use shared::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
-use shared::node::api::{
-    ClusterView, ErrorCode, Event, QuorumView, Reply, Request, RequestError, TroubleCode,
-};
-use shared::program::Level;
-use shared::rng::Rng;
-use shared::state_machine::{
+use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
+use base::rng::Rng;
+use base::time::Time;
+use node::api::{ClusterView, ErrorCode, Event, QuorumView, Reply, Request, RequestError, TroubleCode};
+use node::program::Level;
+use node::state_machine::{
     Author, BlockRef, Document, Job, JobKind, JobOptions, JobResult, JobState, Retention, TableRange,
     TextFields, WorkerShare,
 };
-use shared::time::Time;
-use shared::wire::peer::{JobProgress, Stage};
-use shared::wire::session::Kind;
-use shared::words::{Entry, Partial, Sequences, Summary, Table, is_landmark};
+use node::wire::peer::{JobProgress, Stage};
+use node::wire::session::Kind;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::broadcast;
+use words::{Entry, Partial, Sequences, Summary, Table, is_landmark};
 
 /// Tables are cut into blocks as small as this, so that every reader has to put entries together.
 const TABLE_BLOCK_BYTES: usize = 100;

@@ -12,12 +12,12 @@ mod uploads;
 use super::{AppState, OpenUploads, router};
 use crate::driver::NodeHandle;
 use crate::entrance::{Entrance, Place};
+use base::ids::RoomName;
+use node::wire::identity::RoomToken;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
-use shared::ids::RoomName;
-use shared::wire::identity::RoomToken;
-use shared::words::{ByCount, CSV_HEADER, CountReport, Mode, count_all, put_csv_line};
 use tempfile::TempDir;
+use words::{ByCount, CSV_HEADER, CountReport, Mode, count_all, put_csv_line};
 
 /// Longer than anything here takes on a busy machine.
 const PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);

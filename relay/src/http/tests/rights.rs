@@ -2,11 +2,11 @@
 
 use super::description::{description, filled, operations};
 use super::{Server, error_of, fake};
+use base::ids::RoomName;
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
+use node::wire::minute::Minute;
 use reqwest::{Method, StatusCode};
-use shared::ids::RoomName;
-use shared::wire::identity::RoomToken;
-use shared::wire::invitation::{Invitation, Permission};
-use shared::wire::minute::Minute;
 use std::collections::BTreeMap;
 
 /// Why a request is refused for what it shows, if it is.

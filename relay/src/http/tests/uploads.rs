@@ -3,12 +3,12 @@
 use super::{PATIENCE, Server, error_of, fake, long_text};
 use crate::driver::NodeHandle;
 use crate::http::uploads::BYTES_MAX;
+use base::limits;
+use base::rng::Rng;
 use futures_util::StreamExt as _;
 use futures_util::future::select_all;
 use reqwest::{Body, Method, Response, StatusCode};
 use serde_json::Value;
-use shared::limits;
-use shared::rng::Rng;
 use std::time::Duration;
 use tokio::time::timeout;
 

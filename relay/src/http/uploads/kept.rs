@@ -6,8 +6,8 @@
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
 use crate::os;
+use base::limits;
 use serde::{Deserialize, Serialize};
-use shared::limits;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
 //! Words beside hits, with how often they come at all.
 
 use search::Collocates;
-use shared::words::{ALONE, Found};
 use std::ops::ControlFlow;
+use words::{ALONE, Found};
 
 /// What figures about words that stand together are computed from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

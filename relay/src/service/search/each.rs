@@ -3,13 +3,13 @@
 use super::{ServiceResult, ended_early};
 use crate::driver::NodeHandle;
 use futures_util::future::try_join_all;
+use node::state_machine::Document;
 use search::{Query, Reach, Stretch};
-use shared::state_machine::Document;
-use shared::words::Mode;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::task::spawn_blocking;
+use words::Mode;
 
 impl NodeHandle {
     /// For each text, `add` gets all of its stretches, on several threads and in any order, with what `begin` has made for it, and

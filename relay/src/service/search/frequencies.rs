@@ -6,8 +6,8 @@ use super::questions::check_memory;
 use super::{ended_early, uncut};
 use crate::driver::NodeHandle;
 use futures_util::future::try_join_all;
+use node::state_machine::Job;
 use search::Counter;
-use shared::state_machine::Job;
 use std::sync::{Arc, Mutex};
 
 impl NodeHandle {

@@ -13,17 +13,17 @@ pub use variety::Varieties;
 
 use super::ServiceResult;
 use crate::driver::NodeHandle;
+use base::limits;
 use futures_util::{StreamExt as _, stream};
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{BlockRef, Document};
 use search::{Query, Reach, Stretch, Stretches};
-use shared::limits;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::{BlockRef, Document};
-use shared::words::CountError;
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::{JoinHandle, spawn_blocking};
+use words::CountError;
 
 /// Blocks that are read before it is their turn.
 const BLOCKS_AHEAD: usize = 4;

@@ -7,14 +7,14 @@ use super::each::lock;
 use super::sizes::Key;
 use super::{Beside, uncut};
 use crate::driver::NodeHandle;
+use base::limits;
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{Document, JobKind, JobResult, JobState};
 use search::{Collocates, Counter, Line, Lines, Marks, Place, Query, Reach, Sizes, Sort, Stretch, Wanted};
-use shared::limits;
-use shared::node::api::{ErrorCode, RequestError};
-use shared::state_machine::{Document, JobKind, JobResult, JobState};
-use shared::words::Mode;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
+use words::Mode;
 
 /// A page of a concordance.
 pub struct FoundLines {

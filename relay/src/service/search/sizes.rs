@@ -2,12 +2,12 @@
 //! words at the end of a line.
 
 use super::each::lock;
-use shared::ids::Hash;
-use shared::limits;
-use shared::state_machine::Document;
-use shared::words::Mode;
+use base::ids::Hash;
+use base::limits;
+use node::state_machine::Document;
 use std::collections::HashMap;
 use std::sync::{LazyLock, Mutex};
+use words::Mode;
 
 static KNOWN: LazyLock<Mutex<HashMap<Key, u64>>> = LazyLock::new(Mutex::default);
 

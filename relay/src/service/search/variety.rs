@@ -7,12 +7,12 @@ use super::questions::check_memory;
 use super::{ended_early, uncut};
 use crate::driver::NodeHandle;
 use measures::{Spectrum, Variety, Window};
+use node::state_machine::{Document, JobResult};
 use search::Reader;
-use shared::state_machine::{Document, JobResult};
-use shared::words::Mode;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
+use words::Mode;
 
 /// Of each text, and of all taken together.
 pub struct Varieties {

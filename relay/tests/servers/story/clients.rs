@@ -1,9 +1,9 @@
 //! Clients that put, compare, delete and read keys through all servers, and remember what they were told.
 
+use base::rng::Rng;
 use linearizability::{Answer, Condition, Operation, Request};
 use reqwest::Method;
 use reqwest::header::{ETAG, IF_MATCH};
-use shared::rng::Rng;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};

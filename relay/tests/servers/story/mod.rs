@@ -3,8 +3,8 @@
 mod clients;
 
 use clients::Clients;
+use node::wire::identity::RoomToken;
 use serde_json::{Value, json};
-use shared::wire::identity::RoomToken;
 use std::process::Command;
 use std::time::Instant;
 use tempfile::TempDir;

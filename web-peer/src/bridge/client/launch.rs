@@ -2,8 +2,8 @@
 
 use super::{Client, ClientError, Notice};
 use crate::bridge::{Attachment, Connection, READY, ToPage, ToWorker, from_value, post, post_with};
+use base::time::Duration;
 use gloo_timers::callback::Timeout;
-use shared::time::Duration;
 use wasm_bindgen::prelude::*;
 use web_sys::{MessageEvent, Worker};
 

@@ -11,7 +11,7 @@ use super::figures::{bar, save_csv, without};
 use super::texts::use_texts;
 use crate::files::TextsOfJob;
 use measures::per_million;
-use shared::state_machine::{Job, JobKind, JobResult, JobState};
+use node::state_machine::{Job, JobKind, JobResult, JobState};
 use std::rc::Rc;
 use tables::{Form, Sheet};
 use yew::platform::spawn_local;

@@ -2,12 +2,12 @@
 
 use super::super::answer::{ADDRESS_BYTES_MAX, parameters};
 use super::super::{link, place};
-use shared::wire::fragment::{RULES as MODE, split_question};
-use shared::words::Mode;
+use node::wire::fragment::{RULES as MODE, split_question};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use wasm_bindgen::JsValue;
 use web_sys::{UrlSearchParams, window};
+use words::Mode;
 
 const NAMES: [&str; 8] = ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent"];
 

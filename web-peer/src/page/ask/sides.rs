@@ -4,7 +4,7 @@ use super::super::fields::{Field, Value};
 use super::super::model::Model;
 use super::super::text;
 use super::question::Question;
-use shared::state_machine::{Document, JobKind, JobState};
+use node::state_machine::{Document, JobKind, JobState};
 use std::rc::Rc;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;

@@ -1,8 +1,8 @@
 //! The texts that a question is about, as the relay chooses them: copies count once.
 
 use super::super::answer::{Answer, parameters, use_answer};
+use base::ids::DocumentId;
 use serde::Deserialize;
-use shared::ids::DocumentId;
 use std::collections::BTreeSet;
 use yew::prelude::*;
 

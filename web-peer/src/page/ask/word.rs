@@ -13,8 +13,8 @@ use super::figures::without;
 use super::literally;
 use super::trend::Trend;
 use measures::per_million;
-use shared::state_machine::{JobKind, JobState};
-use shared::words::Mode;
+use node::state_machine::{JobKind, JobState};
+use words::Mode;
 use yew::prelude::*;
 
 /// How far down a word's rank is looked for.

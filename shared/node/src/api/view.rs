@@ -1,0 +1,257 @@
+//! The cluster and its members as one node sees them.
+
+use super::TroubleCode;
+use crate::program::{Level, Program};
+use crate::state_machine::{Job, JobState, MemberPolicy, Quarantine};
+use crate::wire::peer::{LostEntries, StoreStatus};
+use crate::wire::session::Eligibility;
+use base::ids::{ClusterId, DocumentId, Kind, NodeId};
+use base::limits;
+use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// The cluster as this node sees it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ClusterView {
+    pub node: NodeId,
+    pub cluster: Option<ClusterId>,
+    pub term: u64,
+    pub leader: Option<NodeId>,
+    pub quorum: QuorumView,
+    pub members: Vec<MemberView>,
+    /// Why there is no leader or no progress, in plain words; `None` while all is well.
+    pub trouble: Option<String>,
+    /// What restores it, in plain words.
+    pub remedy: Option<String>,
+    pub trouble_code: Option<TroubleCode>,
+    /// What people should know though nothing is wrong, in plain words.
+    #[serde(default)]
+    pub warning: Option<String>,
+    /// Everything that is wrong or may go wrong, the worst first.
+    #[serde(default)]
+    pub problems: Vec<Problem>,
+    /// What every member speaks.
+    #[serde(default)]
+    pub level: Level,
+    /// Texts with parts that no connected member has.
+    #[serde(default)]
+    pub incomplete: Vec<IncompleteView>,
+    /// Who is kept out.
+    #[serde(default)]
+    pub blocked: Vec<BlockedView>,
+}
+
+/// A member that a manager has removed and keeps out.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct BlockedView {
+    pub node: NodeId,
+    pub name: String,
+    /// Who decided it.
+    pub by: String,
+    pub since: Time,
+}
+
+/// A text with parts that no connected member has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct IncompleteView {
+    pub document: DocumentId,
+    /// Chunks that no connected member has.
+    pub missing: u32,
+    /// Of these, those that are lost.
+    pub lost: u32,
+    /// Some members that are away and have the others, by name.
+    pub members: Vec<String>,
+}
+
+impl ClusterView {
+    /// Members that are away and have parts of texts that this job still has to count.
+    pub fn waiting_for(&self, job: &Job) -> Vec<String> {
+        let is_of_job = |text: &&IncompleteView| {
+            job.state == JobState::Running && text.lost == 0 && job.documents.contains(&text.document)
+        };
+        let members: BTreeSet<&String> =
+            self.incomplete.iter().filter(is_of_job).flat_map(|text| &text.members).collect();
+        members.into_iter().cloned().collect()
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct Problem {
+    pub code: ProblemCode,
+    /// The member that has it; `null`: the whole cluster, or the node that was asked.
+    pub member: Option<NodeId>,
+    /// In plain words.
+    pub message: String,
+    /// What to do about it, where the message does not say so.
+    pub remedy: Option<String>,
+}
+
+/// Those of `trouble_code`, then those that leave the cluster working.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub enum ProblemCode {
+    Refused,
+    NotConnected,
+    StatesDiffer,
+    DiskStalled,
+    NotLetIn,
+    Installing,
+    CatchingUp,
+    NoMajority,
+    Mute,
+    NoTermLeft,
+    Electing,
+    HandingOver,
+    NotCommitting,
+    TurnedAway,
+    TextsLost,
+    TextsUnavailable,
+    /// No voter has a disk.
+    InMemory,
+    OneServerVotes,
+    VoterOffline,
+    /// One that does not vote.
+    ServerOffline,
+    EntriesLost,
+    ClockDiffers,
+    StoreFull,
+    BlocksDamaged,
+    MemberQuarantined,
+    /// A node of the relay that was asked.
+    NodeStopped,
+    /// Servers of an earlier cluster wait for the room, and nothing can be stored there yet.
+    RoomClaimed,
+}
+
+impl From<TroubleCode> for ProblemCode {
+    fn from(code: TroubleCode) -> ProblemCode {
+        match code {
+            TroubleCode::Refused => ProblemCode::Refused,
+            TroubleCode::NotConnected => ProblemCode::NotConnected,
+            TroubleCode::StatesDiffer => ProblemCode::StatesDiffer,
+            TroubleCode::DiskStalled => ProblemCode::DiskStalled,
+            TroubleCode::NotLetIn => ProblemCode::NotLetIn,
+            TroubleCode::Installing => ProblemCode::Installing,
+            TroubleCode::CatchingUp => ProblemCode::CatchingUp,
+            TroubleCode::NoMajority => ProblemCode::NoMajority,
+            TroubleCode::Mute => ProblemCode::Mute,
+            TroubleCode::NoTermLeft => ProblemCode::NoTermLeft,
+            TroubleCode::Electing => ProblemCode::Electing,
+            TroubleCode::HandingOver => ProblemCode::HandingOver,
+            TroubleCode::NotCommitting => ProblemCode::NotCommitting,
+            TroubleCode::TurnedAway => ProblemCode::TurnedAway,
+            TroubleCode::TextsLost => ProblemCode::TextsLost,
+            TroubleCode::TextsUnavailable => ProblemCode::TextsUnavailable,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QuorumView {
+    pub voters: u32,
+    pub online: u32,
+    pub needed: u32,
+    /// Voters that may still go away without harm.
+    pub can_lose: u32,
+    /// Machines with voters that are online, and how many of these may be lost without harm, whichever they are.
+    #[serde(default)]
+    pub machines: u32,
+    #[serde(default)]
+    pub machines_can_lose: u32,
+    /// A leader is known and a majority of the voters is online.
+    pub healthy: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MemberView {
+    pub node: NodeId,
+    pub name: String,
+    pub kind: Kind,
+    pub role: RoleView,
+    pub online: bool,
+    /// Servers on one machine have the same, 16 hexadecimal digits. `None`: a tab, or a server that does not say.
+    #[serde(default)]
+    pub machine: Option<String>,
+    pub hidden: bool,
+    /// It has a disk. `None`: it is away.
+    #[serde(default)]
+    pub durable: Option<bool>,
+    /// Whether it may get a vote. `None`: it is away.
+    #[serde(default)]
+    pub eligibility: Option<Eligibility>,
+    pub http: Option<String>,
+    /// The address that a server connects from, as the relay sees it.
+    #[serde(default)]
+    pub address: Option<String>,
+    pub term: u64,
+    pub last: u64,
+    pub commit: u64,
+    pub applied: u64,
+    /// Entries behind the leader.
+    pub lag: u64,
+    /// Blocks held, and their bytes.
+    pub chunks: u64,
+    pub bytes: u64,
+    /// Bytes per second that one of its threads counts; 0 before its first task.
+    pub speed: u64,
+    pub threads: u16,
+    pub busy: u16,
+    #[serde(default)]
+    pub store: StoreStatus,
+    /// How far its clock is ahead of most others; negative: behind. 0: by less than a second, or not known.
+    #[serde(default)]
+    pub clock_ahead_seconds: i64,
+    /// Free space on its disk in bytes, rounded down. `None`: not known.
+    #[serde(default)]
+    pub disk_free: Option<u64>,
+    /// Digest of the replicated state at `applied`, 16 hexadecimal digits.
+    pub digest: String,
+    /// Its disk had lost entries that it had acknowledged, not long ago.
+    #[serde(default)]
+    pub lost_entries: Option<LostEntries>,
+    /// It counted wrong, and gets no more tasks.
+    pub quarantine: Option<Quarantine>,
+    /// What a manager has decided about it. `None`: nothing.
+    #[serde(default)]
+    pub policy: Option<MemberPolicy>,
+    /// `None`: it is away, and the cluster does not remember.
+    #[serde(default)]
+    pub program: Option<Program>,
+}
+
+impl MemberView {
+    /// Whether it has no space for a chunk, by its limit or on its disk.
+    pub fn is_full(&self) -> bool {
+        self.store.is_full() || self.disk_free.is_some_and(|free| free < limits::CHUNK_BYTES_MAX as u64)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub enum RoleView {
+    Leader,
+    Candidate,
+    Follower,
+    Learner,
+    /// Connected, and not a member yet.
+    Joining,
+}
+
+impl fmt::Display for RoleView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            RoleView::Leader => "leader",
+            RoleView::Candidate => "candidate",
+            RoleView::Follower => "follower",
+            RoleView::Learner => "learner",
+            RoleView::Joining => "joining",
+        })
+    }
+}

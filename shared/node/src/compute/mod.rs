@@ -1,0 +1,250 @@
+//! Tasks as pure functions: the same inputs and options give the same bytes, on whatever member they run.
+
+mod count;
+#[cfg(any(test, feature = "mutations"))]
+pub mod faulty;
+mod partials;
+mod plan;
+mod reduce;
+mod sequences;
+#[cfg(test)]
+mod tests;
+mod words;
+
+use crate::block::{BlockError, BlockName, BlockRef};
+use crate::state_machine::{JobKind, JobOptions};
+use ::words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
+use base::ids::Hash;
+use base::time::Time;
+use bytes::{BufMut, Bytes, BytesMut};
+pub(crate) use plan::plan;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Function {
+    /// Inputs: consecutive blocks of one document. Output: their partial, and a receipt under `BlockName::Receipt(key)`.
+    Count { mode: Mode, key: Hash },
+    /// Inputs: the partials of all tasks, document by document in text order; `documents[i]` says how many belong to
+    /// document `i`. Output: the words of this range as a part of the table in blocks, and their summary.
+    Reduce { options: JobOptions, documents: Vec<u32>, range: WordRange },
+    /// `Count` for a job that counts something else than words.
+    CountOf { kind: JobKind, mode: Mode, key: Hash },
+    /// `Reduce` for such a job.
+    ReduceOf { kind: JobKind, options: JobOptions, documents: Vec<u32>, range: WordRange },
+}
+
+impl Function {
+    pub fn count(kind: JobKind, mode: Mode, key: Hash) -> Function {
+        match kind {
+            JobKind::Words => Function::Count { mode, key },
+            kind => Function::CountOf { kind, mode, key },
+        }
+    }
+
+    pub fn reduce(kind: JobKind, options: JobOptions, documents: Vec<u32>, range: WordRange) -> Function {
+        match kind {
+            JobKind::Words => Function::Reduce { options, documents, range },
+            kind => Function::ReduceOf { kind, options, documents, range },
+        }
+    }
+
+    /// Names what is counted. `None`: it puts partials together.
+    pub fn key(&self) -> Option<Hash> {
+        match self {
+            Function::Count { key, .. } | Function::CountOf { key, .. } => Some(*key),
+            Function::Reduce { .. } | Function::ReduceOf { .. } => None,
+        }
+    }
+
+    pub fn mode(&self) -> Mode {
+        match self {
+            Function::Count { mode, .. } | Function::CountOf { mode, .. } => *mode,
+            Function::Reduce { options, .. } | Function::ReduceOf { options, .. } => options.mode,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum TaskOutput {
+    /// `digest` is the hash of the partial, which names it; `micros` is the time that counting took on one thread.
+    Counted {
+        digest: Hash,
+        partial_bytes: u64,
+        input_bytes: u64,
+        micros: u64,
+        /// Some words in front of which all partials could be cut, evenly spaced over this one.
+        landmarks: Vec<Landmark>,
+    },
+    Reduced(Box<Reduced>),
+}
+
+/// A range of a table. The text's bytes and lines are told with the first one.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Reduced {
+    pub summary: Summary,
+    /// What of it is in each document of the job.
+    pub documents: Vec<Totals>,
+    pub table: Vec<BlockRef>,
+}
+
+/// A word of a partial from which its table can be read on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Landmark {
+    pub word: Vec<u8>,
+    /// Where its entry begins in the table.
+    pub offset: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum ComputeError {
+    /// An input is not in the store, or was damaged and dropped.
+    #[error("an input of the task is missing: {0:?}")]
+    InputMissing(BlockName),
+    /// The same everywhere: no other member could do it either.
+    #[error("{0}")]
+    Impossible(String),
+    #[error("{0}")]
+    Unable(String),
+    /// There is no room for the output.
+    #[error("{}", BlockError::Full)]
+    Full,
+}
+
+impl From<BlockError> for ComputeError {
+    fn from(error: BlockError) -> ComputeError {
+        match error {
+            BlockError::Full => ComputeError::Full,
+            other => ComputeError::Unable(other.to_string()),
+        }
+    }
+}
+
+/// Where a pool reads and writes blocks while a task runs.
+pub trait Blocks {
+    /// What is named by its hash is verified, or missing.
+    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError>;
+    /// Gives a whole block to `take`, in pieces. They are verified at the end: on an error, whatever came of them has to be forgotten.
+    fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
+        self.read(name).map(|bytes| take(&bytes))
+    }
+    /// So many bytes from `offset` on, or fewer at the end. Nobody has verified them.
+    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError>;
+    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError>;
+    /// What a task ends with, in this order. They may become durable together, while the next task begins.
+    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
+        blocks.into_iter().try_for_each(|(name, bytes)| self.write(name, bytes))
+    }
+}
+
+/// Names the count of consecutive blocks: whoever has counted the same text by the same rules finds its partial again.
+pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = &'a Hash>) -> Hash {
+    let mut hasher = blake3::Hasher::new_derive_key("wordraft 2025 counting task");
+    hasher.update(&[ENCODING_VERSION]);
+    hasher.update(mode.as_str().as_bytes());
+    hasher.update(&UNICODE_VERSION.to_bytes());
+    if mode.is_words() {
+        // Its dictionaries have a version of their own.
+        hasher.update(mode.recipe().as_bytes());
+    }
+    hasher.update(&plan(kind).mark());
+    for block in blocks {
+        hasher.update(block.as_bytes());
+    }
+    Hash::from_bytes(*hasher.finalize().as_bytes())
+}
+
+/// Runs a task to its end: a blocking call for a thread or worker of the pool, never for the one that runs the node.
+///
+/// A partial that this member has counted already is the answer, with 0 `micros`. `clock` measures the `micros` of
+/// [`TaskOutput::Counted`] and nothing else; a driver without one gives a constant.
+pub fn run(
+    function: &Function,
+    inputs: &[BlockName],
+    blocks: &mut dyn Blocks,
+    clock: &dyn Fn() -> Time,
+) -> Result<TaskOutput, ComputeError> {
+    let mut count = |kind, mode, key| {
+        check_key(kind, mode, key, inputs)?;
+        match counted_before(key, blocks) {
+            Some(output) => Ok(output),
+            None => count::count(kind, mode, key, inputs, blocks, clock),
+        }
+    };
+    match function {
+        Function::Count { mode, key } => count(JobKind::Words, *mode, *key),
+        Function::CountOf { kind, mode, key } => count(*kind, *mode, *key),
+        Function::Reduce { options, documents, range } => {
+            reduce::reduce(JobKind::Words, *options, documents, range, inputs, blocks)
+        }
+        Function::ReduceOf { kind, options, documents, range } => {
+            reduce::reduce(*kind, *options, documents, range, inputs, blocks)
+        }
+    }
+}
+
+/// What is stored under a key is taken for the count of its blocks from then on, whoever asked for it.
+fn check_key(kind: JobKind, mode: Mode, key: Hash, inputs: &[BlockName]) -> Result<(), ComputeError> {
+    let content = |name: &BlockName| match name {
+        BlockName::Content(hash) => Some(*hash),
+        BlockName::Partial(_) | BlockName::Receipt(_) => None,
+    };
+    let hashes: Option<Vec<Hash>> = inputs.iter().map(content).collect();
+    match hashes {
+        Some(hashes) if task_key(kind, mode, &hashes) == key => Ok(()),
+        _ => Err(ComputeError::Impossible("the key of a counting task is not that of its inputs".to_owned())),
+    }
+}
+
+fn counted_before(key: Hash, blocks: &mut dyn Blocks) -> Option<TaskOutput> {
+    let receipt = Receipt::open(&blocks.read(BlockName::Receipt(key)).ok()?)?;
+    let partial = blocks.read(BlockName::Partial(receipt.partial)).ok()?;
+    Some(receipt.output(0, partials::landmarks(&partial)?))
+}
+
+/// What a member keeps of a counting task that it did itself. A partial that came from elsewhere has none: it may be used
+/// where somebody vouches for it by name, and is nobody's own count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Receipt {
+    partial: Hash,
+    partial_bytes: u64,
+    /// The text behind it.
+    input_bytes: u64,
+}
+
+/// A digest, the partial's name, and two lengths.
+pub const RECEIPT_BYTES: usize = 32 + 32 + 8 + 8;
+
+impl Receipt {
+    /// Its name says nothing about its bytes, so it has to prove itself that they are whole.
+    fn seal(&self) -> Bytes {
+        let mut sealed = BytesMut::with_capacity(RECEIPT_BYTES);
+        sealed.put_bytes(0, 32);
+        sealed.put_slice(self.partial.as_bytes());
+        sealed.put_u64_le(self.partial_bytes);
+        sealed.put_u64_le(self.input_bytes);
+        let digest = Hash::of(&sealed[32..]);
+        sealed[..32].copy_from_slice(digest.as_bytes());
+        sealed.freeze()
+    }
+
+    fn open(sealed: &[u8]) -> Option<Receipt> {
+        let (digest, rest) = sealed.split_first_chunk::<32>()?;
+        let (partial, lengths) = rest.split_first_chunk::<32>()?;
+        let (partial_bytes, input_bytes) = lengths.split_first_chunk::<8>()?;
+        let receipt = Receipt {
+            partial: Hash::from_bytes(*partial),
+            partial_bytes: u64::from_le_bytes(*partial_bytes),
+            input_bytes: u64::from_le_bytes(input_bytes.try_into().ok()?),
+        };
+        (Hash::of(rest).as_bytes() == digest).then_some(receipt)
+    }
+
+    fn output(&self, micros: u64, landmarks: Vec<Landmark>) -> TaskOutput {
+        let Receipt { partial, partial_bytes, input_bytes } = *self;
+        TaskOutput::Counted { digest: partial, partial_bytes, input_bytes, micros, landmarks }
+    }
+}
+
+fn impossible(error: CountError) -> ComputeError {
+    ComputeError::Impossible(error.to_string())
+}

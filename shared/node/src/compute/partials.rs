@@ -1,0 +1,257 @@
+//! Partials as they are stored: for who needs the words of one range only, and has to see that these are whole without
+//! reading the rest.
+//!
+//! ```text
+//! stored = digest front-bytes front table            digest = hash of the front; front-bytes is 4 bytes
+//! front  = totals, open edges, landmarks, segments   a hash for each `PARTIAL_SEGMENT_BYTES` of the table
+//! ```
+
+use super::ComputeError;
+use super::{Blocks, Landmark};
+use crate::block::BlockName;
+use base::codec;
+use base::ids::Hash;
+use base::limits;
+use bytes::{BufMut, Bytes, BytesMut};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use words::{CutWords, ENCODING_VERSION, Stream, Table, TableReader, Totals, WordRange, cut_words, is_pair};
+
+const DIGEST_BYTES: usize = 32;
+const HEAD_BYTES: usize = DIGEST_BYTES + 4;
+
+#[derive(Serialize, Deserialize)]
+struct Front {
+    /// Of the table.
+    totals: Totals,
+    /// As the [plan](super::plan::Plan) of the job writes them.
+    edges: Vec<u8>,
+    landmarks: Vec<Landmark>,
+    segments: Vec<Segment>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Segment {
+    hash: Hash,
+    /// The first to begin here.
+    landmark: Option<Landmark>,
+}
+
+/// With places where the table may be cut.
+pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
+    let bytes = table.as_bytes();
+    let hashes = bytes.chunks(limits::PARTIAL_SEGMENT_BYTES).map(Hash::of);
+    let mut segments: Vec<Segment> = hashes.map(|hash| Segment { hash, landmark: None }).collect();
+    let spacing = (bytes.len() as u64 / (limits::PARTIAL_LANDMARKS_MAX as u64 + 1)).max(1);
+    // Texts have most words in common: at the same places, all their partials would be cut in front of the same few.
+    let chance = segments.last().and_then(|last| last.hash.as_bytes().first_chunk().copied());
+    // A table is cut in front of these: a word that may turn out to be a part of another might not be there in the end.
+    let cut = cut_words(table);
+    let parts = cut.parts();
+    let (mut landmarks, mut next_at) = (Vec::new(), chance.map_or(0, u64::from_le_bytes) % spacing);
+    for (word, offset) in table.landmarks() {
+        let landmark = Landmark { word: word.to_vec(), offset };
+        let segment = &mut segments[offset as usize / limits::PARTIAL_SEGMENT_BYTES];
+        segment.landmark.get_or_insert_with(|| landmark.clone());
+        let stays = !is_pair(word) && !parts.contains(word);
+        if stays && offset >= next_at && landmarks.len() < limits::PARTIAL_LANDMARKS_MAX {
+            landmarks.push(landmark);
+            next_at = offset + spacing;
+        }
+    }
+    let front = Front { totals: table.totals(), edges, landmarks: landmarks.clone(), segments };
+    let front = codec::encode(ENCODING_VERSION, &front);
+    let mut stored = BytesMut::with_capacity(HEAD_BYTES + front.len() + bytes.len());
+    stored.put_slice(Hash::of(&front).as_bytes());
+    stored.put_u32_le(u32::try_from(front.len()).expect("a front is smaller than what is counted in it"));
+    stored.put_slice(&front);
+    stored.put_slice(bytes);
+    (stored.freeze(), landmarks)
+}
+
+/// Of a partial that has been verified.
+pub(super) fn landmarks(stored: &[u8]) -> Option<Vec<Landmark>> {
+    let (digest, end) = head(stored)?;
+    Some(front(digest, stored.get(HEAD_BYTES..end)?)?.landmarks)
+}
+
+/// The digest, and where the front ends.
+fn head(stored: &[u8]) -> Option<(Hash, usize)> {
+    let (digest, rest) = stored.split_first_chunk::<DIGEST_BYTES>()?;
+    let front_bytes = u32::from_le_bytes(*rest.first_chunk()?) as usize;
+    let fits = front_bytes <= limits::PARTIAL_BYTES_MAX;
+    fits.then_some((Hash::from_bytes(*digest), HEAD_BYTES + front_bytes))
+}
+
+fn front(digest: Hash, bytes: &[u8]) -> Option<Front> {
+    if Hash::of(bytes) != digest {
+        return None;
+    }
+    codec::decode(ENCODING_VERSION, bytes, limits::PARTIAL_BYTES_MAX).ok()
+}
+
+/// A partial of which the table has not been read yet.
+#[derive(Clone)]
+pub(super) struct Opened {
+    name: BlockName,
+    segments: Vec<Segment>,
+    table_at: u64,
+}
+
+impl Opened {
+    /// With the totals of its table, and what awaits the neighbours.
+    pub fn open(name: BlockName, blocks: &mut dyn Blocks) -> Result<(Opened, Totals, Vec<u8>), ComputeError> {
+        let missing = || ComputeError::InputMissing(name);
+        let mut stored = blocks.read_part(name, 0, limits::PARTIAL_SEGMENT_BYTES)?;
+        let (digest, end) = head(&stored).ok_or_else(missing)?;
+        if stored.len() < end {
+            stored = blocks.read_part(name, 0, end)?;
+        }
+        let front = stored.get(HEAD_BYTES..end).and_then(|bytes| front(digest, bytes));
+        let Front { totals, edges, segments, .. } = front.ok_or_else(missing)?;
+        Ok((Opened { name, segments, table_at: end as u64 }, totals, edges))
+    }
+
+    /// Adds its pairs of parts to those of the text.
+    pub fn add_cut_words(&self, cut: &mut CutWords, blocks: &mut dyn Blocks) -> Result<(), ComputeError> {
+        let all = WordRange::default();
+        let mut words = self.clone().words(0, &all);
+        while words.advance(&all, blocks)? && cut.take(words.word(), words.count()) {}
+        Ok(())
+    }
+
+    /// Adds those of the `wanted` words, which ascend, that are in the table.
+    pub fn find<'a>(
+        &self,
+        wanted: impl Iterator<Item = &'a [u8]>,
+        found: &mut BTreeSet<Vec<u8>>,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError> {
+        let all = WordRange::default();
+        let mut near: Option<(u64, Words)> = None;
+        for word in wanted {
+            let start = self.start_of(word);
+            if near.as_ref().is_none_or(|(from, _)| *from < start) {
+                let mut words = self.clone().words(0, &WordRange { from: word.to_vec(), to: None });
+                if !words.advance(&all, blocks)? {
+                    return Ok(());
+                }
+                near = Some((start, words));
+            }
+            let Some((_, words)) = &mut near else { continue };
+            while words.word() < word {
+                if !words.advance(&all, blocks)? {
+                    return Ok(());
+                }
+            }
+            if words.word() == word {
+                found.insert(word.to_vec());
+            }
+        }
+        Ok(())
+    }
+
+    /// Where the table can be read from to come to this word soon.
+    fn start_of(&self, word: &[u8]) -> u64 {
+        let landmarks = self.segments.iter().filter_map(|segment| segment.landmark.as_ref());
+        landmarks
+            .take_while(|landmark| landmark.word.as_slice() <= word)
+            .last()
+            .map_or(0, |landmark| landmark.offset)
+    }
+
+    /// Its words within `range`, of this document.
+    pub fn words(self, document: u32, range: &WordRange) -> Words {
+        let Opened { name, segments, table_at } = self;
+        let landmarks = || segments.iter().filter_map(|segment| segment.landmark.as_ref());
+        let start = landmarks().take_while(|landmark| landmark.word <= range.from).last();
+        let start = start.map(|landmark| landmark.offset);
+        let reader = start.map_or_else(TableReader::new, TableReader::resume_at);
+        let is_behind =
+            |segment: &Segment| segment.landmark.as_ref().is_some_and(|first| range.is_behind(&first.word));
+        let last = segments.iter().position(is_behind).unwrap_or(segments.len());
+        let (start, segment_bytes) = (start.unwrap_or(0), limits::PARTIAL_SEGMENT_BYTES as u64);
+        let first = start / segment_bytes;
+        // The first word behind the range may end in the segment after the one that it begins in.
+        let wanted = segments.into_iter().map(|segment| segment.hash).take(last.saturating_add(2));
+        let hashes: Vec<Hash> = wanted.skip(usize::try_from(first).unwrap_or(usize::MAX)).collect();
+        let rest = Some(Rest {
+            name,
+            hashes: hashes.into_iter(),
+            at: table_at.saturating_add(first.saturating_mul(segment_bytes)),
+            skipped: (start % segment_bytes) as usize,
+        });
+        Words { document, reader, rest }
+    }
+}
+
+/// The words of a table within a range, a segment in memory at a time.
+pub(super) struct Words {
+    pub document: u32,
+    reader: TableReader,
+    rest: Option<Rest>,
+}
+
+/// Segments that have not been read.
+struct Rest {
+    name: BlockName,
+    hashes: std::vec::IntoIter<Hash>,
+    at: u64,
+    /// Bytes of the next one that come before the range.
+    skipped: usize,
+}
+
+impl Words {
+    /// Of a table in memory.
+    pub fn of(document: u32, table: &Table) -> Words {
+        let mut reader = TableReader::new();
+        reader.push(table.as_bytes());
+        Words { document, reader, rest: None }
+    }
+
+    /// Moves to the first word of the range. False if there is none.
+    pub fn begin(&mut self, range: &WordRange, blocks: &mut dyn Blocks) -> Result<bool, ComputeError> {
+        while self.advance(range, blocks)? {
+            if range.from.as_slice() <= self.word() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Moves to the next word. False if it is outside of the range.
+    pub fn advance(&mut self, range: &WordRange, blocks: &mut dyn Blocks) -> Result<bool, ComputeError> {
+        loop {
+            match (self.reader.advance(), &mut self.rest) {
+                (Ok(true), _) => return Ok(!range.is_behind(self.word())),
+                (Ok(false), _) if self.reader.is_finished() => return Ok(false),
+                (Ok(false), Some(rest)) => self.reader.push(&rest.next_segment(blocks)?),
+                (Err(_), Some(rest)) => return Err(ComputeError::InputMissing(rest.name)),
+                (_, None) => return Err(ComputeError::Unable("a table was damaged in memory".to_owned())),
+            }
+        }
+    }
+}
+
+impl Stream for Words {
+    fn word(&self) -> &[u8] {
+        self.reader.entry().word
+    }
+
+    fn count(&self) -> u64 {
+        self.reader.entry().count
+    }
+}
+
+impl Rest {
+    fn next_segment(&mut self, blocks: &mut dyn Blocks) -> Result<Bytes, ComputeError> {
+        let missing = ComputeError::InputMissing(self.name);
+        let Some(hash) = self.hashes.next() else { return Err(missing) };
+        let mut segment = blocks.read_part(self.name, self.at, limits::PARTIAL_SEGMENT_BYTES)?;
+        if Hash::of(&segment) != hash || segment.len() < self.skipped {
+            return Err(missing);
+        }
+        self.at += limits::PARTIAL_SEGMENT_BYTES as u64;
+        Ok(segment.split_off(std::mem::take(&mut self.skipped)))
+    }
+}

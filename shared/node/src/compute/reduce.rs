@@ -1,0 +1,207 @@
+//! Partials become a range of the table, as a stream: of each partial there is one segment in memory.
+
+use super::ComputeError;
+use super::partials::{Opened, Words};
+use super::plan::{Join, plan};
+use super::{Blocks, Reduced, TaskOutput, impossible};
+use crate::block::BlockName;
+use crate::block::BlockRef;
+use crate::state_machine::{JobKind, JobOptions};
+use base::ids::Hash;
+use base::limits;
+use std::collections::{BTreeMap, BTreeSet};
+use words::{
+    Entry, Merge, Stream, SummaryBuilder, Table, TableWriter, Totals, WordRange, cut_words, is_pair,
+};
+
+pub(super) fn reduce(
+    kind: JobKind,
+    options: JobOptions,
+    documents: &[u32],
+    range: &WordRange,
+    inputs: &[BlockName],
+    blocks: &mut dyn Blocks,
+) -> Result<TaskOutput, ComputeError> {
+    let (mode, plan) = (options.mode, plan(kind));
+    let mut streams = Vec::new();
+    let mut totals = Vec::with_capacity(documents.len());
+    let mut changes = Changes::default();
+    let mut rest = inputs;
+    for (document, &tasks) in (0..).zip(documents) {
+        let (names, after) =
+            rest.split_at_checked(tasks as usize).ok_or_else(|| uneven(documents, inputs))?;
+        rest = after;
+        totals.push(add_document(
+            &mut streams,
+            &mut changes,
+            document,
+            plan.join(mode),
+            range,
+            names,
+            blocks,
+        )?);
+    }
+    if !rest.is_empty() {
+        return Err(uneven(documents, inputs));
+    }
+    let mut merge = Merge::new(streams);
+    let mut writer = if range.is_first() { TableWriter::new(mode) } else { TableWriter::in_the_middle(mode) };
+    let mut summary = SummaryBuilder::new(options.top as usize);
+    let mut table = Vec::new();
+    loop {
+        let mut last = None;
+        let next = merge.next(
+            |words: &mut Words| words.advance(range, blocks),
+            |words| {
+                if changes.have_pairs {
+                    return changes.visit(words.document, words.count());
+                }
+                let document = &mut totals[words.document as usize];
+                document.total = document.total.saturating_add(words.count());
+                document.unique += u64::from(last.replace(words.document) != Some(words.document));
+            },
+        );
+        let Some((word, mut count)) = next? else { break };
+        if changes.have_pairs {
+            count = changes.count(word, &mut totals);
+            if count == 0 {
+                continue;
+            }
+        }
+        let offset = writer.push(word, count);
+        summary.add(Entry { word, count, offset });
+        while writer.ready_bytes() >= limits::TABLE_BLOCK_BYTES {
+            table.push(store(writer.take_block(limits::TABLE_BLOCK_BYTES), blocks)?);
+        }
+    }
+    let mut text = Totals::default();
+    totals.iter().for_each(|document| text += *document);
+    let whole = writer.totals(text.bytes, text.lines);
+    let mut last = writer.take_block(usize::MAX);
+    if *range == WordRange::default() {
+        last.extend(whole.end_of_table());
+    }
+    for block in last.chunks(limits::TABLE_BLOCK_BYTES) {
+        table.push(store(block.to_vec(), blocks)?);
+    }
+    let reduced = Reduced { summary: summary.finish(whole), documents: totals, table };
+    Ok(TaskOutput::Reduced(Box::new(reduced)))
+}
+
+/// What words that a hyphen cut at the end of a line change about those that were counted.
+#[derive(Default)]
+struct Changes {
+    have_pairs: bool,
+    /// By document.
+    of_words: BTreeMap<Vec<u8>, Vec<(u32, i64)>>,
+    /// How often the word that is being merged is in which document.
+    visited: Vec<(u32, u64)>,
+}
+
+impl Changes {
+    /// Every reducer finds out by itself, and looks at all partials for that: few texts have such words, and few of those.
+    fn add(
+        &mut self,
+        document: u32,
+        partials: &[Opened],
+        joints: &Table,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError> {
+        let mut cut = cut_words(joints);
+        partials.iter().try_for_each(|partial| partial.add_cut_words(&mut cut, blocks))?;
+        if cut.is_empty() {
+            return Ok(());
+        }
+        self.have_pairs = true;
+        let mut standing = BTreeSet::new();
+        for partial in partials {
+            partial.find(cut.wholes(), &mut standing, blocks)?;
+        }
+        let (wholes, mut entries): (BTreeSet<&[u8]>, _) = (cut.wholes().collect(), joints.entries());
+        while let Some(entry) = entries.next_entry() {
+            if wholes.contains(entry.word) {
+                standing.insert(entry.word.to_vec());
+            }
+        }
+        for (word, change) in cut.changes(&standing) {
+            self.of_words.entry(word).or_default().push((document, change));
+        }
+        Ok(())
+    }
+
+    /// The streams of a document come one after the other.
+    fn visit(&mut self, document: u32, count: u64) {
+        match self.visited.last_mut().filter(|(last, _)| *last == document) {
+            Some((_, sum)) => *sum = sum.saturating_add(count),
+            None => self.visited.push((document, count)),
+        }
+    }
+
+    /// How often the word that was merged is there, and adds that to the documents' totals.
+    fn count(&mut self, word: &[u8], totals: &mut [Totals]) -> u64 {
+        let changes = self.of_words.get(word).map_or(&[][..], Vec::as_slice);
+        let mut all = 0u64;
+        for (document, count) in self.visited.drain(..).filter(|_| !is_pair(word)) {
+            let change =
+                changes.iter().find(|(changed, _)| *changed == document).map_or(0, |(_, change)| *change);
+            let count = count.saturating_add_signed(change);
+            let document = &mut totals[document as usize];
+            document.total = document.total.saturating_add(count);
+            document.unique += u64::from(count > 0);
+            all = all.saturating_add(count);
+        }
+        all
+    }
+}
+
+/// Puts the streams of a document among the others, and one of the words that lie between its partials. Returns the
+/// document's bytes and lines if they are for this range to tell.
+fn add_document(
+    streams: &mut Vec<Words>,
+    changes: &mut Changes,
+    document: u32,
+    mut join: Box<dyn Join>,
+    range: &WordRange,
+    names: &[BlockName],
+    blocks: &mut dyn Blocks,
+) -> Result<Totals, ComputeError> {
+    let mut add = |mut words: Words, blocks: &mut dyn Blocks| {
+        if words.begin(range, blocks)? {
+            streams.push(words);
+        }
+        Ok::<(), ComputeError>(())
+    };
+    let mut text = Totals::default();
+    let mut partials = Vec::new();
+    for &name in names {
+        if !matches!(name, BlockName::Partial(_)) {
+            return Err(ComputeError::Impossible("what is put together has to be partials".to_owned()));
+        }
+        let (partial, totals, edges) = Opened::open(name, blocks)?;
+        text += totals;
+        join.add_of(name, &edges)?;
+        partials.push(partial.clone());
+        add(partial.words(document, range), blocks)?;
+    }
+    let joints = join.finish().map_err(impossible)?;
+    if joints.mode().is_words() {
+        changes.add(document, &partials, &joints, blocks)?;
+    }
+    text += joints.totals();
+    add(Words::of(document, &joints), blocks)?;
+    let (bytes, lines) = if range.is_first() { (text.bytes, text.lines) } else { (0, 0) };
+    Ok(Totals { bytes, lines, ..Totals::default() })
+}
+
+fn store(block: Vec<u8>, blocks: &mut dyn Blocks) -> Result<BlockRef, ComputeError> {
+    let reference = BlockRef { hash: Hash::of(&block), bytes: block.len() as u32 };
+    blocks.write(BlockName::of_ref(&reference), block.into())?;
+    Ok(reference)
+}
+
+fn uneven(documents: &[u32], inputs: &[BlockName]) -> ComputeError {
+    ComputeError::Impossible(format!(
+        "{} inputs do not make up documents of {documents:?} tasks",
+        inputs.len()
+    ))
+}

@@ -1,0 +1,148 @@
+//! What this node's store holds.
+
+use crate::contract::BlockName;
+use crate::wire::peer::Manifest;
+use base::ids::Hash;
+use base::time::{Duration, Time};
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+#[derive(Debug, Default)]
+pub(crate) struct Inventory {
+    blocks: BTreeMap<BlockName, Held>,
+    bytes: u64,
+    /// Of partials and receipts.
+    partial_bytes: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Held {
+    pub bytes: u64,
+    /// When it was last put or used.
+    pub touched: Time,
+    claims: Vec<Claim>,
+}
+
+/// Somebody keeps this block for a manifest that is not in the log yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Claim {
+    /// `None`: this node has forgotten for which, because it started after it took the block.
+    manifest: Option<Manifest>,
+    at: Time,
+}
+
+impl Held {
+    /// Whether some manifest that may still come is likely to refer to it.
+    pub fn is_claimed(&self, now: Time, orphan_age: Duration) -> bool {
+        self.claims.iter().any(|claim| now.since(claim.at) < orphan_age)
+    }
+
+    pub fn manifests(&self) -> impl Iterator<Item = Manifest> {
+        self.claims.iter().filter_map(|claim| claim.manifest)
+    }
+
+    pub fn is_unclaimed(&self) -> bool {
+        self.claims.is_empty()
+    }
+}
+
+impl Inventory {
+    pub fn new(stored: BTreeMap<BlockName, u64>, now: Time) -> Inventory {
+        let mut inventory = Inventory::default();
+        for (name, bytes) in stored {
+            inventory.insert(name, bytes, now);
+            if let Some(held) = inventory.blocks.get_mut(&name) {
+                held.claims.push(Claim { manifest: None, at: now });
+            }
+        }
+        inventory
+    }
+
+    pub fn contains(&self, name: BlockName) -> bool {
+        self.blocks.contains_key(&name)
+    }
+
+    /// The first block after this one, or the first of all.
+    pub fn after(&self, name: Option<BlockName>) -> Option<BlockName> {
+        let from = name.map_or(Bound::Unbounded, Bound::Excluded);
+        self.blocks.range((from, Bound::Unbounded)).next().map(|(name, _)| *name)
+    }
+
+    pub fn insert(&mut self, name: BlockName, bytes: u64, now: Time) {
+        let held = self.blocks.entry(name).or_insert(Held { bytes: 0, touched: now, claims: Vec::new() });
+        let before = std::mem::replace(&mut held.bytes, bytes);
+        held.touched = now;
+        self.bytes = self.bytes - before + bytes;
+        if !matches!(name, BlockName::Content(_)) {
+            self.partial_bytes = self.partial_bytes - before + bytes;
+        }
+    }
+
+    pub fn claim(&mut self, name: BlockName, manifest: Manifest, now: Time) {
+        if let Some(held) = self.blocks.get_mut(&name) {
+            held.claims.retain(|claim| claim.manifest != Some(manifest));
+            held.claims.push(Claim { manifest: Some(manifest), at: now });
+        }
+    }
+
+    /// The manifest is in the log: from now on it speaks for itself.
+    pub fn redeem(&mut self, names: impl IntoIterator<Item = BlockName>, manifest: Manifest) {
+        for name in names {
+            if let Some(held) = self.blocks.get_mut(&name) {
+                held.claims.retain(|claim| claim.manifest != Some(manifest));
+            }
+        }
+    }
+
+    /// The job has ended: none of its partials is needed for it any more.
+    pub fn redeem_partials(&mut self, manifest: Manifest) {
+        let names: Vec<_> = self.partials().map(|(name, _)| name).collect();
+        self.redeem(names, manifest);
+    }
+
+    /// It will never come.
+    pub fn redeem_everywhere(&mut self, manifest: Manifest) {
+        for held in self.blocks.values_mut() {
+            held.claims.retain(|claim| claim.manifest != Some(manifest));
+        }
+    }
+
+    pub fn touch(&mut self, name: BlockName, now: Time) {
+        if let Some(held) = self.blocks.get_mut(&name) {
+            held.touched = now;
+        }
+    }
+
+    pub fn remove(&mut self, name: BlockName) -> bool {
+        let before = self.blocks.remove(&name);
+        let bytes = before.as_ref().map_or(0, |held| held.bytes);
+        self.bytes -= bytes;
+        if !matches!(name, BlockName::Content(_)) {
+            self.partial_bytes -= bytes;
+        }
+        before.is_some()
+    }
+
+    pub fn len(&self) -> usize {
+        self.blocks.len()
+    }
+
+    pub fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    /// Of texts and results.
+    pub fn content_bytes(&self) -> u64 {
+        self.bytes - self.partial_bytes
+    }
+
+    /// Partials and receipts.
+    pub(super) fn partials(&self) -> impl Iterator<Item = (BlockName, &Held)> {
+        let content_before = BlockName::Partial(Hash::from_bytes([0; 32]));
+        self.blocks.range(content_before..).map(|(name, held)| (*name, held))
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (BlockName, &Held)> {
+        self.blocks.iter().map(|(name, held)| (*name, held))
+    }
+}

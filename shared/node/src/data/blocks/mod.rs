@@ -1,0 +1,385 @@
+//! The blocks of one node: what its store holds, what it gives to and takes from others, what it fetches.
+//!
+//! All use of the store goes through here, so the inventory is always what the store has acknowledged.
+
+mod collection;
+mod damage;
+mod fetching;
+pub(crate) mod holdings;
+mod inventory;
+mod operations;
+pub(crate) mod placement;
+pub(crate) mod repair;
+mod room;
+mod scrub;
+mod serving;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use fetching::{FetchError, User};
+
+use crate::api::{ErrorCode, Reply, RequestError};
+use crate::context::Context;
+use crate::contract::{BlockName, BlockOp, RequestId, Ticket};
+use crate::state_machine::{BlockRef, Change, JobState};
+use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, StoreStatus};
+use base::ids::{Hash, JobId, NodeId, UploadId};
+use base::limits;
+use base::time::Time;
+use bytes::Bytes;
+use collection::Collection;
+use damage::Damage;
+use fetching::{Fetches, Step};
+use holdings::Announcer;
+use inventory::Inventory;
+use operations::{Operation, Purpose};
+use room::Room;
+use scrub::Scrub;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+#[derive(Debug)]
+pub(crate) struct Blocks {
+    pub inventory: Inventory,
+    pub announcer: Announcer,
+    operations: BTreeMap<Ticket, Operation>,
+    /// Bytes of operations for peers.
+    served_bytes: u64,
+    fetches: Fetches,
+    collection: Collection,
+    scrub: Scrub,
+    room: Room,
+    damage: Damage,
+    events: VecDeque<BlockEvent>,
+}
+
+/// What other parts of the node want to know.
+#[derive(Debug)]
+pub(crate) enum BlockEvent {
+    /// A block that the worker wants is here, or cannot be had.
+    Fetched { name: BlockName, result: Result<(), FetchError> },
+    /// A copy that the leader, which this node is, wanted here.
+    Copied { ticket: Ticket, result: Result<(), BlockRefusal> },
+    /// A chunk of an upload is durable here, or is not.
+    Uploaded { upload: UploadId, position: u32, result: Result<(), BlockRefusal> },
+}
+
+impl Blocks {
+    pub fn new(stored: BTreeMap<BlockName, u64>, bytes_max: u64, now: Time) -> Blocks {
+        Blocks {
+            inventory: Inventory::new(stored, now),
+            announcer: Announcer::default(),
+            operations: BTreeMap::new(),
+            served_bytes: 0,
+            fetches: Fetches::default(),
+            collection: Collection::default(),
+            scrub: Scrub::default(),
+            room: Room::new(bytes_max),
+            damage: Damage::default(),
+            events: VecDeque::new(),
+        }
+    }
+
+    pub fn woke(&mut self, now: Time) {
+        self.fetches.woke(now);
+    }
+
+    pub fn take_event(&mut self) -> Option<BlockEvent> {
+        self.events.pop_front()
+    }
+
+    /// Gets a block for `user` unless it is here; the answer comes as an event, message or reply.
+    pub fn fetch(&mut self, context: &mut Context<'_>, name: BlockName, sources: &[NodeId], user: User) {
+        if self.inventory.contains(name) && user.keeps() {
+            self.inventory.touch(name, context.now);
+            self.finish_fetch(context, name, [user].into(), Ok(Bytes::new()));
+            return;
+        }
+        self.fetches.add(context, name, sources, user);
+        self.pump(context);
+    }
+
+    /// Puts a chunk of an upload into the own store.
+    pub fn keep_chunk(
+        &mut self,
+        context: &mut Context<'_>,
+        block: BlockRef,
+        bytes: Bytes,
+        manifest: Manifest,
+        (upload, position): (UploadId, u32),
+    ) {
+        let name = BlockName::of_ref(&block);
+        if self.inventory.contains(name) {
+            self.claim(context, name, manifest);
+            self.events.push_back(BlockEvent::Uploaded { upload, position, result: Ok(()) });
+            return;
+        }
+        self.put(context, name, bytes, Purpose::Upload { upload, position, manifest });
+    }
+
+    /// Keeps a block for a manifest that may still be on its way into the log.
+    pub fn claim(&mut self, context: &Context<'_>, name: BlockName, manifest: Manifest) {
+        let has_come = match manifest {
+            Manifest::Document(id) => context.state.documents.contains_key(&id),
+            Manifest::Table(id) | Manifest::Partials(id) => {
+                context.state.jobs.get(&id).is_some_and(|job| job.state != JobState::Running)
+            }
+        };
+        if !has_come {
+            self.inventory.claim(name, manifest, context.now);
+        }
+    }
+
+    /// The pool wrote a table, a part of the result of these jobs. Whether there is space for it; else it is deleted again.
+    pub fn take_table(&mut self, context: &mut Context<'_>, table: &[BlockRef], jobs: &[JobId]) -> bool {
+        let blocks = || table.iter().map(|block| (BlockName::of_ref(block), u64::from(block.bytes)));
+        let new: BTreeSet<BlockName> =
+            blocks().map(|(name, _)| name).filter(|name| !self.inventory.contains(*name)).collect();
+        for (name, bytes) in blocks() {
+            self.written(name, bytes, context.now);
+        }
+        self.trim_partials(context, 0);
+        if !new.is_empty() && self.room.lacks(self.inventory.content_bytes(), 0) > 0 {
+            let new_bytes = blocks().filter(|(name, _)| new.contains(name)).map(|(_, bytes)| bytes).sum();
+            self.room.refuse(new_bytes, context.now);
+            for name in &new {
+                self.inventory.remove(*name);
+            }
+            context.block(BlockOp::Delete { names: new.into_iter().collect() });
+            return false;
+        }
+        for (name, _) in blocks() {
+            jobs.iter().for_each(|job| self.claim(context, name, Manifest::Table(*job)));
+        }
+        true
+    }
+
+    /// What the pool wrote.
+    pub fn written(&mut self, name: BlockName, bytes: u64, now: Time) {
+        self.inventory.insert(name, bytes, now);
+        self.damage.mended(name);
+    }
+
+    /// A read found it damaged, or gone. From now on it is not held: the leader hears of it and has it copied again.
+    pub fn lost(&mut self, context: &mut Context<'_>, name: BlockName) {
+        if self.drop_block(context, name) {
+            self.damage.found(name);
+        }
+    }
+
+    /// Says whether it was held.
+    pub fn drop_block(&mut self, context: &mut Context<'_>, name: BlockName) -> bool {
+        if !self.inventory.remove(name) {
+            return false;
+        }
+        context.block(BlockOp::Delete { names: vec![name] });
+        for manifest in holdings::manifests(context.state).filter(|manifest| manifest.may_name(name)) {
+            if holdings::blocks_of(context.state, manifest, context.config.task_bytes).contains(&name) {
+                self.announcer.at_once(manifest, context.now);
+            }
+        }
+        true
+    }
+
+    /// What this member has counted is not to be relied on.
+    pub fn forget_receipts(&mut self, context: &mut Context<'_>) {
+        let all = self.inventory.iter().map(|(name, _)| name);
+        let names: Vec<BlockName> = all.filter(|name| matches!(name, BlockName::Receipt(_))).collect();
+        for name in &names {
+            self.inventory.remove(*name);
+        }
+        if !names.is_empty() {
+            context.block(BlockOp::Delete { names });
+        }
+    }
+
+    pub fn read(&mut self, context: &mut Context<'_>, request: RequestId, block: BlockRef) {
+        let name = BlockName::of_ref(&block);
+        if self.inventory.contains(name) {
+            self.inventory.touch(name, context.now);
+            self.get(context, name, 0, limits::BLOCK_BYTES_MAX as u32, Purpose::Read { request });
+        } else {
+            self.read_elsewhere(context, request, block.hash);
+        }
+    }
+
+    fn read_elsewhere(&mut self, context: &mut Context<'_>, request: RequestId, hash: Hash) {
+        let places = placement::places(context);
+        let sources: Vec<NodeId> = (placement::ranked(hash, &places).iter())
+            .map(|place| place.node)
+            .filter(|node| *node != context.me)
+            .collect();
+        self.fetch(context, BlockName::Content(hash), &sources, User::Reader(request));
+    }
+
+    /// No task of the own worker waits for these any more.
+    pub fn release(&mut self, context: &mut Context<'_>, names: &BTreeSet<BlockName>) {
+        if !names.is_empty() {
+            self.fetches.release(names);
+            self.pump(context);
+        }
+    }
+
+    pub fn abandoned(&mut self, request: RequestId) {
+        self.fetches.abandon(request);
+    }
+
+    fn follow(&mut self, context: &mut Context<'_>, step: Option<(BlockName, Step)>) {
+        match step {
+            None | Some((_, Step::Wait)) => {}
+            Some((name, Step::Keep(bytes))) => self.put(context, name, bytes, Purpose::Keep),
+            Some((name, Step::Done(users, result))) => self.finish_fetch(context, name, users, result),
+        }
+        self.pump(context);
+    }
+
+    fn pump(&mut self, context: &mut Context<'_>) {
+        loop {
+            let over = self.fetches.pump(context);
+            if over.is_empty() {
+                return;
+            }
+            for (name, step) in over {
+                if let Step::Done(users, result) = step {
+                    self.finish_fetch(context, name, users, result);
+                }
+            }
+        }
+    }
+
+    fn finish_fetch(
+        &mut self,
+        context: &mut Context<'_>,
+        name: BlockName,
+        users: BTreeSet<User>,
+        result: Result<Bytes, FetchError>,
+    ) {
+        for user in users {
+            let stored = result.as_ref().map(|_| ()).map_err(Clone::clone);
+            let copied = stored.clone().map_err(|error| match error {
+                FetchError::NoSource => BlockRefusal::NoSource,
+                FetchError::Full => BlockRefusal::Full,
+                FetchError::Failed(reason) => BlockRefusal::Failed(reason),
+            });
+            match user {
+                User::Worker => self.events.push_back(BlockEvent::Fetched { name, result: stored }),
+                User::Keeper(ticket) => self.events.push_back(BlockEvent::Copied { ticket, result: copied }),
+                User::Peer { node, ticket, manifest } => match copied {
+                    Ok(()) => {
+                        self.claim(context, name, manifest);
+                        self.tell(context, node, BlockMessage::Stored { ticket });
+                    }
+                    Err(refusal) => self.refuse(context, node, ticket, refusal),
+                },
+                User::Reader(request) => match &result {
+                    Ok(bytes) => context.reply(request, Ok(Reply::Block(bytes.clone()))),
+                    Err(_) => context.reply(request, Err(no_block())),
+                },
+            }
+        }
+    }
+
+    /// New manifests are announced, and what nothing refers to any more is found.
+    pub fn applied(&mut self, context: &Context<'_>, changes: &[Change]) {
+        for change in changes {
+            match change {
+                Change::DocumentAdded(id) => self.has_come(context, Manifest::Document(*id)),
+                Change::JobSubmitted(id) => self.announcer.at_once(Manifest::Partials(*id), context.now),
+                Change::JobEnded(id) => {
+                    self.inventory.redeem_partials(Manifest::Partials(*id));
+                    let job = context.state.jobs.get(id);
+                    if job.is_some_and(|job| matches!(job.state, JobState::Done(_))) {
+                        self.has_come(context, Manifest::Table(*id));
+                    } else {
+                        self.inventory.redeem_everywhere(Manifest::Table(*id));
+                        self.collection.soon(context.now);
+                    }
+                }
+                Change::DocumentRemoved(_) | Change::JobForgotten(_) => self.collection.soon(context.now),
+                Change::ResultDeleted(_) => self.collection.at_once(context.now),
+                Change::DocumentsDescribed(_)
+                | Change::PolicyChanged(_)
+                | Change::Reported(_)
+                | Change::MemberChanged(_)
+                | Change::Quarantined(_)
+                | Change::Pardoned(_)
+                | Change::Key(_)
+                | Change::LevelRaised(_) => {}
+            }
+        }
+    }
+
+    fn has_come(&mut self, context: &Context<'_>, manifest: Manifest) {
+        let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
+        self.inventory.redeem(blocks, manifest);
+        self.announcer.at_once(manifest, context.now);
+    }
+
+    /// The whole replicated state is another one.
+    pub fn restored(&mut self, context: &Context<'_>) {
+        for manifest in holdings::manifests(context.state) {
+            let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
+            self.inventory.redeem(blocks, manifest);
+        }
+        self.announcer.everything(context.now);
+        self.collection.soon(context.now);
+    }
+
+    pub fn leader_changed(&mut self, context: &Context<'_>) {
+        self.announcer.everything(context.now);
+        self.collection.leader_changed(context);
+    }
+
+    /// What the leader has to hear now, in messages.
+    pub fn announcements(&mut self, context: &Context<'_>) -> Vec<Vec<(Manifest, Bytes)>> {
+        self.announcer.take(context, &self.inventory)
+    }
+
+    pub fn tick(&mut self, context: &mut Context<'_>) {
+        for (name, step) in self.fetches.tick(context) {
+            self.follow(context, Some((name, step)));
+        }
+        if self.collection.sweep(context, &mut self.inventory) {
+            self.room.open();
+        }
+        self.room.tick(context.now);
+        let is_idle = self.operations.is_empty();
+        if let Some(name) = self.scrub.next(context, &self.inventory, is_idle) {
+            self.verify(context, name);
+        }
+    }
+
+    /// How the store is, for people.
+    pub fn status(&self) -> StoreStatus {
+        StoreStatus {
+            scrubbed: self.scrub.blocks(),
+            scrubbed_at: self.scrub.passed_at(),
+            damaged: self.damage.blocks(),
+            repaired: self.damage.blocks_mended(),
+            room: self.room.bytes(self.inventory.content_bytes()),
+        }
+    }
+
+    /// Bytes that deleting results should free here.
+    pub fn lacking_bytes(&self) -> u64 {
+        self.room.wanted(self.inventory.content_bytes())
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        let deadlines = [
+            self.fetches.deadline(),
+            self.announcer.deadline(),
+            self.collection.deadline(),
+            self.scrub.deadline(&self.inventory),
+            self.room.deadline(),
+        ];
+        deadlines.into_iter().flatten().min()
+    }
+}
+
+fn no_block() -> RequestError {
+    RequestError {
+        code: ErrorCode::NotFound,
+        message: "no member that is online holds this block whole".to_owned(),
+        hint: "try again when the members that stored it are back".to_owned(),
+    }
+}

@@ -1,0 +1,218 @@
+//! What this node asks of its own store, and what becomes of the answers.
+
+use super::fetching::{FetchError, NotKept};
+use super::{BlockEvent, Blocks, collection, no_block};
+use crate::api::Reply;
+use crate::context::Context;
+use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
+use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest};
+use base::ids::{NodeId, UploadId};
+use base::limits;
+use bytes::Bytes;
+
+#[derive(Debug)]
+pub(super) struct Operation {
+    name: BlockName,
+    bytes: u64,
+    purpose: Purpose,
+}
+
+/// What an operation on the store is for.
+#[derive(Debug)]
+pub(super) enum Purpose {
+    Give { to: NodeId, ticket: Ticket },
+    Take { from: NodeId, ticket: Ticket, manifest: Manifest },
+    Keep,
+    Upload { upload: UploadId, position: u32, manifest: Manifest },
+    Read { request: RequestId },
+    Scrub,
+}
+
+impl Operation {
+    fn is_of_a_peer(&self) -> bool {
+        matches!(self.purpose, Purpose::Give { .. } | Purpose::Take { .. })
+    }
+
+    fn is_put(&self) -> bool {
+        matches!(self.purpose, Purpose::Take { .. } | Purpose::Keep | Purpose::Upload { .. })
+    }
+}
+
+impl Blocks {
+    pub(super) fn put(&mut self, context: &mut Context<'_>, name: BlockName, bytes: Bytes, purpose: Purpose) {
+        let length = bytes.len() as u64;
+        if !self.has_room(context, name, length) {
+            return self.done(context, Operation { name, bytes: length, purpose }, Err(BlockError::Full));
+        }
+        self.room.coming(length);
+        let ticket = self.start(context, name, length, purpose);
+        context.block(BlockOp::Put { ticket, name, bytes });
+    }
+
+    /// Partials are needed for what is under way, and go by themselves.
+    fn has_room(&mut self, context: &mut Context<'_>, name: BlockName, bytes: u64) -> bool {
+        self.trim_partials(context, bytes);
+        let is_bounded = matches!(name, BlockName::Content(_));
+        let fits = !is_bounded || self.room.lacks(self.inventory.content_bytes(), bytes) == 0;
+        fits && !self.room.is_closed()
+    }
+
+    /// Lets partials go that no running job needs, as far as the store is above its bound with so many more bytes.
+    pub(super) fn trim_partials(&mut self, context: &mut Context<'_>, more_bytes: u64) {
+        let excess = self.room.lacks(self.inventory.bytes(), more_bytes);
+        if excess > 0 {
+            collection::make_room(context, &mut self.inventory, excess);
+        }
+    }
+
+    pub(super) fn get(
+        &mut self,
+        context: &mut Context<'_>,
+        name: BlockName,
+        offset: u64,
+        bytes_max: u32,
+        purpose: Purpose,
+    ) {
+        let ticket = self.start(context, name, bytes_max.into(), purpose);
+        context.block(BlockOp::Get { ticket, name, offset, bytes_max });
+    }
+
+    fn start(&mut self, context: &mut Context<'_>, name: BlockName, bytes: u64, purpose: Purpose) -> Ticket {
+        let operation = Operation { name, bytes, purpose };
+        if operation.is_of_a_peer() {
+            self.served_bytes += bytes;
+        }
+        let ticket = context.tickets.next();
+        self.operations.insert(ticket, operation);
+        ticket
+    }
+
+    /// Has the store read a whole block and give out nothing of it.
+    pub(super) fn verify(&mut self, context: &mut Context<'_>, name: BlockName) {
+        self.get(context, name, 0, 0, Purpose::Scrub);
+    }
+
+    /// The store has answered one of the operations of this node.
+    pub fn operation_done(
+        &mut self,
+        context: &mut Context<'_>,
+        ticket: Ticket,
+        result: Result<BlockOutcome, BlockError>,
+    ) {
+        let Some(operation) = self.operations.remove(&ticket) else { return };
+        if operation.is_of_a_peer() {
+            self.served_bytes -= operation.bytes;
+        }
+        if operation.is_put() {
+            self.room.came(operation.bytes);
+            match &result {
+                Err(BlockError::Full) => self.was_full(context, operation.bytes),
+                Err(BlockError::Failed(_)) => self.room.close(context.now, false),
+                // Bytes that are not those of the name are not the store's fault.
+                Ok(_) | Err(BlockError::Damaged | BlockError::Missing) => self.room.open(),
+            }
+        }
+        self.done(context, operation, result);
+    }
+
+    /// The disk had no room for so many bytes: unless something can go, it is left alone for a while.
+    pub fn was_full(&mut self, context: &mut Context<'_>, bytes: u64) {
+        if collection::make_room(context, &mut self.inventory, bytes) {
+            self.room.open();
+        } else {
+            self.room.close(context.now, true);
+        }
+    }
+
+    fn done(
+        &mut self,
+        context: &mut Context<'_>,
+        Operation { name, bytes, purpose }: Operation,
+        result: Result<BlockOutcome, BlockError>,
+    ) {
+        let stored = match &result {
+            Ok(BlockOutcome::Stored) => {
+                self.written(name, bytes, context.now);
+                Ok(())
+            }
+            Ok(BlockOutcome::Data { .. }) => Ok(()),
+            Err(error) => Err(refusal(error)),
+        };
+        match purpose {
+            Purpose::Take { from, ticket, manifest } => match stored {
+                Ok(()) => {
+                    self.claim(context, name, manifest);
+                    self.tell(context, from, BlockMessage::Stored { ticket });
+                }
+                Err(refusal) => self.refuse(context, from, ticket, refusal),
+            },
+            Purpose::Keep => self.kept(context, name, result),
+            Purpose::Upload { upload, position, manifest } => {
+                self.claim(context, name, manifest);
+                self.events.push_back(BlockEvent::Uploaded { upload, position, result: stored });
+            }
+            Purpose::Give { to, ticket } => self.given(context, name, to, ticket, result),
+            Purpose::Read { request } => self.was_read(context, name, request, result),
+            Purpose::Scrub => self.verified(context, name, &result),
+        }
+    }
+
+    fn was_read(
+        &mut self,
+        context: &mut Context<'_>,
+        name: BlockName,
+        request: RequestId,
+        result: Result<BlockOutcome, BlockError>,
+    ) {
+        match (result, name) {
+            (Ok(BlockOutcome::Data { bytes, .. }), _) => context.reply(request, Ok(Reply::Block(bytes))),
+            (Err(error), BlockName::Content(hash)) => {
+                self.unread(context, name, &error);
+                self.read_elsewhere(context, request, hash);
+            }
+            _ => context.reply(request, Err(no_block())),
+        }
+    }
+
+    fn kept(&mut self, context: &mut Context<'_>, name: BlockName, result: Result<BlockOutcome, BlockError>) {
+        let result = match result {
+            Ok(_) => Ok(()),
+            Err(BlockError::Damaged | BlockError::Missing) => Err(NotKept::TryAnother),
+            Err(BlockError::Full) => Err(NotKept::GiveUp(FetchError::Full)),
+            Err(BlockError::Failed(reason)) => Err(NotKept::GiveUp(FetchError::Failed(reason))),
+        };
+        let step = self.fetches.kept(context, name, result);
+        self.follow(context, step.map(|step| (name, step)));
+    }
+
+    fn verified(
+        &mut self,
+        context: &mut Context<'_>,
+        name: BlockName,
+        result: &Result<BlockOutcome, BlockError>,
+    ) {
+        let bytes = match result {
+            Ok(BlockOutcome::Data { total, .. }) => *total,
+            _ => limits::BLOCK_BYTES_MAX as u64,
+        };
+        self.scrub.read(context, &self.inventory, bytes);
+        if let Err(error) = result {
+            self.unread(context, name, error);
+        }
+    }
+
+    /// A read failed. A store that fails altogether may work again, and then holds what it held.
+    pub(super) fn unread(&mut self, context: &mut Context<'_>, name: BlockName, error: &BlockError) {
+        if matches!(error, BlockError::Missing | BlockError::Damaged) {
+            self.lost(context, name);
+        }
+    }
+}
+
+fn refusal(error: &BlockError) -> BlockRefusal {
+    match error {
+        BlockError::Full => BlockRefusal::Full,
+        BlockError::Damaged | BlockError::Missing => BlockRefusal::Damaged,
+        BlockError::Failed(reason) => BlockRefusal::Failed(reason.clone()),
+    }
+}

@@ -1,0 +1,160 @@
+//! A store that has no room says so, and takes blocks again when it has.
+
+use super::*;
+use crate::data::blocks::placement::{self, Copies};
+use crate::observe::gossip;
+use crate::wire::peer::NodeStatus;
+
+fn bounded(bytes_max: u64) -> Story {
+    let desk = Desk::leader_of(3);
+    Story { blocks: Blocks::new(BTreeMap::new(), bytes_max, desk.env.now), desk }
+}
+
+/// A member puts a block of so many bytes here. Whether it is refused as too much.
+fn is_refused(story: &mut Story, bytes: usize) -> bool {
+    let block = vec![bytes as u8; bytes];
+    story.hear(1, put(Ticket(9), Hash::of(&block)), &block);
+    match story.answered().as_slice() {
+        [] => false,
+        [BlockMessage::Refused { refusal: BlockRefusal::Full, .. }] => true,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn no_more_is_taken_than_the_bound_says() {
+    let mut story = bounded(1000);
+    assert_eq!(story.status().room, Some(1000));
+    assert!(!is_refused(&mut story, 600));
+    assert!(is_refused(&mut story, 401), "what is on its way counts");
+    assert!(!is_refused(&mut story, 400));
+    story.store(Ok(BlockOutcome::Stored));
+    story.store(Ok(BlockOutcome::Stored));
+    assert_eq!(story.answered().len(), 2);
+    assert_eq!((story.blocks.inventory.bytes(), story.status().room), (1000, Some(0)));
+    assert!(is_refused(&mut story, 1));
+    story.blocks.lost(&mut story.desk.context(), content(&[144; 400]));
+    assert!(!is_refused(&mut story, 1), "there is room again");
+}
+
+#[test]
+fn partials_that_nobody_uses_make_room_for_texts_and_others_stay() {
+    let mut story = bounded(1000);
+    let partial = |n: u8| BlockName::Partial(Hash::of(&[n]));
+    for n in 0..4 {
+        story.blocks.written(partial(n), 250, story.desk.env.now);
+        story.desk.pass(Duration::from_secs(1000));
+    }
+    story.blocks.inventory.touch(partial(0), story.desk.env.now);
+    assert!(!is_refused(&mut story, 300));
+    assert_eq!(story.desk.ready.blocks[0], BlockOp::Delete { names: vec![partial(1), partial(2)] });
+    story.fetch(partial(9), &[1], User::Worker);
+    let (ticket, _) = story.asked(1);
+    let bytes = [7; 900];
+    story.hear(1, BlockMessage::Data { ticket, total: 900 }, &bytes);
+    assert!(matches!(story.desk.ready.blocks.last(), Some(BlockOp::Put { name, .. }) if *name == partial(9)));
+}
+
+/// Whether the leader, which hears how this node is, gives it one of four copies.
+fn is_chosen(story: &mut Story) -> bool {
+    let status = NodeStatus { store: story.status(), ..NodeStatus::default() };
+    gossip::note_room(&mut story.desk.env, node(0), &status);
+    let places = placement::places(&story.desk.context());
+    let copies = Copies { min: 1, wanted: 4, on_voters: [0, 0] };
+    placement::choose(Hash::of(SMALL), &places, &[], copies).contains(&node(0))
+}
+
+/// Else a count would wait for space for its result, and its partials for the end of the count.
+#[test]
+fn a_member_that_is_full_of_partials_takes_texts_and_results() {
+    let partial_bytes = limits::CHUNK_BYTES_MAX as u64;
+    let mut story = bounded(4 * partial_bytes);
+    let (_, job) = story.desk.job(1, 1);
+    for n in 0..5 {
+        let partial = BlockName::Partial(Hash::of(&[n]));
+        story.blocks.written(partial, partial_bytes, story.desk.env.now);
+        story.blocks.claim(&story.desk.context(), partial, Manifest::Partials(job));
+    }
+    assert!(!story.status().is_full() && is_chosen(&mut story));
+    assert!(!is_refused(&mut story, 300));
+    assert!(matches!(story.desk.ready.blocks[..], [BlockOp::Put { .. }]), "and the job keeps its partials");
+}
+
+#[test]
+fn a_table_stays_within_the_bound_and_takes_nothing_with_it_that_was_there() {
+    let mut story = bounded(1000);
+    let (_, job) = story.desk.job(1, 1);
+    let table = |blocks: &[(u8, u32)]| -> Vec<BlockRef> {
+        blocks.iter().map(|(n, bytes)| BlockRef { hash: Hash::of(&[*n]), bytes: *bytes }).collect()
+    };
+    let mut take = |blocks| story.blocks.take_table(&mut story.desk.context(), &table(blocks), &[job]);
+    assert!(take(&[(1, 400), (2, 400)]));
+    assert!(!take(&[(2, 400), (3, 201)]));
+    assert!(take(&[(2, 400), (4, 200)]));
+    let held: Vec<BlockName> = table(&[(1, 0), (2, 0), (4, 0)]).iter().map(BlockName::of_ref).collect();
+    assert!(held.iter().all(|name| story.blocks.inventory.contains(*name)));
+    let deleted = BlockOp::Delete { names: vec![BlockName::Content(Hash::of(&[3]))] };
+    assert_eq!((story.blocks.inventory.bytes(), &story.desk.ready.blocks[..]), (1000, &[deleted][..]));
+}
+
+#[test]
+fn a_store_asks_for_space_before_it_is_full_and_not_because_it_fails() {
+    let chunk = limits::CHUNK_BYTES_MAX as u64;
+    let mut story = bounded(80 * chunk);
+    story.blocks.written(content(b"texts"), 75 * chunk, story.desk.env.now);
+    assert_eq!(story.blocks.lacking_bytes(), 0, "a sixteenth is free");
+    story.blocks.written(content(b"more"), 1, story.desk.env.now);
+    assert_eq!(story.blocks.lacking_bytes(), 5 * chunk + 1, "until an eighth is");
+    let mut story = bounded(limits::UNBOUNDED);
+    for (error, lacking) in [(BlockError::Failed("read-only".into()), 0), (BlockError::Full, 2 * chunk)] {
+        assert!(!is_refused(&mut story, 100));
+        story.store(Err(error));
+        story.answered();
+        assert_eq!(story.blocks.lacking_bytes(), lacking);
+        story.blocks.room.open();
+    }
+}
+
+#[test]
+fn a_full_disk_lets_partials_go_and_stays_open() {
+    let mut story = bounded(limits::UNBOUNDED);
+    let partial = BlockName::Partial(Hash::of(&[1]));
+    story.blocks.written(partial, 10, story.desk.env.now);
+    story.desk.pass(Duration::from_secs(1000));
+    assert!(!is_refused(&mut story, 100));
+    story.store(Err(BlockError::Full));
+    assert_eq!(story.desk.ready.blocks, [BlockOp::Delete { names: vec![partial] }]);
+    assert!(!story.status().is_full() && is_chosen(&mut story));
+    story.answered();
+    assert!(!is_refused(&mut story, 100), "it is tried");
+    story.store(Err(BlockError::Full));
+    assert!(story.status().is_full() && !is_chosen(&mut story), "nothing else can go");
+}
+
+#[test]
+fn a_full_disk_is_left_alone_for_longer_each_time_until_it_takes_something() {
+    let mut story = bounded(limits::UNBOUNDED);
+    assert_eq!(story.status().room, None);
+    let mut waits = Vec::new();
+    for bytes in 1..9 {
+        assert!(!is_refused(&mut story, bytes), "it is tried");
+        let error = if bytes % 2 == 0 { BlockError::Full } else { BlockError::Failed("read-only".into()) };
+        story.store(Err(error));
+        assert_eq!(story.answered().len(), 1);
+        assert_eq!(story.status().room, Some(0));
+        assert!(story.status().is_full() && is_refused(&mut story, bytes), "and left alone");
+        let until = story.blocks.room.deadline().expect("a next try");
+        waits.push(until.since(story.desk.env.now).as_micros() / 1_000_000);
+        story.desk.env.now = until;
+        story.blocks.tick(&mut story.desk.context());
+        story.desk.ready.blocks.clear();
+    }
+    assert_eq!(waits, [5, 10, 20, 40, 80, 120, 120, 120]);
+    assert!(!is_refused(&mut story, 10));
+    story.store(Ok(BlockOutcome::Stored));
+    story.answered();
+    assert!(!is_refused(&mut story, 11));
+    story.store(Err(BlockError::Full));
+    let until = story.blocks.room.deadline().expect("a next try");
+    assert_eq!(until.since(story.desk.env.now), Duration::from_secs(5), "from the beginning");
+}

@@ -1,0 +1,336 @@
+//! Results make way: when members have no space for something new, the leader has the oldest results deleted.
+//!
+//! Each member reports how much space it lacks, and which results its clients are reading. Recently read or finished results are
+//! deleted last, and never within seconds: the client that asked for the count has not fetched its result yet.
+
+use super::blocks::holdings::HolderMap;
+use super::blocks::placement::{self, Place};
+use crate::context::Context;
+use crate::program::Level;
+use crate::state_machine::{Command, JobResult, JobState};
+use crate::wire::peer::{BlockMessage, Manifest};
+use base::ids::{Hash, JobId, NodeId};
+use base::limits;
+use base::time::{Duration, Time};
+use std::collections::BTreeMap;
+
+/// A client that waited for a result fetches it within this time.
+const ASKED_FOR_WITHIN: Duration = Duration::from_secs(2);
+
+/// A client that reads a result asks for the next part within this time.
+const READ_ON_WITHIN: Duration = Duration::from_secs(15);
+
+/// For this time after its last use, a result is deleted only if no other can be.
+const IN_USE_FOR: Duration = Duration::from_secs(10 * 60);
+
+/// The least time between two reports of a member to its leader, and the time after which an unchanged report is repeated.
+const REPORT_INTERVAL: Duration = Duration::from_millis(500);
+const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// From a decision to delete results until members have freed the space and reported what they lack now.
+const DELETION_TIME: Duration = Duration::from_secs(2);
+
+/// Whether a member that has no space may have some soon, because results are being deleted, or can be.
+pub(super) fn can_make_way(context: &Context<'_>) -> bool {
+    let state = context.state;
+    let frees_space = |job: &JobState| match job {
+        JobState::Done(result) => !result.table.is_empty(),
+        JobState::Deleted(result) => context.cluster_time().since(result.at) < DELETION_TIME * 3,
+        _ => false,
+    };
+    state.programs.level() >= Level::RETENTION && state.jobs.values().any(|job| frees_space(&job.state))
+}
+
+/// Sent by a member to its leader.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Report {
+    pub lacking_bytes: u64,
+    pub reading: Vec<JobId>,
+}
+
+/// This member's part.
+#[derive(Debug, Default)]
+pub(super) struct Reporter {
+    /// Results that clients of this node read, and when they did last.
+    read_at: BTreeMap<JobId, Time>,
+    told: Report,
+    told_to: Option<NodeId>,
+    told_at: Time,
+}
+
+impl Reporter {
+    /// A client reads this block, which may be one of a result.
+    pub fn read(&mut self, context: &Context<'_>, block: Hash) {
+        let names_it = |state: &JobState| match state {
+            JobState::Done(result) => result.table.iter().any(|part| part.hash == block),
+            _ => false,
+        };
+        let read = context.state.jobs.values().filter(|job| names_it(&job.state));
+        self.read_at.extend(read.map(|job| (job.id, context.now)));
+    }
+
+    /// The report that is due now, if there is one.
+    pub fn report(&mut self, context: &Context<'_>, lacking_bytes: u64) -> Option<Report> {
+        self.read_at.retain(|_, at| context.now.since(*at) < READ_ON_WITHIN);
+        let leader = context.leader?;
+        let report = Report { lacking_bytes, reading: self.read_at.keys().copied().collect() };
+        let is_new = report != self.told || (self.told_to != Some(leader) && report != Report::default());
+        let pause = if is_new { REPORT_INTERVAL } else { REPEAT_INTERVAL };
+        let is_due = is_new || report != Report::default();
+        if !is_due
+            || context.now.since(self.told_at) < pause
+            || context.state.programs.level() < Level::RETENTION
+        {
+            return None;
+        }
+        (self.told, self.told_to, self.told_at) = (report.clone(), Some(leader), context.now);
+        Some(report)
+    }
+}
+
+impl Report {
+    pub fn message(self) -> BlockMessage {
+        BlockMessage::Results { lacking_bytes: self.lacking_bytes, reading: self.reading }
+    }
+}
+
+/// The leader's part.
+#[derive(Debug, Default)]
+pub(super) struct Retention {
+    /// Bytes that members lack, as reported since results were deleted last.
+    lacking: BTreeMap<NodeId, u64>,
+    read_at: BTreeMap<JobId, Time>,
+    not_before: Time,
+}
+
+impl Retention {
+    pub fn hear(&mut self, context: &Context<'_>, node: NodeId, Report { lacking_bytes, reading }: Report) {
+        if lacking_bytes > 0 && context.membership.contains(node) {
+            self.lacking.insert(node, lacking_bytes);
+        } else {
+            self.lacking.remove(&node);
+        }
+        let known = reading.into_iter().filter(|job| context.state.jobs.contains_key(job));
+        self.read_at.extend(known.map(|job| (job, context.now)));
+    }
+
+    pub fn tick(&mut self, context: &mut Context<'_>, holders: &HolderMap) {
+        if self.lacking.is_empty() || context.now < self.not_before {
+            return;
+        }
+        let lacking = std::mem::take(&mut self.lacking);
+        self.read_at.retain(|_, at| context.now.since(*at) < IN_USE_FOR);
+        if !is_space_needed(context, &lacking) {
+            return;
+        }
+        let jobs = self.choose(context, holders, lacking);
+        if !jobs.is_empty() {
+            self.not_before = context.now + DELETION_TIME;
+            context.submit(Command::DeleteResults { jobs }, None);
+        }
+    }
+
+    /// How long a result has been unused. `None`: a client is reading it, or about to.
+    fn idle_for(&self, context: &Context<'_>, id: JobId, finished_at: Time) -> Option<Duration> {
+        let since_end = context.cluster_time().since(finished_at);
+        let since_read = self.read_at.get(&id).map(|at| context.now.since(*at));
+        let is_idle = since_end >= ASKED_FOR_WITHIN && since_read.is_none_or(|since| since >= READ_ON_WITHIN);
+        is_idle.then(|| since_read.map_or(since_end, |since| since.min(since_end)))
+    }
+
+    /// The oldest that free what these members lack, and no others: a block that several results name goes with the last.
+    fn choose(
+        &self,
+        context: &Context<'_>,
+        holders: &HolderMap,
+        mut lacking: BTreeMap<NodeId, u64>,
+    ) -> Vec<JobId> {
+        let results = context.state.jobs.values().filter_map(|job| match &job.state {
+            JobState::Done(result) => Some((job, &**result)),
+            _ => None,
+        });
+        let (mut named, mut idle) = (BTreeMap::<Hash, u32>::new(), Vec::new());
+        for (job, result) in results {
+            blocks_of(result).into_keys().for_each(|hash| *named.entry(hash).or_default() += 1);
+            let finished_at = job.submitted_at + Duration::from_micros(result.micros);
+            if let Some(unused_for) = self.idle_for(context, job.id, finished_at) {
+                idle.push((unused_for < IN_USE_FOR, finished_at, job.id, result));
+            }
+        }
+        idle.sort_by_key(|(is_in_use, finished_at, id, _)| (*is_in_use, *finished_at, *id));
+        let mut chosen = Vec::new();
+        for (_, _, id, result) in idle {
+            if lacking.is_empty() {
+                break;
+            }
+            let holds = |node: &NodeId, index| holders.holds(*node, Manifest::Table(id), index);
+            let blocks = blocks_of(result);
+            if !blocks.values().any(|(index, _)| lacking.keys().any(|node| holds(node, *index))) {
+                continue;
+            }
+            for (hash, (index, bytes)) in blocks {
+                let others = named.entry(hash).or_default();
+                *others = others.saturating_sub(1);
+                if *others == 0 {
+                    let short = lacking.iter_mut().filter(|(node, _)| holds(node, index));
+                    short.for_each(|(_, lacking)| *lacking = lacking.saturating_sub(bytes));
+                }
+            }
+            lacking.retain(|_, bytes| *bytes > 0);
+            chosen.push((id, result));
+        }
+        let frees = |result: &JobResult| result.table.iter().any(|block| named.get(&block.hash) == Some(&0));
+        chosen.retain(|(_, result)| frees(result));
+        chosen.into_iter().map(|(id, _)| id).take(limits::JOBS_MAX).collect()
+    }
+}
+
+/// Each with a place in the table, and its bytes.
+fn blocks_of(result: &JobResult) -> BTreeMap<Hash, (u32, u64)> {
+    (0..).zip(&result.table).map(|(index, block)| (block.hash, (index, u64::from(block.bytes)))).collect()
+}
+
+/// Whether something new would have fewer copies than it should, because these members lack space.
+fn is_space_needed(context: &Context<'_>, lacking: &BTreeMap<NodeId, u64>) -> bool {
+    let (keepers, copies) = placement::keepers(context);
+    let has_space = |place: &&Place| !place.is_full && !lacking.contains_key(&place.node);
+    keepers.iter().filter(has_space).count() < copies.wanted.min(keepers.len())
+        || copies.voters_missing(keepers.iter().filter(has_space)) != copies.voters_missing(keepers.iter())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state_machine::{BlockRef, Deletion};
+    use crate::testing::desk::{Desk, node};
+
+    const MEGABYTE: u64 = 1 << 20;
+
+    struct Story {
+        desk: Desk,
+        holders: HolderMap,
+        retention: Retention,
+    }
+
+    impl Story {
+        /// Three voters, on which every block has its copies.
+        fn new() -> Story {
+            let mut desk = Desk::leader_of(2);
+            desk.apply(Command::RaiseLevel { level: Level::RETENTION });
+            Story { desk, holders: HolderMap::default(), retention: Retention::default() }
+        }
+
+        /// A count ends now, with a megabyte for each of these blocks, which are on these members.
+        fn finish(&mut self, n: u8, blocks: &[u8], on: &[u8]) -> JobId {
+            let (_, id) = self.desk.job(n, 1);
+            let table = blocks.iter().map(|n| BlockRef { hash: Hash::of(&[*n]), bytes: MEGABYTE as u32 });
+            let result = Box::new(JobResult { table: table.collect(), ..JobResult::default() });
+            self.desk.apply(Command::FinishJob { id, result });
+            for member in on {
+                (0..blocks.len() as u32)
+                    .for_each(|index| self.holders.add(node(*member), Manifest::Table(id), index));
+            }
+            id
+        }
+
+        fn report(&mut self, member: u8, lacking_bytes: u64, reading: &[JobId]) {
+            let report = Report { lacking_bytes, reading: reading.to_vec() };
+            self.retention.hear(&self.desk.context(), node(member), report);
+        }
+
+        /// What the leader has deleted for members that lack so much, after the effect of earlier deletions.
+        fn deleted(&mut self, lacking: &[(u8, u64)]) -> Vec<JobId> {
+            self.desk.pass(DELETION_TIME);
+            self.deleted_now(lacking)
+        }
+
+        fn deleted_now(&mut self, lacking: &[(u8, u64)]) -> Vec<JobId> {
+            lacking.iter().for_each(|(member, bytes)| self.report(*member, *bytes, &[]));
+            self.retention.tick(&mut self.desk.context(), &self.holders);
+            let submissions = std::mem::take(&mut self.desk.env.submissions);
+            let jobs = submissions.into_iter().flat_map(|submission| match submission.command {
+                Command::DeleteResults { jobs } => jobs,
+                other => panic!("{other:?}"),
+            });
+            let jobs: Vec<JobId> = jobs.collect();
+            self.desk.apply(Command::DeleteResults { jobs: jobs.clone() });
+            jobs
+        }
+    }
+
+    #[test]
+    fn the_oldest_go_that_free_what_is_lacking_and_no_others() {
+        let mut story = Story::new();
+        let all = [0, 1, 2];
+        let elsewhere = story.finish(1, &[1], &[0, 2]);
+        story.desk.pass(IN_USE_FOR);
+        let old = story.finish(2, &[2, 3], &all);
+        // The same count, made three times.
+        let same = [3, 4, 5].map(|n| story.finish(n, &[4], &all));
+        let new = story.finish(6, &[5], &all);
+        story.desk.pass(IN_USE_FOR);
+        assert_eq!(story.deleted(&[]), []);
+        assert_eq!(story.deleted(&[(1, 1)]), [old]);
+        assert_eq!(story.deleted(&[(1, 1)]), same, "one of them alone frees nothing");
+        assert_eq!(story.deleted(&[(1, 3 * MEGABYTE), (2, 1)]), [elsewhere, new]);
+        assert_eq!(story.deleted(&[(1, 1)]), [], "nothing is left");
+        let state = &story.desk.env.machine.state().jobs[&old].state;
+        assert!(matches!(state, JobState::Deleted(deleted) if deleted.why == Deletion::ForSpace));
+    }
+
+    #[test]
+    fn what_is_in_use_goes_last_and_what_is_being_fetched_stays() {
+        let mut story = Story::new();
+        let all = [0, 1, 2];
+        let [read, idle] = [1, 2].map(|n| story.finish(n, &[n], &all));
+        story.desk.pass(IN_USE_FOR);
+        story.report(2, 0, &[read]);
+        let finished = story.finish(3, &[3], &all);
+        assert_eq!(story.deleted_now(&[(1, 9 * MEGABYTE)]), [idle], "the others are being fetched");
+        let later = story.finish(4, &[4], &all);
+        assert_eq!(story.deleted(&[(1, 1)]), [finished]);
+        assert_eq!(story.deleted(&[(1, 9 * MEGABYTE)]), [later]);
+        story.desk.pass(READ_ON_WITHIN);
+        assert_eq!(story.deleted(&[(1, 1)]), [read]);
+    }
+
+    #[test]
+    fn nothing_goes_while_others_have_space_for_all_copies() {
+        let mut story = Story::new();
+        let id = story.finish(1, &[1], &[0, 1, 2]);
+        story.desk.pass(IN_USE_FOR);
+        let learners = story.desk.env.membership.voters.clone();
+        let mut membership = (*story.desk.env.membership).clone();
+        membership.learners.insert(node(9));
+        story.desk.env.membership = membership.into();
+        let profile = story.desk.env.peers[&node(1)].clone();
+        story.desk.env.peers.insert(node(9), profile);
+        assert_eq!(story.deleted(&[(9, MEGABYTE)]), [], "three voters take them: {learners:?}");
+        assert_eq!(story.deleted(&[(1, MEGABYTE), (2, MEGABYTE)]), [id]);
+    }
+
+    #[test]
+    fn a_member_reports_what_is_news_at_once_and_the_rest_now_and_then() {
+        let mut story = Story::new();
+        let id = story.finish(1, &[1], &[0]);
+        let mut reporter = Reporter::default();
+        let mut report = |story: &mut Story, lacking| reporter.report(&story.desk.context(), lacking);
+        assert_eq!(report(&mut story, 0), None);
+        let full = Report { lacking_bytes: 5, reading: Vec::new() };
+        assert_eq!(report(&mut story, 5), Some(full.clone()));
+        assert_eq!(report(&mut story, 6), None, "too soon");
+        story.desk.pass(REPORT_INTERVAL);
+        assert_eq!(report(&mut story, 5), None, "no news");
+        story.desk.pass(REPEAT_INTERVAL);
+        assert_eq!(report(&mut story, 5), Some(full));
+        reporter.read(&story.desk.context(), Hash::of(&[7]));
+        reporter.read(&story.desk.context(), Hash::of(&[1]));
+        story.desk.pass(REPORT_INTERVAL);
+        let reading = Report { lacking_bytes: 0, reading: vec![id] };
+        assert_eq!(reporter.report(&story.desk.context(), 0), Some(reading));
+        story.desk.pass(READ_ON_WITHIN);
+        assert_eq!(reporter.report(&story.desk.context(), 0), Some(Report::default()));
+        story.desk.pass(REPEAT_INTERVAL);
+        assert_eq!(reporter.report(&story.desk.context(), 0), None);
+    }
+}

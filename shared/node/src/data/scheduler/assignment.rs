@@ -1,0 +1,184 @@
+//! Who does what next: a pure choice among the tasks that wait and the members that have room.
+
+use super::run::Run;
+use crate::data::blocks::holdings::HolderMap;
+use crate::data::blocks::placement::{self, Rank};
+use crate::wire::peer::Manifest;
+use base::ids::NodeId;
+use base::time::Time;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Tasks that are compared for one choice. The next ones have their turn when these are given away.
+const TASKS_COMPARED: usize = 64;
+
+/// A member that may be given work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct WorkerSlots {
+    pub rank: Rank,
+    /// Members of one failure domain may well be wrong together.
+    pub domain: u64,
+    pub threads: u32,
+    /// Tasks that it has and has not answered.
+    pub load: u32,
+    /// It has not answered for too long: it gets nothing more until it does.
+    pub stuck: bool,
+    /// Others only read from it what it holds.
+    pub is_trusted: bool,
+    /// It said to have no room: it gets what others cannot take.
+    pub is_full: bool,
+}
+
+pub(super) type Workers = BTreeMap<NodeId, WorkerSlots>;
+
+impl WorkerSlots {
+    /// One task more than threads, so that its inputs come while the others are counted.
+    pub fn room(&self) -> u32 {
+        if self.stuck || !self.is_trusted { 0 } else { (self.threads + 1).saturating_sub(self.load) }
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.room() > 0 && self.load < self.threads
+    }
+}
+
+/// A counting task of this job for one of the workers.
+pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -> Option<(u32, NodeId)> {
+    let mut elsewhere = None;
+    let ready = |task: &&u32| run.states[**task as usize].not_before <= now;
+    for &task in run.waiting.iter().filter(ready).take(TASKS_COMPARED) {
+        let Some(local) = local_blocks(run, map, workers, task) else { continue };
+        let best = candidates(run, workers, task, |_| true)
+            .filter(|(_, worker)| worker.room() > 0)
+            .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker));
+        let Some((node, worker)) = best else { continue };
+        let blocks = run.slice(task).map_or(0, |slice| slice.blocks.len() as u32);
+        if is_cached(run, map, task, *node) || local.get(node).is_some_and(|held| *held == blocks) {
+            return Some((task, *node));
+        }
+        if elsewhere.is_none() && worker.is_idle() {
+            elsewhere = Some((task, *node));
+        }
+    }
+    elsewhere
+}
+
+/// Somebody else for a task that takes too long where it is.
+pub(super) fn second(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<NodeId> {
+    let local = local_blocks(run, map, workers, task)?;
+    candidates(run, workers, task, |_| true)
+        .filter(|(_, worker)| worker.is_idle())
+        .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker))
+        .map(|(node, _)| *node)
+}
+
+/// Who puts a range together: whoever has room, is at the fewest, and holds most partials; nobody is at more than so many. Where there are
+/// several ranges, all partials are too much for a tab, as long as there is a server.
+pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> Option<NodeId> {
+    let is_left = |node: NodeId| {
+        let is_at_it = || run.running.values().any(|running| running.task == task && running.node == node);
+        !run.states[task as usize].votes.has_voted(node) && (run.verify() == 1 || !is_at_it())
+    };
+    let is_server = |worker: &WorkerSlots| worker.rank == Rank::Server && worker.is_trusted && !worker.stuck;
+    let has_servers = workers.iter().any(|(node, worker)| is_server(worker) && is_left(*node));
+    let is_for_servers = run.reduction.ranges().len() > 1 && has_servers;
+    let fits = |worker: &WorkerSlots| !is_for_servers || worker.rank == Rank::Server;
+    let mut ranges: BTreeMap<NodeId, u32> = BTreeMap::new();
+    for running in run.running.values().filter(|running| run.range_of(running.task).is_some()) {
+        *ranges.entry(running.node).or_default() += 1;
+    }
+    let at = |node: &NodeId| ranges.get(node).copied().unwrap_or_default();
+    let mut bytes: BTreeMap<NodeId, u64> = BTreeMap::new();
+    for (slice, state) in run.cut.slices.iter().zip(&run.states) {
+        for holder in &state.holders {
+            *bytes.entry(*holder).or_default() += slice.bytes;
+        }
+    }
+    candidates(run, workers, task, fits)
+        .filter(|(node, worker)| !worker.stuck && at(node) < at_once)
+        .max_by_key(|(node, worker)| {
+            let held = bytes.get(node).copied().unwrap_or_default();
+            let is_seen = worker.rank != Rank::HiddenTab;
+            (!worker.is_full, is_seen, Reverse(at(node)), held, Reverse(worker.rank), Reverse(**node))
+        })
+        .map(|(node, _)| *node)
+}
+
+/// All workers that fit, are not at it and have not been heard about it; not the one that failed at it last, if there are others. Where
+/// several are to agree, only those in other failure domains than the ones before, as long as there are any.
+fn candidates<'a>(
+    run: &Run,
+    workers: &'a Workers,
+    task: u32,
+    fits: impl Fn(&WorkerSlots) -> bool,
+) -> impl Iterator<Item = (&'a NodeId, &'a WorkerSlots)> {
+    let state = &run.states[task as usize];
+    let at_it = run.running.values().filter(|running| running.task == task).map(|running| running.node);
+    let at_it: BTreeSet<NodeId> = at_it.collect();
+    let is_free = |node: &NodeId| !at_it.contains(node) && !state.votes.has_voted(*node);
+    let mut free: Vec<(&NodeId, &WorkerSlots)> =
+        workers.iter().filter(|(node, worker)| worker.is_trusted && is_free(node) && fits(worker)).collect();
+    if let Some(avoid) = state.avoid
+        && free.iter().any(|(node, worker)| **node != avoid && !worker.stuck)
+    {
+        free.retain(|(node, _)| **node != avoid);
+    }
+    if run.verify() > 1 {
+        let domains = at_it.iter().filter_map(|node| workers.get(node)).map(|worker| worker.domain);
+        let heard: BTreeSet<u64> = domains.chain(state.votes.domains()).collect();
+        if free.iter().any(|(_, worker)| !worker.stuck && !heard.contains(&worker.domain)) {
+            free.retain(|(_, worker)| !heard.contains(&worker.domain));
+        }
+    }
+    free.into_iter()
+}
+
+/// How many of the task's blocks each member holds. `None`: some block is with nobody who is here.
+fn local_blocks(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<BTreeMap<NodeId, u32>> {
+    let slice = run.slice(task)?;
+    let manifest = Manifest::Document(slice.document);
+    let mut local = BTreeMap::new();
+    for index in slice.first..slice.first + slice.blocks.len() as u32 {
+        let mut is_here = false;
+        for node in map.holders(manifest, index).filter(|node| workers.contains_key(node)) {
+            *local.entry(node).or_insert(0) += 1;
+            is_here = true;
+        }
+        if !is_here {
+            return holder_of_partial(run, map, workers, task).map(|_| local);
+        }
+    }
+    Some(local)
+}
+
+/// A partial that is still there makes up for blocks that are not.
+fn holder_of_partial(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<NodeId> {
+    let is_trusted = |node: &NodeId| workers.get(node).is_some_and(|worker| worker.is_trusted);
+    map.holders(Manifest::Partials(run.job.id), task).find(is_trusted)
+}
+
+fn is_cached(run: &Run, map: &HolderMap, task: u32, node: NodeId) -> bool {
+    map.holds(node, Manifest::Partials(run.job.id), task)
+}
+
+/// The greater, the better: who has counted it before, who has room, who holds most of it, who is no tab that nobody looks at, who
+/// has least to do; and among equals the one that it would fall to the next time too.
+fn suitability(
+    run: &Run,
+    map: &HolderMap,
+    local: &BTreeMap<NodeId, u32>,
+    task: u32,
+    node: NodeId,
+    worker: &WorkerSlots,
+) -> impl Ord + use<> {
+    let blocks = local.get(&node).copied().unwrap_or_default();
+    let key = run.slice(task).map(|slice| placement::weight(slice.key, node));
+    (
+        is_cached(run, map, task, node),
+        !worker.is_full,
+        blocks,
+        worker.rank != Rank::HiddenTab,
+        worker.room(),
+        key,
+    )
+}

@@ -1,0 +1,424 @@
+//! As the leader: has the members do the tasks of all running jobs, whatever happens to them, and commits what comes out.
+//!
+//! Nothing here is replicated. A new leader starts from the jobs in the log; the partials that members kept make it
+//! cheap. The result depends on none of the choices made here.
+
+mod assignment;
+mod losses;
+mod ranges;
+mod run;
+#[cfg(test)]
+mod tests;
+mod votes;
+
+use super::blocks::holdings::HolderMap;
+use super::blocks::placement::{self, Place};
+use super::{results, tasks};
+use crate::compute::{Function, Reduced, TaskOutput};
+use crate::config::Mutation;
+use crate::context::Context;
+use crate::state_machine::{Command, JobState, Stamped, WorkerShare};
+use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
+use assignment::{WorkerSlots, Workers};
+use base::ids::{JobId, Kind, NodeId};
+use base::limits;
+use base::time::{Duration, Time};
+use run::Run;
+use std::collections::{BTreeMap, BTreeSet};
+use votes::Report;
+
+/// How often slow tasks are looked for.
+const WATCH_INTERVAL: Duration = Duration::from_millis(500);
+
+/// A task that failed waits so long, times its failures, before its next attempt.
+const FAILURE_DELAY: Duration = Duration::from_millis(200);
+const FAILURE_DELAY_MAX: Duration = Duration::from_secs(5);
+
+/// Who has let a task wait that several do is not waited for so long, unless it answers.
+const SILENCE: Duration = Duration::from_secs(30);
+
+/// A result that the log has not taken in for so long is handed to it again.
+const COMMIT_PATIENCE: Duration = Duration::from_secs(5);
+
+/// So many partials may be open twice on a member.
+const FEW_TASKS: u32 = 1024;
+
+#[derive(Debug, Default)]
+pub(crate) struct Scheduler {
+    runs: BTreeMap<JobId, Run>,
+    /// Whose turn it is next.
+    turn: Option<JobId>,
+    outbox: Vec<(NodeId, TaskMessage)>,
+    watch_at: Option<Time>,
+    /// Something happened that may let work be given out.
+    awake: bool,
+    /// Members that counted wrong in a job, until the log says so.
+    accused: BTreeMap<NodeId, (JobId, Time)>,
+    /// Members that others who agreed did not wait for, and until when they are not waited for again.
+    silent: BTreeMap<NodeId, Time>,
+    /// When each member was given the latest task that it has answered.
+    answered: BTreeMap<NodeId, Time>,
+    /// Members that are connected, and were given up because they say nothing.
+    given_up: BTreeSet<NodeId>,
+}
+
+impl Scheduler {
+    pub fn take_outbox(&mut self) -> Vec<(NodeId, TaskMessage)> {
+        std::mem::take(&mut self.outbox)
+    }
+
+    /// A member came, or told what it holds.
+    pub fn wake(&mut self) {
+        self.awake = true;
+    }
+
+    /// All running jobs of the state are this node's to see to.
+    pub fn start(&mut self, context: &mut Context<'_>) {
+        let running = context.state.jobs.values().filter(|job| job.state == JobState::Running);
+        for id in running.map(|job| job.id).collect::<Vec<_>>() {
+            self.add(context, id);
+        }
+    }
+
+    pub fn add(&mut self, context: &mut Context<'_>, id: JobId) {
+        let Some(job) = context.state.jobs.get(&id).filter(|job| job.state == JobState::Running) else {
+            return;
+        };
+        match tasks::cut(context.state, job, context.config.task_bytes) {
+            Ok(cut) => {
+                self.runs.entry(id).or_insert_with(|| Run::new(job.clone(), cut));
+            }
+            Err(error) => context.submit(Command::FailJob { id, reason: error.to_string() }, None),
+        }
+        self.awake = true;
+    }
+
+    /// The job is done, has failed or was cancelled. Its workers see that in the log too.
+    pub fn job_ended(&mut self, id: JobId) {
+        self.awake |= self.runs.remove(&id).is_some();
+    }
+
+    /// Gives out work as far as there are workers for it.
+    pub fn assign(&mut self, context: &mut Context<'_>, map: &HolderMap) {
+        if !std::mem::take(&mut self.awake) || self.runs.is_empty() {
+            return;
+        }
+        let workers = self.workers(context);
+        self.settle_all(context, &workers);
+        let mut workers = self.workers(context);
+        self.reduce(context, &workers);
+        loop {
+            let first = self.turn.unwrap_or(JobId::from_bytes([0; 10]));
+            let ids: Vec<JobId> =
+                self.runs.range(first..).chain(self.runs.range(..first)).map(|(id, _)| *id).collect();
+            let mut is_over = true;
+            for id in ids {
+                if !workers.values().any(|worker| worker.room() > 0) {
+                    self.turn = Some(id);
+                    return;
+                }
+                let Some(run) = self.runs.get(&id) else { continue };
+                if let Some((task, node)) = assignment::choose(run, map, &workers, context.now) {
+                    self.give(context, map, id, task, node);
+                    if let Some(worker) = workers.get_mut(&node) {
+                        worker.load += 1;
+                    }
+                    is_over = false;
+                }
+            }
+            if is_over {
+                return;
+            }
+        }
+    }
+
+    fn workers(&self, context: &Context<'_>) -> Workers {
+        let threads = |node: NodeId| match node == context.me {
+            true => context.profile.threads,
+            false => context.peers.get(&node).map_or(1, |profile| profile.threads),
+        };
+        let is_trusted =
+            |node: NodeId| !context.state.quarantined.contains(node) && !self.accused.contains_key(&node);
+        let mut workers: Workers = (placement::places(context).into_iter())
+            .filter(|place| !self.given_up.contains(&place.node))
+            .map(|Place { node, rank, domain, is_full, .. }| {
+                let threads = u32::from(threads(node).clamp(1, limits::WORKER_THREADS_MAX));
+                let stuck = self.silent.get(&node).is_some_and(|until| context.now < *until);
+                let is_trusted = is_trusted(node);
+                (node, WorkerSlots { rank, domain, threads, load: 0, stuck, is_trusted, is_full })
+            })
+            .collect();
+        for run in self.runs.values() {
+            for running in run.running.values() {
+                if let Some(worker) = workers.get_mut(&running.node) {
+                    worker.load += 1;
+                    worker.stuck |= context.now.since(running.since) >= run.task_timeout(running.task);
+                }
+            }
+        }
+        workers
+    }
+
+    fn reduce(&mut self, context: &mut Context<'_>, workers: &Workers) {
+        let mut ready = Vec::new();
+        for run in self.runs.values_mut().filter(|run| run.is_counted() && run.committing.is_none()) {
+            run.cut_ranges(context.config.range_bytes);
+            ready.extend(run.open_ranges(context.now).into_iter().map(|task| (run.job.id, task)));
+        }
+        for (id, task) in ready {
+            while let Some(run) = self.runs.get(&id).filter(|run| run.needs(task))
+                && let Some(node) = assignment::reducer(run, workers, task, self.ranges_at_once(run))
+            {
+                self.give_reduce(context, id, task, node);
+            }
+        }
+    }
+
+    /// Ranges that a member puts together at a time. Of two, one is merged while the table of the other is copied. But each has a part of
+    /// every partial in memory, and other jobs want their turn.
+    fn ranges_at_once(&self, run: &Run) -> u32 {
+        if self.runs.len() == 1 && run.counting_tasks() <= FEW_TASKS { 2 } else { 1 }
+    }
+
+    fn give(&mut self, context: &Context<'_>, map: &HolderMap, id: JobId, task: u32, node: NodeId) {
+        let Some(run) = self.runs.get_mut(&id) else { return };
+        let Some(slice) = run.slice(task) else { return };
+        let function = Function::count(run.job.kind, run.job.options.mode, slice.key);
+        let inputs = slice.inputs();
+        let manifest = Manifest::Document(slice.document);
+        let is_here = |node: &NodeId| context.is_online(*node) && !self.given_up.contains(node);
+        let sources = (slice.first..slice.first + inputs.len() as u32)
+            .map(|index| {
+                let others = map.holders(manifest, index).filter(|holder| *holder != node);
+                others.filter(is_here).collect()
+            })
+            .collect();
+        let attempt = start(run, context, task, node);
+        self.order(context, node, TaskMessage::Assign { attempt, function, inputs, sources });
+    }
+
+    fn give_reduce(&mut self, context: &Context<'_>, id: JobId, task: u32, node: NodeId) {
+        let Some(run) = self.runs.get_mut(&id) else { return };
+        let Some(range) = run.range_of(task).and_then(|range| run.reduction.ranges().get(range)) else {
+            return;
+        };
+        let (options, documents) = (run.job.options, run.cut.documents.clone());
+        let function = Function::reduce(run.job.kind, options, documents, range.clone());
+        let (inputs, sources) = run.partials(node);
+        let attempt = start(run, context, task, node);
+        self.order(context, node, TaskMessage::Assign { attempt, function, inputs, sources });
+    }
+
+    fn order(&mut self, context: &Context<'_>, node: NodeId, message: TaskMessage) {
+        self.outbox.push((node, message));
+        self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
+    }
+
+    pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: TaskMessage) {
+        self.silent.remove(&from);
+        if let TaskMessage::Finished { attempt, .. } | TaskMessage::Failed { attempt, .. } = &message
+            && let Some(running) =
+                self.runs.get(&attempt.job).and_then(|run| run.running.get(&attempt.number))
+        {
+            let latest = self.answered.entry(from).or_insert(running.since);
+            *latest = running.since.max(*latest);
+        }
+        match message {
+            TaskMessage::Finished { attempt, output } if attempt.term == context.term => {
+                self.finished(context, from, attempt, output);
+            }
+            TaskMessage::Failed { attempt, failure } if attempt.term == context.term => {
+                self.failed(context, from, attempt, failure);
+            }
+            _ => {}
+        }
+    }
+
+    fn finished(&mut self, context: &mut Context<'_>, from: NodeId, attempt: Attempt, output: TaskOutput) {
+        let Some(run) = self.runs.get(&attempt.job).filter(|run| !run.is_outdated(attempt)) else { return };
+        match run.vet(attempt.task, &output) {
+            Some(Ok(())) => self.hear(context, from, attempt, Report::Output(output)),
+            Some(Err(reason)) => {
+                self.failed(context, from, attempt, TaskFailure::Unable(reason.to_owned()));
+            }
+            None => {}
+        }
+    }
+
+    fn reduced(&mut self, context: &mut Context<'_>, id: JobId, task: u32, reduced: Reduced) {
+        let Some(run) = self.runs.get_mut(&id) else { return };
+        let is_whole = run.range_of(task).is_some_and(|range| run.reduction.finish(range, reduced));
+        let needless = run.end_attempts(task);
+        self.cancel(context, id, needless);
+        if is_whole {
+            self.commit(context, id);
+        }
+    }
+
+    fn commit(&mut self, context: &mut Context<'_>, id: JobId) {
+        let Some(run) = self.runs.get_mut(&id) else { return };
+        let at = context.clock.stamp(context.now);
+        let micros = at.since(run.job.submitted_at).as_micros() as u64;
+        let workers = run.shares();
+        let result = Box::new(run.reduction.join(run.job.options.top, workers, micros));
+        let command = Command::FinishJob { id, result };
+        let stamped = Stamped { at, by: context.me, command };
+        let command = match stamped.encode().len() {
+            fits if fits <= limits::COMMAND_BYTES_MAX => stamped.command,
+            _ => Command::FailJob {
+                id,
+                reason: "the result is too large for the log: ask for fewer top words".into(),
+            },
+        };
+        self.end(context, id, command);
+    }
+
+    /// The last thing that this leader does about a job, until the log says that it was done.
+    fn end(&mut self, context: &mut Context<'_>, id: JobId, command: Command) {
+        let Some(run) = self.runs.get_mut(&id) else { return };
+        run.committing = Some((context.now, command.clone()));
+        run.waiting.clear();
+        self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
+        self.awake = true;
+        context.submit(command, None);
+    }
+
+    fn failed(&mut self, context: &mut Context<'_>, from: NodeId, attempt: Attempt, failure: TaskFailure) {
+        let Some(run) = self.runs.get_mut(&attempt.job) else { return };
+        if run.running.get(&attempt.number).is_none_or(|at| at.node != from || at.task != attempt.task) {
+            return;
+        }
+        if context.config.broken(Mutation::NoReassignment) {
+            return;
+        }
+        self.awake = true;
+        run.take_back(attempt.number);
+        // As long as somebody else has room, another attempt is worth it.
+        let has_room = |place: &Place| !place.is_full && place.node != from;
+        let is_there_more = results::can_make_way(context) || placement::places(context).iter().any(has_room);
+        let goes_on = failure == TaskFailure::Full && is_there_more;
+        let (mut blamed, mut failures) = (attempt.task, 1);
+        let reason = match failure {
+            TaskFailure::Impossible(reason) => {
+                return self.hear(context, from, attempt, Report::Impossible(reason));
+            }
+            TaskFailure::Unable(reason) => reason,
+            TaskFailure::Full => {
+                "no member that tried has room: free some, or let another one join".to_owned()
+            }
+            TaskFailure::InputMissing(name) => {
+                for task in run.tasks_of_partial(name) {
+                    // Whoever was to put the partials together could not help it.
+                    (blamed, failures) = (task, run.lose_holder(task, None).into());
+                }
+                "a part of the text is with no member that is online".to_owned()
+            }
+        };
+        run.states[blamed as usize].failures += failures;
+        let failures = run.states[blamed as usize].failures;
+        let state = &mut run.states[attempt.task as usize];
+        state.votes.unable(from);
+        state.avoid = Some(from);
+        state.not_before = context.now + (FAILURE_DELAY * failures).min(FAILURE_DELAY_MAX);
+        self.watch_at.get_or_insert(context.now + FAILURE_DELAY);
+        if failures > limits::TASK_FAILURES_MAX && !goes_on {
+            self.end(context, attempt.job, Command::FailJob { id: attempt.job, reason });
+        }
+    }
+
+    /// Looks for what takes too long: somebody idle has a try at it as well, and who does not answer at all loses it.
+    pub fn tick(&mut self, context: &mut Context<'_>, map: &HolderMap) {
+        if self.watch_at.is_none_or(|at| context.now < at) {
+            return;
+        }
+        self.watch_at = (!self.runs.is_empty()).then_some(context.now + WATCH_INTERVAL);
+        self.awake = true;
+        if context.config.broken(Mutation::NoReassignment) {
+            return;
+        }
+        self.silent.retain(|_, until| context.now < *until);
+        self.give_up_mute(context);
+        self.accuse_again(context);
+        let workers = self.workers(context);
+        let mut seconds = Vec::new();
+        for run in self.runs.values_mut() {
+            if let Some((at, command)) = &mut run.committing {
+                if context.now.since(*at) >= COMMIT_PATIENCE {
+                    *at = context.now;
+                    context.submit(command.clone(), None);
+                }
+                continue;
+            }
+            let slow: Vec<(u32, run::Running)> = (run.running.iter())
+                .filter(|(_, at)| context.now.since(at.since) >= run.task_timeout(at.task))
+                .map(|(number, at)| (*number, *at))
+                .collect();
+            for (number, at) in slow {
+                let is_alone = run.running.values().filter(|other| other.task == at.task).count() == 1;
+                // Whoever has answered later tasks has probably answered this one too, and the answer was lost.
+                let is_lost =
+                    run.verify() > 1 && self.answered.get(&at.node).is_some_and(|since| *since > at.since);
+                if is_lost || context.now.since(at.since) >= run.task_timeout(at.task) * 3 {
+                    run.take_back(number);
+                    let state = &mut run.states[at.task as usize];
+                    state.failures += 1;
+                    // A lost answer says nothing about how long the task takes.
+                    state.timeouts += u32::from(!is_lost);
+                    state.avoid = Some(at.node);
+                    run.reassigned += 1;
+                    self.awake = true;
+                } else if run.verify() > 1 {
+                    if !at.slow {
+                        self.silent.insert(at.node, context.now + SILENCE);
+                    }
+                    run.running.entry(number).and_modify(|running| running.slow = true);
+                    run.refresh(at.task);
+                } else if is_alone {
+                    seconds.push((run.job.id, at.task));
+                }
+            }
+        }
+        for (id, task) in seconds {
+            let Some(run) = self.runs.get(&id) else { continue };
+            if run.range_of(task).is_some() {
+                if let Some(node) = assignment::reducer(run, &workers, task, self.ranges_at_once(run)) {
+                    self.give_reduce(context, id, task, node);
+                }
+            } else if let Some(node) = assignment::second(run, map, &workers, task) {
+                self.give(context, map, id, task, node);
+            }
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.watch_at
+    }
+
+    /// Ranges of a job's table that are put together, and all of them.
+    #[cfg(test)]
+    pub fn ranges_done(&self, job: JobId) -> Option<(usize, usize)> {
+        let reduction = &self.runs.get(&job)?.reduction;
+        Some((reduction.ranges().len() - reduction.missing().count(), reduction.ranges().len()))
+    }
+
+    /// All running jobs.
+    pub fn progress(&self) -> Vec<JobProgress> {
+        self.runs.values().map(Run::progress).collect()
+    }
+}
+
+fn start(run: &mut Run, context: &Context<'_>, task: u32, node: NodeId) -> Attempt {
+    let number = run.start(task, node, context.now);
+    Attempt { job: run.job.id, task, number, term: context.term }
+}
+
+fn share_of(context: &Context<'_>, node: NodeId) -> WorkerShare {
+    let profile = if node == context.me { Some(context.profile) } else { context.peers.get(&node) };
+    WorkerShare {
+        node,
+        name: profile.map(|profile| profile.name.clone()).unwrap_or_default(),
+        kind: profile.map_or(Kind::Server, |profile| profile.kind),
+        bytes: 0,
+        tasks: 0,
+    }
+}

@@ -1,0 +1,368 @@
+//! One running job, as its leader keeps it in mind.
+
+use super::ranges::{self, Reduction};
+use super::votes::ResultVotes;
+use crate::compute::TaskOutput;
+use crate::contract::BlockName;
+use crate::data::tasks::{Cut, Slice};
+use crate::state_machine::{Command, Job, WorkerShare};
+use crate::wire::peer::{Attempt, JobProgress, Stage, WorkerProgress};
+use base::ids::{Hash, NodeId};
+use base::time::{Duration, Time};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Below this, a task is not called slow.
+const PATIENCE_MIN: Duration = Duration::from_secs(5);
+
+/// Putting partials together takes as long as they are many.
+const REDUCE_PATIENCE: Duration = Duration::from_secs(20);
+
+/// Bytes per second at which a member gets the partials, at the least.
+const SLOWEST_FETCH: u64 = 4 << 20;
+
+/// A task that takes so many times what half of them took is slow.
+const PATIENCE_FACTOR: u32 = 4;
+
+/// Durations that the median is taken of.
+const DURATIONS_KEPT: usize = 64;
+
+#[derive(Debug)]
+pub(super) struct Run {
+    pub job: Job,
+    pub cut: Cut,
+    pub states: Vec<TaskState>,
+    pub waiting: BTreeSet<u32>,
+    pub running: BTreeMap<u32, Running>,
+    attempts: u32,
+    /// Up to here, attempts at putting ranges together were about partials that are not believed any more.
+    outdated: u32,
+    /// When the first task began, and how long after that the latest answer came.
+    began_at: Option<Time>,
+    counted_for: Duration,
+    durations: Vec<Duration>,
+    shares: BTreeMap<NodeId, WorkerShare>,
+    pub done: u32,
+    pub bytes: u64,
+    bytes_done: u64,
+    pub reassigned: u32,
+    /// Members that are missing for a majority of those who have to agree.
+    pub lacking: u32,
+    pub reduction: Reduction,
+    /// The job's end, and when it was handed to the log last.
+    pub committing: Option<(Time, Command)>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct TaskState {
+    /// Who holds the partial; empty unless it is done.
+    pub holders: BTreeSet<NodeId>,
+    /// Names the partial.
+    pub partial: Option<Hash>,
+    pub votes: ResultVotes,
+    /// Whose share it is in.
+    credited: Option<NodeId>,
+    pub failures: u32,
+    /// How often somebody was given up on it, who took too long.
+    pub timeouts: u32,
+    pub not_before: Time,
+    /// Who failed last: better somebody else.
+    pub avoid: Option<NodeId>,
+}
+
+/// One attempt, by its number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Running {
+    pub task: u32,
+    pub node: NodeId,
+    pub since: Time,
+    /// It takes so long that somebody else is asked as well.
+    pub slow: bool,
+}
+
+impl Run {
+    pub fn new(job: Job, cut: Cut) -> Run {
+        let tasks = cut.slices.len();
+        Run {
+            bytes: cut.slices.iter().map(|slice| slice.bytes).sum(),
+            states: vec![TaskState::default(); tasks],
+            waiting: (0..tasks as u32).collect(),
+            job,
+            cut,
+            running: BTreeMap::new(),
+            attempts: 0,
+            outdated: 0,
+            began_at: None,
+            counted_for: Duration::ZERO,
+            durations: Vec::new(),
+            shares: BTreeMap::new(),
+            done: 0,
+            bytes_done: 0,
+            reassigned: 0,
+            lacking: 0,
+            reduction: Reduction::default(),
+            committing: None,
+        }
+    }
+
+    pub fn counting_tasks(&self) -> u32 {
+        self.cut.slices.len() as u32
+    }
+
+    /// The range that a task puts together. These tasks come after the counting tasks.
+    pub fn range_of(&self, task: u32) -> Option<usize> {
+        Some(task.checked_sub(self.counting_tasks())? as usize)
+    }
+
+    /// Once all is counted: decides on the ranges.
+    pub fn cut_ranges(&mut self, range_bytes: u64) {
+        let ranges = self.reduction.cut(range_bytes);
+        self.states.resize_with(self.cut.slices.len() + ranges, TaskState::default);
+    }
+
+    /// Tasks that put ranges together and that need somebody.
+    pub fn open_ranges(&self, now: Time) -> Vec<u32> {
+        let tasks = self.reduction.missing().map(|range| self.counting_tasks() + range as u32);
+        let is_open = |task: &u32| self.states[*task as usize].not_before <= now && self.needs(*task);
+        tasks.filter(is_open).collect()
+    }
+
+    /// Whether a task can come to this. `None`: it is not about this task at all.
+    pub fn vet(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
+        match (output, self.slice(task)) {
+            (TaskOutput::Counted { input_bytes, .. }, Some(slice)) if *input_bytes != slice.bytes => {
+                Some(Err("the answer is about other bytes"))
+            }
+            (TaskOutput::Counted { partial_bytes, landmarks, .. }, Some(_)) => {
+                Some(ranges::check_partial(*partial_bytes, landmarks))
+            }
+            (TaskOutput::Reduced(reduced), None) => {
+                let range = self.range_of(task)?;
+                self.reduction.vet(range, reduced, &self.document_bytes(), self.job.options.top)
+            }
+            _ => None,
+        }
+    }
+
+    /// The text bytes of each document.
+    pub fn document_bytes(&self) -> Vec<u64> {
+        let mut slices = self.cut.slices.iter();
+        let mut bytes_of = |tasks: u32| slices.by_ref().take(tasks as usize).map(|slice| slice.bytes).sum();
+        self.cut.documents.iter().map(|tasks| bytes_of(*tasks)).collect()
+    }
+
+    pub fn slice(&self, task: u32) -> Option<&Slice> {
+        self.cut.slices.get(task as usize)
+    }
+
+    pub fn is_counted(&self) -> bool {
+        self.done == self.counting_tasks()
+    }
+
+    pub fn start(&mut self, task: u32, node: NodeId, now: Time) -> u32 {
+        self.attempts += 1;
+        self.began_at.get_or_insert(now);
+        self.running.insert(self.attempts, Running { task, node, since: now, slow: false });
+        self.states[task as usize].votes.ask(node);
+        self.refresh(task);
+        self.attempts
+    }
+
+    /// Takes an attempt away. Its task waits again unless it is done or somebody else is at it.
+    pub fn take_back(&mut self, attempt: u32) -> Option<Running> {
+        let running = self.running.remove(&attempt)?;
+        self.refresh(running.task);
+        Some(running)
+    }
+
+    /// A counting task waits as long as it needs somebody.
+    pub fn refresh(&mut self, task: u32) {
+        if task >= self.counting_tasks() || self.committing.is_some() {
+            return;
+        }
+        if self.needs(task) {
+            self.waiting.insert(task);
+        } else {
+            self.waiting.remove(&task);
+        }
+    }
+
+    /// What a task came to is not believed any more.
+    pub fn reopen(&mut self, task: u32) {
+        if task < self.counting_tasks() {
+            self.lose_holder(task, None);
+            self.states[task as usize].partial = None;
+        } else if let Some(range) = self.range_of(task) {
+            self.reduction.reopen(range);
+        }
+    }
+
+    /// What was put together is from partials that are not believed any more. Returns the attempts at it.
+    pub fn reduce_again(&mut self) -> Vec<(u32, Running)> {
+        self.states.truncate(self.cut.slices.len());
+        self.reduction.reopen_all();
+        self.outdated = self.attempts;
+        self.end_reducing()
+    }
+
+    /// Its answer, which may still come, is not used.
+    pub fn is_outdated(&self, attempt: Attempt) -> bool {
+        attempt.task >= self.counting_tasks() && attempt.number <= self.outdated
+    }
+
+    /// A member has answered about a task: it is not at it any more.
+    pub fn answered(&mut self, task: u32, by: NodeId, now: Time) {
+        let is_counting = task < self.counting_tasks();
+        for (_, running) in self.running.extract_if(.., |_, at| at.task == task && at.node == by) {
+            if is_counting {
+                self.counted_for = now.since(self.began_at.unwrap_or(now));
+                if self.durations.len() >= DURATIONS_KEPT {
+                    self.durations.remove(0);
+                }
+                self.durations.push(now.since(running.since));
+            }
+        }
+    }
+
+    /// The partial of this task is with these members. Returns attempts at it, which are needless now.
+    pub fn counted(&mut self, task: u32, holders: &[NodeId], share: WorkerShare) -> Vec<(u32, Running)> {
+        let state = &mut self.states[task as usize];
+        let is_first = state.holders.is_empty();
+        state.holders.extend(holders);
+        if is_first {
+            self.waiting.remove(&task);
+            let bytes = self.cut.slices[task as usize].bytes;
+            self.done += 1;
+            self.bytes_done += bytes;
+            self.credit(task, share);
+        }
+        self.end_attempts(task)
+    }
+
+    /// Whoever did it last has done it: what an earlier one did went away with it.
+    fn credit(&mut self, task: u32, share: WorkerShare) {
+        let bytes = self.cut.slices[task as usize].bytes;
+        let before = self.states[task as usize].credited.replace(share.node);
+        if let Some(share) = before.and_then(|node| self.shares.get_mut(&node)) {
+            share.bytes -= bytes;
+            share.tasks -= 1;
+        }
+        let share = self.shares.entry(share.node).or_insert(share);
+        share.bytes += bytes;
+        share.tasks += 1;
+    }
+
+    pub fn end_attempts(&mut self, task: u32) -> Vec<(u32, Running)> {
+        let of_task: Vec<u32> = (self.running.iter())
+            .filter(|(_, running)| running.task == task)
+            .map(|(number, _)| *number)
+            .collect();
+        of_task.into_iter().filter_map(|number| Some((number, self.running.remove(&number)?))).collect()
+    }
+
+    /// Partials are missing again.
+    pub fn end_reducing(&mut self) -> Vec<(u32, Running)> {
+        let counting = self.counting_tasks();
+        self.running.extract_if(.., |_, running| running.task >= counting).collect()
+    }
+
+    /// A holder of a partial is gone, or all are. Whether the task has to be done again.
+    pub fn lose_holder(&mut self, task: u32, node: Option<NodeId>) -> bool {
+        let state = &mut self.states[task as usize];
+        let had = !state.holders.is_empty();
+        match node {
+            Some(node) => {
+                state.holders.remove(&node);
+            }
+            None => state.holders.clear(),
+        }
+        if !had || !state.holders.is_empty() {
+            return false;
+        }
+        let bytes = self.cut.slices[task as usize].bytes;
+        self.done -= 1;
+        self.bytes_done -= bytes;
+        let verify = self.verify();
+        self.states[task as usize].votes.lost(verify);
+        self.refresh(task);
+        true
+    }
+
+    /// All partials, in the order of their tasks, and who holds each besides `node`.
+    pub fn partials(&self, node: NodeId) -> (Vec<BlockName>, Vec<Vec<NodeId>>) {
+        let counted = self.states.iter().take(self.cut.slices.len());
+        counted
+            .map(|state| {
+                let others = state.holders.iter().copied().filter(|holder| *holder != node);
+                (BlockName::Partial(state.partial.unwrap_or(Hash::of(b""))), others.collect())
+            })
+            .unzip()
+    }
+
+    /// Tasks of equal texts have equal partials.
+    pub fn tasks_of_partial(&self, name: BlockName) -> Vec<u32> {
+        let BlockName::Partial(hash) = name else { return Vec::new() };
+        let is_of = |(_, state): &(u32, &TaskState)| state.partial == Some(hash);
+        (0..).zip(&self.states).filter(is_of).map(|(task, _)| task).collect()
+    }
+
+    /// A task that takes longer is slow. It grows each time: some tasks are long.
+    pub fn task_timeout(&self, task: u32) -> Duration {
+        let timeouts = self.states[task as usize].timeouts.min(8);
+        if task >= self.counting_tasks() {
+            let fetching = Duration::from_secs(self.reduction.partial_bytes() / SLOWEST_FETCH);
+            return (REDUCE_PATIENCE + fetching) * 2u32.pow(timeouts);
+        }
+        let mut sorted = self.durations.clone();
+        sorted.sort_unstable();
+        let median = sorted.get(sorted.len() / 2).copied().unwrap_or_default();
+        PATIENCE_MIN.max(median * PATIENCE_FACTOR) * 2u32.pow(timeouts)
+    }
+
+    pub fn shares(&self) -> Vec<WorkerShare> {
+        self.shares.values().filter(|share| share.tasks > 0).cloned().collect()
+    }
+
+    pub fn progress(&self) -> JobProgress {
+        let rate = |bytes: u64| match self.counted_for.as_micros() {
+            0 => 0,
+            micros => (u128::from(bytes) * 1_000_000 / micros) as u64,
+        };
+        let worker = |node: NodeId, tasks_done, bytes_done| {
+            let bytes_per_second = rate(bytes_done);
+            (node, WorkerProgress { node, running: 0, tasks_done, bytes_done, bytes_per_second })
+        };
+        let mut workers: BTreeMap<NodeId, WorkerProgress> =
+            self.shares.values().map(|share| worker(share.node, share.tasks, share.bytes)).collect();
+        for Running { node, .. } in self.running.values() {
+            workers.entry(*node).or_insert_with(|| worker(*node, 0, 0).1).running += 1;
+        }
+        let bytes_per_second = rate(self.bytes_done);
+        JobProgress {
+            job: self.job.id,
+            stage: self.stage(),
+            tasks: self.counting_tasks(),
+            tasks_done: self.done,
+            bytes: self.bytes,
+            bytes_done: self.bytes_done,
+            bytes_per_second,
+            seconds_left: (self.bytes - self.bytes_done)
+                .checked_div(bytes_per_second)
+                .and_then(|seconds| seconds.try_into().ok()),
+            reassigned: self.reassigned,
+            lacking: self.lacking,
+            workers: workers.into_values().collect(),
+        }
+    }
+
+    fn stage(&self) -> Stage {
+        if self.committing.is_some() {
+            Stage::Committing
+        } else if self.is_counted() {
+            Stage::Reducing
+        } else if self.running.is_empty() && self.done == 0 {
+            Stage::Waiting
+        } else {
+            Stage::Counting
+        }
+    }
+}

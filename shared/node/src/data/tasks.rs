@@ -1,0 +1,173 @@
+//! How a job falls into tasks: the same on every member, so that a partial is found again whoever leads.
+
+use crate::compute::{plan, task_key};
+use crate::contract::BlockName;
+use crate::state_machine::{BlockRef, Document, Job, State};
+use base::ids::{DocumentId, Hash, JobId};
+use base::limits;
+
+/// A text is cut into about so many tasks, so that a small one occupies all members. More would cost more: each has a table of its
+/// own, with most of the words of all others, that is sorted, stored and merged.
+const TASKS_OF_A_DOCUMENT: u64 = 16;
+
+/// A larger text takes everybody a while in any case: of what it has beyond this, a task gets three times as much.
+const SMALL_BYTES: u64 = 128 << 20;
+
+/// Consecutive blocks of one document.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Slice {
+    pub document: DocumentId,
+    pub first: u32,
+    pub blocks: Vec<BlockRef>,
+    pub bytes: u64,
+    /// Names the receipt of whoever has counted it.
+    pub key: Hash,
+}
+
+/// The tasks of a job, document by document in text order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Cut {
+    pub slices: Vec<Slice>,
+    /// How many slices belong to each document of the job.
+    pub documents: Vec<u32>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum CutError {
+    #[error("document {0} is gone")]
+    NoDocument(DocumentId),
+    #[error("the job {0} has more than {max} tasks: count its documents in several jobs", max = limits::JOB_TASKS_MAX)]
+    TooMany(JobId),
+}
+
+/// `task_bytes_max`: the size that tasks of a large document reach.
+pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
+    let mut cut = Cut::default();
+    let task_bytes_max = task_bytes_max.min(plan(job.kind).task_bytes_max());
+    for id in &job.documents {
+        let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
+        let before = cut.slices.len();
+        slice(document, job, task_bytes_max, &mut cut.slices);
+        cut.documents.push((cut.slices.len() - before) as u32);
+        if cut.slices.len() > limits::JOB_TASKS_MAX {
+            return Err(CutError::TooMany(job.id));
+        }
+    }
+    Ok(cut)
+}
+
+fn slice(document: &Document, job: &Job, task_bytes_max: u64, slices: &mut Vec<Slice>) {
+    let smallest = task_bytes_max.min(limits::CHUNK_BYTES as u64);
+    let beyond = document.bytes.saturating_sub(SMALL_BYTES);
+    let wanted = (document.bytes + 2 * beyond).div_ceil(TASKS_OF_A_DOCUMENT).clamp(smallest, task_bytes_max);
+    let tasks = document.bytes.div_ceil(wanted).max(1);
+    // All alike, as near as whole chunks come: who has the last one should not be done before the others.
+    let mut bytes_before = 0;
+    let task_of = |block: &BlockRef| {
+        let middle = bytes_before + u128::from(block.bytes) / 2;
+        bytes_before += u128::from(block.bytes);
+        middle * u128::from(tasks) / u128::from(document.bytes.max(1))
+    };
+    let task_of_each: Vec<u128> = document.blocks.iter().map(task_of).collect();
+    let mut first = 0;
+    for same in task_of_each.chunk_by(|task, next| task == next) {
+        let blocks = document.blocks[first..first + same.len()].to_vec();
+        let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
+        let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
+        slices.push(Slice { document: document.id, first: first as u32, blocks, bytes, key });
+        first += same.len();
+    }
+}
+
+impl Slice {
+    pub fn inputs(&self) -> Vec<BlockName> {
+        self.blocks.iter().map(BlockName::of_ref).collect()
+    }
+
+    pub fn receipt(&self) -> BlockName {
+        BlockName::Receipt(self.key)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state_machine::{JobKind, JobOptions, JobState};
+    use base::time::Time;
+    use words::Mode;
+
+    const KIB: u32 = 1 << 10;
+    const MIB: u64 = 1 << 20;
+
+    fn document(n: u8, blocks: &[u32]) -> Document {
+        let blocks: Vec<BlockRef> = (blocks.iter().enumerate())
+            .map(|(i, &bytes)| BlockRef { hash: Hash::of(&[n, i as u8, (i >> 8) as u8]), bytes })
+            .collect();
+        Document {
+            id: DocumentId::from_bytes([n; 10]),
+            name: String::new(),
+            bytes: blocks.iter().map(|block| u64::from(block.bytes)).sum(),
+            blocks,
+            added_at: Time::ZERO,
+            expires_at: None,
+            origin: None,
+            by: None,
+        }
+    }
+
+    fn cut_of(documents: Vec<Document>, task_bytes_max: u64) -> Cut {
+        let mut state = State::default();
+        let job = Job {
+            id: JobId::from_bytes([1; 10]),
+            documents: documents.iter().map(|document| document.id).collect(),
+            options: JobOptions { mode: Mode::Unicode, top: 1, verify: 1 },
+            submitted_at: Time::ZERO,
+            state: JobState::Running,
+            kind: JobKind::Words,
+            by: None,
+        };
+        state.documents.extend(documents.into_iter().map(|document| (document.id, document)));
+        cut(&state, &job, task_bytes_max).unwrap()
+    }
+
+    #[test]
+    fn tasks_grow_with_the_document_up_to_their_limit() {
+        let blocks_per_task = |blocks: &[u32]| -> Vec<usize> {
+            cut_of(vec![document(1, blocks)], 8 * MIB).slices.iter().map(|slice| slice.blocks.len()).collect()
+        };
+        assert_eq!(blocks_per_task(&[]), [0usize; 0]);
+        assert_eq!(blocks_per_task(&[10]), [1]);
+        assert_eq!(blocks_per_task(&[1025 * KIB; 10]), [1; 10]);
+        assert_eq!(blocks_per_task(&[1025 * KIB; 64]), [4; 16]);
+        assert_eq!(blocks_per_task(&[1023 * KIB; 2000]), [8; 250]);
+        assert_eq!(blocks_per_task(&[100 * KIB; 20]), [10, 10], "small blocks share a task");
+        let large = cut_of(vec![document(1, &[1025 * KIB; 400])], limits::TASK_BYTES);
+        let blocks: Vec<usize> = large.slices.iter().map(|slice| slice.blocks.len()).collect();
+        assert_eq!(blocks, [44, 45, 44, 45, 44, 45, 44, 45, 44], "a large text in larger tasks, all alike");
+    }
+
+    #[test]
+    fn every_block_is_in_one_task_and_tasks_end_with_their_document() {
+        let cut = cut_of(vec![document(1, &[500, 600, 700]), document(2, &[]), document(3, &[9])], 1000);
+        assert_eq!(cut.documents, [2, 0, 1]);
+        let spans: Vec<(u32, usize, u64)> =
+            cut.slices.iter().map(|slice| (slice.first, slice.blocks.len(), slice.bytes)).collect();
+        assert_eq!(spans, [(0, 2, 1100), (2, 1, 700), (0, 1, 9)]);
+        let keys: std::collections::BTreeSet<Hash> = cut.slices.iter().map(|slice| slice.key).collect();
+        assert_eq!(keys.len(), 3);
+    }
+
+    #[test]
+    fn a_job_of_a_missing_document_is_refused() {
+        let job = Job {
+            id: JobId::from_bytes([1; 10]),
+            documents: vec![DocumentId::from_bytes([9; 10])],
+            options: JobOptions { mode: Mode::Ascii, top: 1, verify: 1 },
+            submitted_at: Time::ZERO,
+            state: JobState::Running,
+            kind: JobKind::Words,
+            by: None,
+        };
+        assert_eq!(cut(&State::default(), &job, 1), Err(CutError::NoDocument(job.documents[0])));
+    }
+}

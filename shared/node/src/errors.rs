@@ -1,0 +1,280 @@
+//! What a client is told when a request fails: what happened, whether it may still happen, and what to do.
+
+use super::api::{ErrorCode, RequestError, Trouble, TroubleCode};
+use super::context::Env;
+use crate::program::Level;
+use crate::state_machine::{Rejection, Version};
+use base::ids::{DocumentId, JobId, NodeId};
+use base::limits;
+
+const MAY_HAPPEN: &str = " The change may still happen.";
+
+fn failure(code: ErrorCode, message: impl Into<String>, hint: impl Into<String>) -> RequestError {
+    RequestError { code, message: message.into(), hint: hint.into() }
+}
+
+/// A question to the cluster found no answer in time, for the reason that everybody is shown.
+fn out_of_time(env: &Env, fate: &str) -> RequestError {
+    let is_in_the_way = |trouble: &&Trouble| !trouble.code().is_about_texts();
+    if env.reservation.is_withheld(env.now) {
+        let message = format!(
+            "A server of an earlier cluster is waiting for this room, and nothing can be stored yet.{fate}"
+        );
+        return failure(
+            ErrorCode::NotReady,
+            message,
+            "start the other servers of that cluster, too; `wordraft status` says more",
+        );
+    }
+    let Some(trouble) = env.trouble.as_ref().filter(is_in_the_way) else {
+        let message = format!("The cluster did not answer in time.{fate}");
+        return failure(
+            ErrorCode::Timeout,
+            message,
+            "try again; `wordraft status` shows how the members are doing",
+        );
+    };
+    let code = match trouble.code() {
+        TroubleCode::NotConnected
+        | TroubleCode::Refused
+        | TroubleCode::NotLetIn
+        | TroubleCode::Installing
+        | TroubleCode::CatchingUp => ErrorCode::NotReady,
+        TroubleCode::NoMajority | TroubleCode::Mute | TroubleCode::NoTermLeft | TroubleCode::Electing => {
+            ErrorCode::NoQuorum
+        }
+        TroubleCode::TurnedAway => ErrorCode::Busy,
+        TroubleCode::StatesDiffer
+        | TroubleCode::DiskStalled
+        | TroubleCode::HandingOver
+        | TroubleCode::NotCommitting
+        | TroubleCode::TextsLost
+        | TroubleCode::TextsUnavailable => ErrorCode::Timeout,
+    };
+    failure(code, format!("{trouble}{fate}"), trouble.remedy())
+}
+
+/// The error for a cluster without a majority. `None` for other troubles, which may pass soon.
+pub(super) fn no_majority(trouble: &Trouble) -> Option<RequestError> {
+    let code = match trouble.code() {
+        TroubleCode::NotConnected => ErrorCode::NotReady,
+        TroubleCode::NoMajority | TroubleCode::Mute => ErrorCode::NoQuorum,
+        _ => return None,
+    };
+    Some(failure(code, format!("{trouble} Nothing was changed."), trouble.remedy()))
+}
+
+/// Of a change that was handed on it must not look as if it had failed.
+pub(super) fn write_out_of_time(env: &Env, handed_on: bool) -> RequestError {
+    if !handed_on {
+        return out_of_time(env, " Nothing was changed.");
+    }
+    let error = out_of_time(env, MAY_HAPPEN);
+    let code = if error.code == ErrorCode::Timeout { error.code } else { ErrorCode::UnknownOutcome };
+    RequestError { code, ..error }
+}
+
+pub(super) fn read_out_of_time(env: &Env) -> RequestError {
+    out_of_time(env, "")
+}
+
+pub(super) fn rejected(rejection: Rejection) -> RequestError {
+    let message = rejection.to_string();
+    match rejection {
+        Rejection::NoDocument(_) => {
+            failure(ErrorCode::NotFound, message, "`wordraft documents ls` lists the texts")
+        }
+        Rejection::NoJob(_) => failure(ErrorCode::NotFound, message, "`wordraft jobs ls` lists the counts"),
+        Rejection::OtherRequest => failure(ErrorCode::Reused, message, "choose a new key for a new request"),
+        Rejection::DocumentInUse { .. } => {
+            failure(ErrorCode::Conflict, message, "cancel the job, or wait until it has finished")
+        }
+        Rejection::JobRunning(_) => {
+            failure(ErrorCode::Conflict, message, "cancel it first, or wait until it has finished")
+        }
+        Rejection::TooManyDocuments { .. } => {
+            failure(ErrorCode::Conflict, message, "delete documents that are not needed any more")
+        }
+        Rejection::TooManyJobs { .. } => {
+            failure(ErrorCode::Busy, message, "wait until some have finished, or cancel one")
+        }
+        Rejection::StateFull { .. } => {
+            failure(ErrorCode::Conflict, message, "delete documents and keys that are not needed any more")
+        }
+        Rejection::NoKey => failure(ErrorCode::NotFound, message, "`wordraft kv ls` lists the keys"),
+        Rejection::KeyConflict { .. } => {
+            failure(ErrorCode::Conflict, message, "read the key again, and change what it holds now")
+        }
+        Rejection::TooManyKeys { .. } => {
+            failure(ErrorCode::Conflict, message, "delete keys that are not needed any more")
+        }
+        Rejection::NotANumber => failure(ErrorCode::BadRequest, message, "set the key to a number first"),
+        Rejection::ValueTooLarge { .. } => {
+            failure(ErrorCode::TooLarge, message, "store it as a document, or in several keys")
+        }
+        Rejection::NoSession | Rejection::OutOfSequence => failure(
+            ErrorCode::UnknownOutcome,
+            format!("{message}; the change may have happened"),
+            "read the key",
+        ),
+        Rejection::NotQuarantined(_) => {
+            failure(ErrorCode::NotFound, message, "`wordraft status` shows who is")
+        }
+        Rejection::NotPermitted => {
+            failure(ErrorCode::NotPermitted, message, "ask a person who manages the room")
+        }
+        Rejection::OwnPardon | Rejection::OwnBlock => {
+            failure(ErrorCode::Conflict, message, "ask another member")
+        }
+        Rejection::Invalid(_) => failure(ErrorCode::BadRequest, message, "change the request"),
+    }
+}
+
+pub(super) fn not_known_to_all() -> RequestError {
+    failure(
+        ErrorCode::NotReady,
+        "not all members are known to support this",
+        "wait some seconds if the cluster is new; otherwise, `wordraft status` shows the version of each member",
+    )
+}
+
+/// Names the members that hold the cluster back, as far as this node knows what they run.
+pub(super) fn not_spoken_by_all(env: &Env, level: Level) -> RequestError {
+    let state = env.machine.state();
+    let speaks = |node: &NodeId| {
+        let program = env.profile_of(*node).map(|profile| &profile.program);
+        program.or_else(|| state.programs.get(*node)).is_some_and(|program| program.speaks(level))
+    };
+    let name = |node: NodeId| {
+        let record = state.members.get(&node).map(|record| record.name.clone());
+        record.or_else(|| Some(env.profile_of(node)?.name.clone())).unwrap_or_else(|| node.to_string())
+    };
+    let earlier: Vec<String> =
+        env.membership.members().into_iter().filter(|node| !speaks(node)).map(name).collect();
+    if earlier.is_empty() {
+        return not_known_to_all();
+    }
+    failure(
+        ErrorCode::Conflict,
+        format!("some members do not support this: {}", earlier.join(", ")),
+        "update these members",
+    )
+}
+
+pub(super) fn not_a_member() -> RequestError {
+    failure(
+        ErrorCode::NotReady,
+        "this node is not part of a cluster yet",
+        "wait until it has joined, or ask another node",
+    )
+}
+
+pub(super) fn no_such_version(asked: Version, latest: Version) -> RequestError {
+    failure(
+        ErrorCode::Conflict,
+        format!("there is no version {asked}: the latest is {latest}"),
+        "list the keys, and watch from the version of the list",
+    )
+}
+
+pub(super) fn no_document(id: DocumentId) -> RequestError {
+    rejected(Rejection::NoDocument(id))
+}
+
+pub(super) fn no_job(id: JobId) -> RequestError {
+    rejected(Rejection::NoJob(id))
+}
+
+pub(super) fn too_many_waiting() -> RequestError {
+    failure(
+        ErrorCode::Busy,
+        format!("{} requests wait on this node already", limits::REQUESTS_WAITING_MAX),
+        "try again in a moment, or ask another node",
+    )
+}
+
+pub(super) fn too_much_waiting() -> RequestError {
+    failure(
+        ErrorCode::Busy,
+        format!("{} bytes of values wait on this node already", limits::REQUESTS_BYTES_MAX),
+        "try again in a moment, or ask another node",
+    )
+}
+
+pub(super) fn command_too_large() -> RequestError {
+    failure(
+        ErrorCode::TooLarge,
+        format!("the request is larger than {} bytes in the log", limits::COMMAND_BYTES_MAX),
+        "split it into smaller ones",
+    )
+}
+
+pub(super) fn not_a_voter(node: NodeId) -> RequestError {
+    failure(
+        ErrorCode::BadRequest,
+        format!("{node} is not a voter of this cluster"),
+        "choose one of the voters that `wordraft status` shows",
+    )
+}
+
+pub(super) fn voter_offline(node: NodeId) -> RequestError {
+    failure(ErrorCode::Conflict, format!("{node} is not online"), "choose a voter that is")
+}
+
+pub(super) fn no_other_voter() -> RequestError {
+    failure(
+        ErrorCode::Conflict,
+        "there is no other voter online to lead",
+        "start more nodes: with three or more, others vote, too",
+    )
+}
+
+pub(super) fn no_member(node: NodeId) -> RequestError {
+    failure(
+        ErrorCode::NotFound,
+        format!("{node} is not a member of this cluster"),
+        "`wordraft members ls` shows who is",
+    )
+}
+
+pub(super) fn still_online(node: NodeId) -> RequestError {
+    failure(
+        ErrorCode::Conflict,
+        format!("{node} is online and would rejoin immediately"),
+        "stop that node first",
+    )
+}
+
+pub(super) fn too_few_to_verify(wanted: usize, here: usize) -> RequestError {
+    failure(
+        ErrorCode::Conflict,
+        format!("{wanted} members must count each part of the text, but only {here} are available"),
+        "start more nodes, or use a smaller number for --verify",
+    )
+}
+
+pub(super) fn move_out_of_time(env: &Env) -> RequestError {
+    out_of_time(env, MAY_HAPPEN)
+}
+
+pub(super) fn invited_do_not_vote() -> RequestError {
+    failure(
+        ErrorCode::Conflict,
+        "this member joined by an invitation, and such members never vote",
+        "start it with the room's secret",
+    )
+}
+
+pub(super) fn removal_out_of_time(env: &Env, node: NodeId) -> RequestError {
+    let majority = env.trouble.as_ref().and_then(no_majority);
+    if env.membership.voters.contains(&node) {
+        return majority.unwrap_or_else(|| {
+            failure(
+                ErrorCode::Conflict,
+                format!("without {node} too few voters would be left"),
+                "start another node, which takes over the vote, then remove this one",
+            )
+        });
+    }
+    move_out_of_time(env)
+}

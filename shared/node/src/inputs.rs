@@ -1,0 +1,403 @@
+//! Where each input goes.
+
+use super::api::{Event, Reply, Request, RequestError};
+use super::contract::{Input, Ready, RelayNotice, RequestId};
+use super::membership::bootstrap::BootstrapError;
+use super::membership::{leaving, transfer};
+use super::observe::{names, timeline};
+use super::proposals::at_leader::Requester;
+use super::{Node, errors, permissions};
+use crate::program::Level;
+use crate::state_machine::{Outcome, Rejection, StateMachine};
+use crate::wire::peer::{Ask, Gossip, PeerMessage, Proposal, Verdict};
+use crate::wire::session::{Frame, Peer, Presence, Profile, Welcome};
+use base::ids::{ClusterId, Kind, NodeId};
+use base::limits;
+use base::time::Duration;
+use raft::Priority;
+use std::collections::BTreeMap;
+
+/// Electing a leader takes far less.
+const ELECTION_TIME_MAX: Duration = Duration::from_secs(1);
+
+impl Node {
+    pub(super) fn take(&mut self, input: Input, ready: &mut Ready) {
+        match input {
+            Input::Connected(welcome) => self.connected(welcome, ready),
+            Input::Founded => {
+                self.bootstrap.recorded();
+                self.state_changed(ready);
+            }
+            Input::Disconnected => self.disconnected(ready),
+            Input::Presence(presence) => self.presence(presence, ready),
+            Input::Frames(frames) => {
+                frames.into_iter().for_each(|(from, frame)| self.frame(from, frame, ready));
+            }
+            Input::Requests(requests) => {
+                requests.into_iter().for_each(|(id, request)| self.request(id, request, ready));
+            }
+            Input::Abandoned { id } => self.abandoned(id, ready),
+            Input::Persisted(sequence) => self.consensus.persisted(self.env.now, sequence),
+            Input::Block { ticket, result } => {
+                self.text.block_done(&mut self.env.context(ready), ticket, result);
+            }
+            Input::Computed { ticket, result } => {
+                self.text.computed(&mut self.env.context(ready), ticket, result);
+            }
+            Input::Profile(profile) => self.profile(profile, ready),
+            Input::Disk { free } => self.gossip.disk_free = Some(free),
+            Input::Leaving(leaving) => {
+                self.leaving(leaving);
+                self.membership_requests.tell_leaving(&mut self.env, ready);
+            }
+            Input::Deadline => {}
+            Input::Woke => self.woke(),
+            Input::Succeeded { cluster, by } => self.taken_over(cluster, by, ready),
+            Input::Reserved => self.env.reservation.confirmed(),
+        }
+    }
+
+    fn connected(&mut self, welcome: Welcome, ready: &mut Ready) {
+        self.display.touch();
+        let bootstrap = self.bootstrap.welcome(&welcome, &mut self.env, &mut self.consensus, ready);
+        if let Err(error) = bootstrap {
+            self.refuse(error);
+            return;
+        }
+        self.connected = true;
+        self.env.reservation.welcome(welcome.reserved);
+        self.blocking.tell_again();
+        self.refused = None;
+        let before = self.before_the_cut.take();
+        // Whoever is there on the first day is no news.
+        let is_first = before.is_none();
+        self.env.peers.extend(before.into_iter().flatten());
+        let present: BTreeMap<NodeId, Profile> = (welcome.present.into_iter())
+            .filter(|peer| peer.node != self.env.me)
+            .map(|peer| (peer.node, peer.profile))
+            .collect();
+        let gone: Vec<NodeId> =
+            self.env.peers.keys().filter(|node| !present.contains_key(node)).copied().collect();
+        for node in gone {
+            self.left(node, ready);
+        }
+        for (node, profile) in present {
+            let is_known = self.env.peers.remove(&node).is_some();
+            self.joined(node, profile, !is_first && !is_known, ready);
+        }
+        self.state_changed(ready);
+    }
+
+    /// The relay should never have let this node in. It stays outside, and says why.
+    fn refuse(&mut self, error: BootstrapError) {
+        self.connected = false;
+        self.env.peers.clear();
+        self.env.present_since.clear();
+        self.refused = Some(error.to_string());
+    }
+
+    /// Raft is not told that anybody is lost: it is this node that is cut off, and to stand for election would only
+    /// disturb the others.
+    fn disconnected(&mut self, ready: &mut Ready) {
+        self.connected = false;
+        self.display.touch();
+        self.bootstrap.disconnected();
+        self.takeover.reset();
+        let peers = std::mem::take(&mut self.env.peers);
+        self.proposals.disconnected(&self.env);
+        for peer in peers.keys() {
+            self.text.peer_left(&mut self.env.context(ready), *peer);
+        }
+        self.before_the_cut.get_or_insert_default().extend(peers);
+    }
+
+    fn presence(&mut self, presence: Presence, ready: &mut Ready) {
+        match presence {
+            Presence::Joined(Peer { node, profile }) | Presence::Changed(Peer { node, profile }) => {
+                if node != self.env.me {
+                    self.joined(node, profile, true, ready);
+                }
+            }
+            Presence::Left(node) => self.left(node, ready),
+        }
+    }
+
+    fn joined(&mut self, node: NodeId, profile: Profile, is_news: bool, ready: &mut Ready) {
+        let is_new = !self.env.peers.contains_key(&node);
+        if is_new && self.env.peers.len() >= limits::ROOM_MEMBERS_MAX {
+            return;
+        }
+        self.display.touch();
+        self.duties.run_soon(self.env.now);
+        self.env.peers.insert(node, within_limits(profile));
+        self.env.present_since.entry(node).or_insert(self.env.now);
+        if !is_new {
+            return;
+        }
+        self.consensus.peer_back(self.env.now, node);
+        self.text.peer_joined(&mut self.env.context(ready), node);
+        if is_news {
+            self.timeline.joined(&self.env, node, ready);
+        }
+    }
+
+    fn left(&mut self, node: NodeId, ready: &mut Ready) {
+        let name = names::name_of(&self.env, node);
+        if self.env.peers.remove(&node).is_none() {
+            return;
+        }
+        self.env.present_since.remove(&node);
+        self.display.touch();
+        self.duties.run_soon(self.env.now);
+        self.timeline.left(&self.env, node, name, ready);
+        self.consensus.raft.peer_lost(self.env.now, node);
+        self.proposals.peer_left(node, self.env.now);
+        self.text.peer_left(&mut self.env.context(ready), node);
+    }
+
+    /// What a peer sends is either understood or counted and forgotten.
+    fn frame(&mut self, from: NodeId, frame: Frame, ready: &mut Ready) {
+        let is_outsider = from == self.env.me || !self.bootstrap.is_confirmed() || self.refused.is_some();
+        let Ok(message) = PeerMessage::from_frame(&frame) else {
+            self.frames_ignored += 1;
+            return;
+        };
+        if is_outsider {
+            self.frames_ignored += 1;
+            return;
+        }
+        match message {
+            // Refused ones (stale, doubled, out of place) are everyday life in a network; raft counts on nothing from them.
+            PeerMessage::Raft(message) if leaving::refuses(&self.env, &message) => {}
+            PeerMessage::Raft(message) if permissions::is_forged(&self.env, from, &message) => {
+                self.frames_ignored += 1;
+            }
+            PeerMessage::Raft(message) => {
+                let _refused = self.consensus.step(self.env.now, from, message);
+            }
+            PeerMessage::Proposal(proposal) => self.proposal(from, proposal),
+            PeerMessage::Block(message) => {
+                self.text.block_message(&mut self.env.context(ready), from, message, frame.bulk);
+            }
+            PeerMessage::Task(message) => {
+                self.text.task_message(&mut self.env.context(ready), from, message);
+            }
+            PeerMessage::Gossip(Gossip::Ask(ticket)) => {
+                let answer = PeerMessage::Gossip(Gossip::Answer(ticket, self.own_view()));
+                self.env.context(ready).control(from, &answer);
+            }
+            PeerMessage::Gossip(Gossip::Answer(ticket, view)) => {
+                self.inquiries.answered(&self.env, from, ticket, view);
+            }
+            PeerMessage::Gossip(message) => {
+                self.display.touch();
+                self.gossip.message(&mut self.env, from, message, ready);
+            }
+        }
+    }
+
+    fn proposal(&mut self, from: NodeId, proposal: Proposal) {
+        match proposal {
+            Proposal::Ask(asks) => {
+                asks.into_iter().for_each(|(ticket, ask)| self.asked(Requester { node: from, ticket }, ask));
+            }
+            Proposal::Answer(verdicts) => {
+                for (ticket, verdict) in verdicts {
+                    self.proposals.judged(from, ticket, verdict, self.env.now);
+                }
+            }
+            Proposal::MayLeave => self.membership_requests.released(from),
+            Proposal::Transfer { .. } | Proposal::RemoveMember { .. }
+                if !permissions::manages(&self.env, from) =>
+            {
+                self.frames_ignored += 1;
+            }
+            Proposal::Transfer { .. } | Proposal::RemoveMember { .. } | Proposal::Leave => {
+                transfer::carry_out(proposal, from, &self.env, &mut self.consensus, &mut self.duties);
+            }
+        }
+    }
+
+    fn asked(&mut self, requester: Requester, ask: Ask) {
+        let taken = match ask {
+            // Whoever has left asks again when it is back, and nobody can say before what it is permitted.
+            Ask::Apply(command)
+                if !command.is_for_members() || self.env.profile_of(requester.node).is_none() =>
+            {
+                self.frames_ignored += 1;
+                return;
+            }
+            Ask::Apply(command)
+                if let Err(rejection) = permissions::check(&self.env, requester.node, &command) =>
+            {
+                let outcome = Outcome::Rejected(rejection);
+                let verdict = Verdict::Applied { index: self.env.applied, outcome };
+                return self.env.forwarding.answer(requester, verdict);
+            }
+            Ask::Apply(command) => {
+                self.leader_requests.propose(&mut self.env, &mut self.consensus, requester, command)
+            }
+            Ask::ReadIndex => self.leader_requests.read(&mut self.env, &mut self.consensus, requester),
+        };
+        if let Err(error) = taken {
+            self.env.forwarding.answer(requester, Verdict::Failed(error));
+        }
+    }
+
+    fn request(&mut self, id: RequestId, request: Request, ready: &mut Ready) {
+        let request = match request {
+            Request::For { client, request } => {
+                self.env.clients.insert(id, client);
+                *request
+            }
+            request => request,
+        };
+        let waiting = self.proposals.len()
+            + self.requests.waiting()
+            + self.membership_requests.len()
+            + self.inquiries.len();
+        if waiting >= limits::REQUESTS_WAITING_MAX {
+            ready.replies.push((id, Err(errors::too_many_waiting())));
+            return;
+        }
+        let rest = self.requests.take(&mut self.env, &mut self.proposals, id, request, ready);
+        let Some(request) = rest else { return };
+        let begun = match request {
+            Request::Cluster => {
+                ready.replies.push((id, Ok(Reply::Cluster(Box::new(self.cluster_view())))));
+                Ok(())
+            }
+            Request::AskMembers => {
+                let own = self.own_view();
+                self.inquiries.ask(&mut self.env, id, own, ready);
+                Ok(())
+            }
+            Request::Transfer { .. } | Request::RemoveMember { .. }
+                if !permissions::manages(&self.env, self.env.me) =>
+            {
+                Err(errors::rejected(Rejection::NotPermitted))
+            }
+            Request::Transfer { to } => self.membership_requests.transfer(&self.env, id, to),
+            Request::RemoveMember { node } => self.membership_requests.remove(&self.env, id, node),
+            Request::Leave { returns } => {
+                self.leaving(true);
+                self.env.leaving_for_good = !returns;
+                self.membership_requests.leave(&self.env, id, returns, ready);
+                Ok(())
+            }
+            other => match self.refuses_text(&other) {
+                Some(error) => Err(error),
+                None => {
+                    self.text.request(&mut self.env.context(ready), id, other);
+                    Ok(())
+                }
+            },
+        };
+        if let Err(error) = begun {
+            let error: RequestError = error;
+            ready.replies.push((id, Err(error)));
+        }
+    }
+
+    /// Without a majority, new uploads fail at once. Those that have begun wait for the members.
+    fn refuses_text(&self, request: &Request) -> Option<RequestError> {
+        if self.env.leader.is_some() || !matches!(request, Request::OpenUpload { .. }) {
+            return None;
+        }
+        let since = self.consensus.raft.status().campaign?.since;
+        let is_lasting = self.env.now.since(since) >= ELECTION_TIME_MAX;
+        errors::no_majority(&self.diagnosis()?).filter(|_| is_lasting)
+    }
+
+    fn abandoned(&mut self, id: RequestId, ready: &mut Ready) {
+        self.env.clients.remove(&id);
+        self.proposals.abandon(id);
+        self.requests.abandon(id);
+        self.membership_requests.abandon(id);
+        self.inquiries.abandon(id);
+        self.text.abandoned(&mut self.env.context(ready), id);
+    }
+
+    fn profile(&mut self, profile: Profile, ready: &mut Ready) {
+        let Profile { level, votes, ref voters, .. } = self.env.profile;
+        let voters = voters.clone();
+        self.env.profile = within_limits(Profile { level, votes, voters, ..profile });
+        self.duties.run_soon(self.env.now);
+        self.display.touch();
+        ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
+    }
+
+    /// What others owe this node since before is not late: it was not there to take it.
+    fn woke(&mut self) {
+        self.display.touch();
+        self.consensus.raft.woke(self.env.now);
+        self.text.woke(self.env.now);
+        self.takeover.reset();
+    }
+
+    /// The room has a new cluster, founded by `by`: this node founds or joins it, and keeps the texts that it holds. Its own cluster was
+    /// lost, or was empty and gives way to an older one.
+    fn taken_over(&mut self, cluster: ClusterId, by: NodeId, ready: &mut Ready) {
+        // The relay repeats the message if the connection may have been lost before it arrived.
+        if self.cluster() == Some(cluster) {
+            return;
+        }
+        self.display.touch();
+        let begun = self.takeover.decided(cluster, by, &mut self.env, &mut self.consensus, ready);
+        if let Err(error) = begun {
+            self.halted = true;
+            ready.events.push(Event::Fatal(error.to_string()));
+            return;
+        }
+        self.bootstrap.taken_over(cluster);
+        if by != self.env.me && self.env.machine.state().is_unused() {
+            self.env.machine = StateMachine::default();
+            self.env.profile.level = Level::FIRST;
+            ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
+        } else {
+            timeline::founded_anew(&self.env, by, ready);
+        }
+        self.state_changed(ready);
+    }
+
+    fn leaving(&mut self, leaving: bool) {
+        self.env.leaving = leaving;
+        self.env.leaving_for_good &= leaving;
+        self.duties.run_soon(self.env.now);
+    }
+
+    /// Who has no disk leads only where no voter has one.
+    pub(super) fn priority(&self) -> Priority {
+        let env = &self.env;
+        let has_disk = |voter: &NodeId| env.peers.get(voter).is_some_and(|peer| peer.durable);
+        if env.leaving || (!env.profile.durable && env.membership.voters.iter().any(has_disk)) {
+            Priority::Reluctant
+        } else {
+            priority_of(&env.profile)
+        }
+    }
+}
+
+/// Servers lead before tabs, and tabs that are seen before tabs whose timers the browser slows down.
+pub(super) fn priority_of(profile: &Profile) -> Priority {
+    match (profile.kind, profile.hidden) {
+        (Kind::Server, _) => Priority::Preferred,
+        (Kind::Tab, false) => Priority::Normal,
+        (Kind::Tab, true) => Priority::Reluctant,
+    }
+}
+
+/// Cuts what a node says about itself to the lengths that the replicated state takes.
+pub(super) fn within_limits(mut profile: Profile) -> Profile {
+    cut(&mut profile.name, limits::MEMBER_NAME_BYTES_MAX);
+    cut(&mut profile.program.version, limits::PROGRAM_VERSION_BYTES_MAX);
+    cut(&mut profile.host, limits::HOST_NAME_BYTES_MAX);
+    profile.http = profile.http.filter(|http| http.len() <= limits::ADDRESS_BYTES_MAX);
+    profile.address = profile.address.filter(|address| address.len() <= limits::ADDRESS_BYTES_MAX);
+    profile
+}
+
+fn cut(text: &mut String, bytes_max: usize) {
+    let end = (0..=bytes_max.min(text.len())).rev().find(|end| text.is_char_boundary(*end));
+    text.truncate(end.unwrap_or(0));
+}

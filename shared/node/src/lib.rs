@@ -1,0 +1,337 @@
+//! A node: raft, the state machine, the autopilot, the scheduler and the replication of blocks behind one
+//! [`Node::handle`].
+//!
+//! The same code runs in a browser tab, on a server and in the simulator. It opens no socket or file, reads no clock and
+//! asks for no randomness: drivers supply all four.
+//!
+//! `handle` passes the input to the part that it concerns, then lets raft and its consequences settle, then says what
+//! there is to see. Parts never call each other: what one wants from another goes through the node.
+
+pub mod api;
+pub mod block;
+pub mod compute;
+mod config;
+mod consensus;
+mod context;
+mod contract;
+mod data;
+mod errors;
+mod forwarding;
+pub mod founding;
+mod inputs;
+mod measures;
+mod membership;
+pub mod naming;
+mod observe;
+mod permissions;
+pub mod program;
+mod proposals;
+pub mod recording;
+mod requests;
+mod settle;
+pub mod state_machine;
+pub mod storage;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
+pub mod wire;
+
+pub use crate::compute::{Function, TaskOutput};
+pub use crate::naming::friendly_name;
+#[cfg(feature = "mutations")]
+pub use config::Mutation;
+pub use config::NodeConfig;
+pub use contract::*;
+pub use measures::Measures;
+pub use membership::autopilot::AutopilotConfig;
+pub use observe::standing::{NoVote, Standing};
+
+use crate::state_machine::{State, StateMachine};
+use crate::wire::peer::OwnView;
+use crate::wire::session::Profile;
+use api::{ClusterView, Trouble};
+use base::ids::{ClusterId, NodeId};
+use base::rng::{Rng, Seed};
+use base::time::Time;
+use consensus::Consensus;
+use consensus::clock::ClusterClock;
+use context::{Env, Peers, Tickets};
+use data::TextPlane;
+use forwarding::Forwarding;
+use membership::blocking::Blocking;
+use membership::bootstrap::Bootstrap;
+use membership::leader::LeaderDuties;
+use membership::reservation::Reservation;
+use membership::takeover::Takeover;
+use membership::transfer::MembershipRequests;
+use observe::diagnosis::{self, CommitWatchdog};
+use observe::each::Inquiries;
+use observe::gossip::{self, Gossip};
+use observe::names::LoggedMembers;
+use observe::timeline::Timeline;
+use observe::view::{self, Display, ViewInputs};
+use proposals::Proposals;
+use proposals::at_leader::LeaderRequests;
+use raft::Index;
+use requests::Requests;
+
+/// One member of a cluster, or one that is about to be.
+#[derive(Debug)]
+pub struct Node {
+    env: Env,
+    connected: bool,
+    /// Who was connected when this node lost its own connection; `None` before the first.
+    before_the_cut: Option<Peers>,
+    /// Why this node is kept out of its room, in plain words.
+    refused: Option<String>,
+    /// Its log cannot be followed: it takes no further part.
+    halted: bool,
+    frames_ignored: u64,
+    consensus: Consensus,
+    bootstrap: Bootstrap,
+    leader_requests: LeaderRequests,
+    proposals: Proposals,
+    requests: Requests,
+    membership_requests: MembershipRequests,
+    duties: LeaderDuties,
+    blocking: Blocking,
+    takeover: Takeover,
+    gossip: Gossip,
+    inquiries: Inquiries,
+    timeline: Timeline,
+    watchdog: CommitWatchdog,
+    display: Display,
+    text: TextPlane,
+}
+
+/// Why a node does not start from what its driver found.
+#[derive(Debug, thiserror::Error)]
+pub enum NodeError {
+    #[error(transparent)]
+    Raft(#[from] raft::NewError),
+}
+
+/// A node seen from inside.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Inspection {
+    pub raft: raft::Status,
+    pub applied: Index,
+    /// Digest of the replicated state at `applied`.
+    pub digest: u64,
+}
+
+impl Node {
+    /// A node as its stores left it. `seed` must differ from run to run: two runs that draw the same would meet in
+    /// ids and in election timeouts.
+    pub fn new(
+        me: NodeId,
+        profile: Profile,
+        config: NodeConfig,
+        stored: Stored,
+        seed: Seed,
+        now: Time,
+    ) -> Result<Node, NodeError> {
+        let mut rng = Rng::new(seed);
+        let logged = LoggedMembers::read(&stored.raft);
+        let mut consensus = Consensus::new(me, &config.raft, stored.raft, rng.fork(), now)?;
+        let mut profile = inputs::within_limits(profile);
+        profile.voters = consensus.status().membership.voters.clone();
+        profile.votes = profile.voters.contains(&me);
+        consensus.raft.set_priority(inputs::priority_of(&profile));
+        let text = TextPlane::new(stored.blocks, config.store_bytes_max, now);
+        let membership = consensus.status().membership.clone();
+        let env = Env {
+            now,
+            me,
+            tickets: Tickets::new(&mut rng),
+            rng,
+            profile,
+            peers: Default::default(),
+            present_since: Default::default(),
+            clients: Default::default(),
+            machine: StateMachine::default(),
+            logged,
+            applied: Index::ZERO,
+            clock: ClusterClock::default(),
+            leader: None,
+            term: consensus.status().term,
+            membership: membership.clone(),
+            settled: membership.clone(),
+            config,
+            leaving: false,
+            leaving_for_good: false,
+            full: Default::default(),
+            unresponsive: Default::default(),
+            lost_entries: Default::default(),
+            trouble: None,
+            submissions: Vec::new(),
+            forwarding: Forwarding::default(),
+            reservation: Reservation::default(),
+        };
+        Ok(Node {
+            env,
+            connected: false,
+            before_the_cut: None,
+            refused: None,
+            halted: false,
+            frames_ignored: 0,
+            consensus,
+            bootstrap: Bootstrap::new(stored.cluster),
+            leader_requests: LeaderRequests::default(),
+            proposals: Proposals::default(),
+            requests: Requests::default(),
+            membership_requests: MembershipRequests::default(),
+            duties: LeaderDuties::default(),
+            blocking: Blocking::default(),
+            takeover: Takeover::default(),
+            gossip: Gossip::default(),
+            inquiries: Inquiries::default(),
+            timeline: Timeline::new(membership),
+            watchdog: CommitWatchdog::default(),
+            display: Display::default(),
+            text,
+        })
+    }
+
+    /// Takes one input in and fills `ready` with everything that has to be done about it.
+    pub fn handle(&mut self, now: Time, input: Input, ready: &mut Ready) {
+        ready.clear();
+        if self.halted {
+            return;
+        }
+        self.env.now = self.env.now.max(now);
+        self.take(input, ready);
+        self.consensus.raft.tick(self.env.now);
+        self.settle(ready);
+        self.advance(ready);
+        self.settle(ready);
+        self.show(ready);
+        ready.replies.iter().for_each(|(id, _)| drop(self.env.clients.remove(id)));
+        ready.deadline = self.deadline();
+    }
+
+    pub fn id(&self) -> NodeId {
+        self.env.me
+    }
+
+    /// What stands inside, for checkers; a driver decides nothing by it.
+    pub fn inspect(&self) -> Inspection {
+        Inspection {
+            raft: self.consensus.status().clone(),
+            applied: self.env.applied,
+            digest: self.env.machine.digest(),
+        }
+    }
+
+    /// The replicated state as applied here.
+    pub fn state(&self) -> &State {
+        self.env.machine.state()
+    }
+
+    /// The cluster that this node belongs to, once it has been let into one.
+    pub fn cluster(&self) -> Option<ClusterId> {
+        self.bootstrap.cluster()
+    }
+
+    /// How this node introduces itself to its relay.
+    pub fn introduction(&self) -> &Profile {
+        &self.env.profile
+    }
+
+    /// Frames that could not be read, or broke the rules, since the start.
+    pub fn frames_ignored(&self) -> u64 {
+        self.frames_ignored
+    }
+
+    /// What is due by itself, whatever the input was.
+    fn advance(&mut self, ready: &mut Ready) {
+        self.consensus.raft.set_priority(self.priority());
+        self.duties.advance(&mut self.env, &mut self.consensus);
+        if self.text.tick(&mut self.env.context(ready)) {
+            self.display.touch();
+        }
+        self.gossip.advance(&mut self.env, &self.consensus, &self.text, ready);
+        self.inquiries.advance(self.env.now, ready);
+        if let Some(cluster) =
+            self.bootstrap.cluster().filter(|_| self.connected && self.bootstrap.is_confirmed())
+        {
+            self.takeover.check(&mut self.env, cluster, self.consensus.status().last, ready);
+        }
+    }
+
+    fn show(&mut self, ready: &mut Ready) {
+        self.bootstrap.announce(&self.consensus, ready);
+        self.env.reservation.ask(self.env.now, ready);
+        self.blocking.look(&self.env, ready);
+        self.announce_standing(ready);
+        self.timeline.look(&self.env, self.connected, ready);
+        self.watchdog.look(self.env.now, self.consensus.status());
+        let now = self.env.now;
+        if self.display.is_due(now) {
+            self.env.trouble = self.diagnosis();
+            let view = self.cluster_view();
+            self.display.show(view, now + self.env.config.view_interval, ready);
+        }
+    }
+
+    /// The relay lets nobody in who does not speak the cluster's level, and remembers a cluster for whose voters' disks it waits.
+    fn announce_standing(&mut self, ready: &mut Ready) {
+        let level = self.env.machine.state().programs.level().max(self.env.profile.level);
+        let Env { membership, profile, me, .. } = &mut self.env;
+        if self.connected && (level, &membership.voters) != (profile.level, &profile.voters) {
+            profile.level = level;
+            profile.voters = membership.voters.clone();
+            profile.votes = profile.voters.contains(me);
+            ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
+        }
+    }
+
+    /// Why there is no leader, or no progress; `None` while all is well.
+    pub fn diagnosis(&self) -> Option<Trouble> {
+        diagnosis::diagnose(&self.env, &self.view_inputs(&self.consensus.raft.status()))
+    }
+
+    /// The cluster as this node sees it, for another member.
+    fn own_view(&self) -> OwnView {
+        OwnView {
+            leader: self.env.leader,
+            status: gossip::own_status(&self.env, &self.consensus, &self.text),
+            trouble: self.diagnosis().map(|trouble| trouble.to_string()).unwrap_or_default(),
+        }
+    }
+
+    fn cluster_view(&self) -> ClusterView {
+        view::cluster_view(&self.env, &self.view_inputs(&self.consensus.raft.status()))
+    }
+
+    fn view_inputs<'a>(&'a self, raft: &'a raft::Status) -> ViewInputs<'a> {
+        ViewInputs {
+            cluster: self.bootstrap.cluster(),
+            connected: self.connected,
+            refused: self.refused.as_deref(),
+            raft,
+            own: gossip::own_status(&self.env, &self.consensus, &self.text),
+            statuses: self.gossip.statuses(),
+            machines: self.gossip.machines(),
+            stuck_since: self.watchdog.stuck_since(),
+            turned_away_since: self.proposals.turned_away_since(),
+            incomplete: self.text.incomplete(),
+        }
+    }
+
+    fn deadline(&self) -> Option<Deadline> {
+        let parts = [
+            (self.consensus.deadline(), DeadlineReason::Raft),
+            (self.duties.deadline(), DeadlineReason::Autopilot),
+            (self.proposals.deadline(), DeadlineReason::Request),
+            (self.membership_requests.deadline(self.env.leader), DeadlineReason::Request),
+            (self.gossip.deadline(), DeadlineReason::Gossip),
+            (self.inquiries.deadline(), DeadlineReason::Request),
+            (self.takeover.deadline(), DeadlineReason::Autopilot),
+            (self.display.deadline(), DeadlineReason::Gossip),
+        ];
+        let own = parts.into_iter().filter_map(|(at, reason)| Some(Deadline { at: at?, reason }));
+        own.chain(self.text.deadline()).min_by_key(|deadline| deadline.at)
+    }
+}

@@ -1,0 +1,98 @@
+//! The cluster that a node belongs to: given by the relay on the first admission, kept for ever.
+
+use crate::consensus::Consensus;
+use crate::context::Env;
+use crate::contract::{PersistSequence, Ready, RelayNotice};
+use crate::wire::session::Welcome;
+use base::ids::ClusterId;
+
+#[derive(Debug)]
+pub(crate) struct Bootstrap {
+    cluster: Option<ClusterId>,
+    /// The relay has said so since this node started: the room is this cluster's. A founder that is cut off before may find
+    /// the room founded by another, so no change is acknowledged before: what people were told was done would be lost.
+    confirmed: bool,
+    /// Tell the relay that the room is founded, once this is durable.
+    announce_after: Option<PersistSequence>,
+}
+
+/// The relay admitted this node to a cluster that is not its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("this node's data belongs to cluster {ours}, the room to cluster {theirs}")]
+pub(crate) struct OtherCluster {
+    pub ours: ClusterId,
+    pub theirs: ClusterId,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum BootstrapError {
+    #[error(transparent)]
+    OtherCluster(#[from] OtherCluster),
+    #[error(transparent)]
+    Raft(#[from] raft::NewError),
+}
+
+impl Bootstrap {
+    pub fn new(cluster: Option<ClusterId>) -> Bootstrap {
+        Bootstrap { cluster, confirmed: false, announce_after: None }
+    }
+
+    pub fn cluster(&self) -> Option<ClusterId> {
+        self.cluster
+    }
+
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmed
+    }
+
+    pub fn welcome(
+        &mut self,
+        welcome: &Welcome,
+        env: &mut Env,
+        consensus: &mut Consensus,
+        ready: &mut Ready,
+    ) -> Result<(), BootstrapError> {
+        match self.cluster {
+            Some(ours) if ours != welcome.cluster => {
+                return Err(OtherCluster { ours, theirs: welcome.cluster }.into());
+            }
+            Some(_) => {}
+            None => {
+                consensus.adopt_cluster(welcome.cluster, ready);
+                if welcome.founder {
+                    let rng = env.rng.fork();
+                    consensus.found(env.me, &env.config.raft, rng, env.now, ready)?;
+                }
+                self.cluster = Some(welcome.cluster);
+            }
+        }
+        if welcome.founder {
+            self.announce_after = Some(consensus.last_persist());
+        } else {
+            self.confirmed = true;
+        }
+        Ok(())
+    }
+
+    /// The relay has recorded what [`Bootstrap::announce`] told it.
+    pub fn recorded(&mut self) {
+        self.confirmed = true;
+    }
+
+    /// The room and this node now belong to a new cluster, which continues with the state of a former member.
+    pub fn taken_over(&mut self, cluster: ClusterId) {
+        self.cluster = Some(cluster);
+    }
+
+    /// A room that is founded before its cluster is durable could be lost by a crash, with everybody who joined it.
+    pub fn announce(&mut self, consensus: &Consensus, ready: &mut Ready) {
+        if self.announce_after.is_some_and(|sequence| consensus.is_durable(sequence)) {
+            self.announce_after = None;
+            ready.to_relay.push(RelayNotice::Founded);
+        }
+    }
+
+    pub fn disconnected(&mut self) {
+        self.announce_after = None;
+    }
+}

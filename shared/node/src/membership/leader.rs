@@ -1,0 +1,321 @@
+//! The leader's standing duties: who is a member and who votes, what the cluster remembers of them, what has expired.
+
+use super::autopilot::{Candidate, Facts, Link, decide};
+use super::leaving::Leavers;
+use super::level::Ripening;
+use super::second_disk::SecondDisk;
+use super::standing;
+use crate::config::Mutation;
+use crate::consensus::Consensus;
+use crate::context::{Env, Submission};
+use crate::program::Level;
+use crate::state_machine::{Command, MemberRecord};
+use crate::wire::session::{Eligibility, Profile};
+use base::ids::{Kind, NodeId};
+use base::limits;
+use base::time::{Duration, Time};
+use raft::{Index, PeerState, PeerStatus, Status, Term};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A record that was submitted and is not to be seen yet is submitted again after this.
+const SUBMIT_AGAIN_AFTER: Duration = Duration::from_secs(3);
+
+/// A removal that nobody asks for any more is forgotten after this.
+const UNWANTED_FOR: Duration = Duration::from_secs(5);
+
+/// Keys and sessions are taken out at their time, and not in more steps than this.
+const KEY_EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
+
+#[derive(Debug, Default)]
+pub(crate) struct LeaderDuties {
+    /// In office since the start of this term.
+    term: Option<Term>,
+    candidates: BTreeMap<NodeId, Candidate>,
+    unwanted: BTreeMap<NodeId, Time>,
+    pub leavers: Leavers,
+    /// Commands about members on their way into the log, and since when.
+    submitted: Vec<(Command, Time)>,
+    /// Since when a record belongs to nobody.
+    orphaned: BTreeMap<NodeId, Time>,
+    ripening: Ripening,
+    second_disk: SecondDisk,
+    /// What the cluster is at, or about to be.
+    level: Level,
+    due: Option<Time>,
+    /// No change of who votes was under way at the last look.
+    was_settled: bool,
+    expiry_due: Time,
+    /// The next key or session whose time is over, though not too soon after those before.
+    keys_due: Option<Time>,
+    keys_not_before: Time,
+}
+
+impl LeaderDuties {
+    pub fn remove(&mut self, now: Time, node: NodeId) {
+        self.unwanted.insert(node, now + UNWANTED_FOR);
+        self.due = Some(now);
+    }
+
+    /// A member is about to stop.
+    pub fn leaves(&mut self, now: Time, node: NodeId) {
+        self.leavers.add(now, node);
+        self.due = Some(now);
+    }
+
+    /// Somebody came or went: thinks about it at once.
+    pub fn run_soon(&mut self, now: Time) {
+        if self.term.is_some() {
+            self.due = Some(now);
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.due.into_iter().chain(self.keys_due).min()
+    }
+
+    pub fn advance(&mut self, env: &mut Env, consensus: &mut Consensus) {
+        if env.leader != Some(env.me) {
+            *self = LeaderDuties::default();
+            return;
+        }
+        if self.term != Some(env.term) {
+            // What the leader before knew is gone; those who are dead are found dead again.
+            *self = LeaderDuties { term: Some(env.term), due: Some(env.now), ..LeaderDuties::default() };
+        }
+        self.expire_keys(env);
+        let is_settled = consensus.status().is_settled();
+        if !std::mem::replace(&mut self.was_settled, is_settled) && is_settled {
+            // Whatever had to wait for the change: the next one, or to hand over.
+            self.due = Some(env.now);
+        }
+        if self.due.is_none_or(|due| due > env.now) {
+            return;
+        }
+        self.due = Some(env.now + env.config.autopilot.interval);
+        if env.leaving && self.leavers.hand_over(env, consensus) {
+            return;
+        }
+        self.unwanted.retain(|_, until| *until > env.now);
+        // First, so that nobody is let in who does not speak the level that is about to be reached.
+        self.keep_records(env);
+        self.observe(env, consensus.status());
+        let second_disk = self.second_disk.look(env, consensus.status(), &self.candidates);
+        consensus.raft.set_second_disk(second_disk);
+        self.adjust_membership(env, consensus);
+        self.expire(env);
+    }
+
+    fn observe(&mut self, env: &Env, status: &Status) {
+        let connected = env.peers.keys().copied().chain([env.me]);
+        // Who does not speak the cluster's level could not read its log.
+        self.level = self.level.max(env.machine.state().programs.level());
+        let speaks =
+            |node: &NodeId| env.profile_of(*node).is_some_and(|profile| profile.program.speaks(self.level));
+        let connected = connected.filter(speaks);
+        let nodes: BTreeSet<NodeId> = status.membership.members().into_iter().chain(connected).collect();
+        let before = std::mem::take(&mut self.candidates);
+        for node in nodes {
+            let seen = look_at(node, before.get(&node), env, status);
+            self.candidates.insert(node, seen);
+        }
+    }
+
+    fn adjust_membership(&mut self, env: &mut Env, consensus: &mut Consensus) {
+        let status = consensus.status();
+        let mut leaving = self.leavers.look(env, status);
+        let policies = &env.machine.state().policies;
+        leaving.extend(status.membership.voters.iter().filter(|node| policies.excludes(**node)));
+        let hands_over = leaving.contains(&env.me);
+        if !status.ready || !status.is_settled() || status.transferring.is_some() {
+            return;
+        }
+        if hands_over && self.leavers.hand_over(env, consensus) {
+            return;
+        }
+        let status = consensus.status();
+        let blocked = policies.blocked().map(|(node, _)| node);
+        let unwanted = self.unwanted.keys().copied().chain(blocked).collect();
+        let facts = Facts {
+            now: env.now,
+            leader: env.me,
+            membership: &status.membership,
+            candidates: &self.candidates,
+            unwanted: &unwanted,
+            leaving: &leaving,
+        };
+        if let Some(better) = self.better_leader(env, status) {
+            let _not_now = consensus.raft.transfer(env.now, better);
+            return;
+        }
+        if let Some(change) = decide(&facts, &env.config) {
+            // Whatever stands in the way now may be gone at the next look.
+            let _not_now = consensus.raft.change_membership(env.now, change);
+        }
+    }
+
+    /// A browser slows down the timers of a tab that nobody looks at: it should not lead if somebody else can.
+    fn better_leader(&self, env: &Env, status: &Status) -> Option<NodeId> {
+        let settings = &env.config.autopilot;
+        let is_hidden = |node: NodeId| {
+            let since = self.candidates.get(&node).and_then(|candidate| candidate.hidden_since);
+            since.is_some_and(|since| env.now.since(since) >= settings.hidden_after)
+        };
+        let fit = |node: NodeId| {
+            let Some(candidate) = self.candidates.get(&node) else { return false };
+            matches!(candidate.link, Link::Online { since } if env.now.since(since) >= settings.stable_after)
+                && candidate.caught_up_since.is_some()
+                && candidate.hidden_since.is_none()
+        };
+        if !is_hidden(env.me) {
+            return None;
+        }
+        status
+            .membership
+            .voters
+            .iter()
+            .copied()
+            .filter(|voter| fit(*voter))
+            .min_by_key(|node| (standing(env.profile_of(*node)), *node))
+    }
+
+    /// Writes down what has changed about members: once, and again if it does not show.
+    fn keep_records(&mut self, env: &mut Env) {
+        let state = env.machine.state();
+        let profiles = || env.peers.iter().map(|(node, profile)| (*node, profile));
+        let known = || profiles().chain([(env.me, &env.profile)]);
+        // An observer stores nothing that could be missing.
+        let records = known()
+            .filter(|(_, profile)| !profile.observer)
+            .map(|(node, profile)| (node, record_of(profile)))
+            .filter(|(node, record)| state.members.get(node) != Some(record))
+            .map(|(node, record)| Command::SetMember { node, record });
+        let programs = known()
+            .filter(|(node, profile)| state.programs.get(*node) != Some(&profile.program))
+            .map(|(node, profile)| Command::SetProgram { node, program: profile.program.clone() });
+        let is_written =
+            state.programs.level() >= Level::PROGRAMS || env.config.broken(Mutation::AheadOfLevel);
+        let mut wanted: Vec<Command> = records.chain(programs.filter(|_| is_written)).collect();
+        wanted.extend(self.forgettable(env).into_iter().map(|node| Command::ForgetMember { node }));
+        if let Some(level) = self.ripening.look(env) {
+            self.level = level;
+            wanted.push(Command::RaiseLevel { level });
+        }
+        self.submitted
+            .retain(|(command, at)| wanted.contains(command) && env.now.since(*at) < SUBMIT_AGAIN_AFTER);
+        wanted.retain(|command| self.submitted.iter().all(|(submitted, _)| submitted != command));
+        for command in wanted {
+            self.submitted.push((command.clone(), env.now));
+            env.submissions.push(Submission { command, request: None });
+        }
+    }
+
+    fn forgettable(&mut self, env: &Env) -> Vec<NodeId> {
+        let orphans: BTreeSet<NodeId> = (env.machine.state().members.keys())
+            .filter(|node| !env.membership.contains(**node) && !env.is_online(**node))
+            .copied()
+            .collect();
+        self.orphaned.retain(|node, _| orphans.contains(node));
+        for node in &orphans {
+            self.orphaned.entry(*node).or_insert(env.now);
+        }
+        (self.orphaned.iter())
+            .filter(|(node, since)| {
+                // Who is in quarantine does not get out by staying away.
+                let is_over = env.now.since(**since) >= env.config.forget_after;
+                let is_quarantined = env.machine.state().quarantined.contains(**node);
+                self.unwanted.contains_key(*node) || (is_over && !is_quarantined)
+            })
+            .map(|(node, _)| *node)
+            .collect()
+    }
+
+    fn expire_keys(&mut self, env: &mut Env) {
+        let state = env.machine.state();
+        let end = state.keys.next_end().into_iter().chain(state.sessions.next_end()).min();
+        let end = end.map(|end| env.clock.own(end, env.now));
+        self.keys_due = end.map(|end| end.max(self.keys_not_before));
+        if self.keys_due.is_some_and(|due| due <= env.now) {
+            self.keys_not_before = env.now + KEY_EXPIRY_INTERVAL;
+            self.keys_due = Some(self.keys_not_before);
+            env.submissions.push(Submission { command: Command::ExpireKeys, request: None });
+        }
+    }
+
+    fn expire(&mut self, env: &mut Env) {
+        if self.expiry_due > env.now {
+            return;
+        }
+        self.expiry_due = env.now + env.config.expiry_interval;
+        let stamp = env.stamp();
+        let is_over = |at: Option<Time>| at.is_some_and(|at| at <= stamp);
+        let state = env.machine.state();
+        let is_old = |removed_at: &Time| stamp.since(*removed_at) >= limits::REMOVED_DOCUMENT_AGE_MAX;
+        if state.documents.values().any(|document| is_over(document.expires_at))
+            || state.removed.values().any(is_old)
+        {
+            env.submissions.push(Submission { command: Command::Expire, request: None });
+        }
+    }
+}
+
+/// What the leader sees of a node now, with the times that it remembers.
+fn look_at(node: NodeId, before: Option<&Candidate>, env: &Env, status: &Status) -> Candidate {
+    let now = env.now;
+    let profile = env.profile_of(node);
+    let peer = status.peers.get(&node);
+    let hears = node == env.me || peer.is_some_and(|peer| peer.active);
+    // A voter that is connected and says nothing (a frozen tab) is as good as gone.
+    let is_mute = status.membership.is_voter(node) && !hears;
+    let link = match (before.map(|before| before.link), profile.is_some() && !is_mute) {
+        (Some(link @ Link::Online { .. }), true) | (Some(link @ Link::Gone { .. }), false) => link,
+        (_, true) => Link::Online { since: now },
+        (_, false) => Link::Gone { since: now },
+    };
+    let caught_up = hears && peer.is_none_or(|peer| has_caught_up(peer, env, status));
+    let hidden = profile.is_some_and(|profile| profile.hidden);
+    let kind = profile.map(|profile| profile.kind).unwrap_or_else(|| remembered_kind(node, env));
+    Candidate {
+        kind,
+        machine: env.machine_of(node),
+        durable: match (profile, before) {
+            (Some(profile), _) => profile.durable,
+            (None, Some(before)) => before.durable,
+            // Gone before this leader came: a server, or a voter, which has a disk if the leader has one.
+            (None, None) => kind == Kind::Server || env.profile.durable,
+        },
+        returned: profile.is_some_and(|profile| profile.returned),
+        observer: profile.is_some_and(|profile| profile.observer),
+        policy: env.machine.state().policies.get(node),
+        eligibility: (profile.map(|profile| profile.eligibility))
+            .or(before.map(|before| before.eligibility))
+            .unwrap_or(Eligibility::AtOnce),
+        present_since: env.present_since.get(&node).copied(),
+        incomplete: peer.is_some_and(|peer| peer.loss.is_some()),
+        link,
+        caught_up_since: since(caught_up, before.and_then(|before| before.caught_up_since), now),
+        hidden_since: since(hidden, before.and_then(|before| before.hidden_since), now),
+    }
+}
+
+fn since(holds: bool, before: Option<Time>, now: Time) -> Option<Time> {
+    holds.then(|| before.unwrap_or(now))
+}
+
+fn has_caught_up(peer: &PeerStatus, env: &Env, status: &Status) -> bool {
+    let lag = status.last.index.get().saturating_sub(peer.matched.get());
+    let is_close = peer.matched > Index::ZERO && lag <= env.config.autopilot.lag_max;
+    peer.state == PeerState::Replicate && is_close && peer.loss.is_none()
+}
+
+fn remembered_kind(node: NodeId, env: &Env) -> Kind {
+    env.machine.state().members.get(&node).map_or(Kind::Tab, |record| record.kind)
+}
+
+fn record_of(profile: &Profile) -> MemberRecord {
+    MemberRecord {
+        name: profile.name.clone(),
+        kind: profile.kind,
+        http: profile.http.clone(),
+        domain: profile.domain,
+    }
+}

@@ -1,0 +1,120 @@
+//! A node that may be gone any moment (its tab is closed or frozen, its process is told to stop) gives away what the others need:
+//! leadership, which costs the cluster one election and no wait; and its vote, where too many others go as well.
+
+use super::autopilot::majority;
+use super::standing;
+use crate::consensus::Consensus;
+use crate::context::Env;
+use crate::wire::session::{Eligibility, Profile};
+use base::ids::NodeId;
+use base::time::{Duration, Time};
+use raft::{Message, PeerState, Status};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Votes are not moved before: if all members are stopped together, they had better vote together when they are back.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// Whoever said so and is still here after this stays.
+const LEAVING_FOR: Duration = Duration::from_secs(10);
+
+/// Members that are about to stop, as their leader knows them.
+#[derive(Debug, Default)]
+pub(crate) struct Leavers(BTreeMap<NodeId, Leaver>);
+
+#[derive(Debug)]
+struct Leaver {
+    since: Time,
+    until: Time,
+    /// It stops when it hears that it may.
+    waits: bool,
+}
+
+impl Leavers {
+    pub fn add(&mut self, now: Time, node: NodeId) {
+        let until = now + LEAVING_FOR;
+        let leaver = self.0.entry(node).or_insert(Leaver { since: now, until, waits: true });
+        (leaver.until, leaver.waits) = (until, true);
+    }
+
+    fn contains(&self, node: NodeId) -> bool {
+        self.0.contains_key(&node)
+    }
+
+    /// Lets go whoever is not needed. The answer are those that have to lose their votes first.
+    pub fn look(&mut self, env: &mut Env, status: &Status) -> BTreeSet<NodeId> {
+        let is_back = |node: &NodeId, leaver: &Leaver| {
+            env.present_since.get(node).is_some_and(|since| *since > leaver.since)
+        };
+        self.0.retain(|node, leaver| leaver.until > env.now && !is_back(node, leaver));
+        if !status.is_settled() || (self.0.is_empty() && !env.leaving_for_good) {
+            return BTreeSet::new();
+        }
+        let voters = &status.membership.voters;
+        let stays = |voter: &&NodeId| {
+            let is_here = env.is_online(**voter) && !env.unresponsive.contains(*voter);
+            is_here && !self.contains(**voter) && !(env.leaving && **voter == env.me)
+        };
+        let is_enough = voters.iter().filter(stays).count() >= majority(voters.len());
+        let needs_votes = !is_enough && self.somebody_stays(env);
+        for (node, leaver) in self.0.iter_mut().filter(|(_, leaver)| leaver.waits) {
+            if !needs_votes || !voters.contains(node) {
+                leaver.waits = false;
+                env.forwarding.let_go(*node);
+            }
+        }
+        let is_new = |node: &NodeId| {
+            let since = self.0.get(node).map_or(env.now, |leaver| leaver.since);
+            voters.len() > 1 && env.now.since(since) < GRACE
+        };
+        let gives_up_vote =
+            |voter: &&NodeId| self.contains(**voter) || (env.leaving_for_good && **voter == env.me);
+        let leaving = voters.iter().filter(gives_up_vote);
+        let leaving: BTreeSet<NodeId> = leaving.copied().collect();
+        if needs_votes && !leaving.iter().all(is_new) { leaving } else { BTreeSet::new() }
+    }
+
+    /// Whether there is a member that could vote when all who leave have gone.
+    pub fn somebody_stays(&self, env: &Env) -> bool {
+        let has_disk = |voter: &NodeId| env.profile_of(*voter).is_some_and(|profile| profile.durable);
+        let needs_disk = env.membership.voters.iter().any(has_disk);
+        let may_vote = |profile: &Profile| {
+            !profile.observer && profile.eligibility > Eligibility::Never && (profile.durable || !needs_disk)
+        };
+        (!env.leaving && may_vote(&env.profile))
+            || env.peers.iter().any(|(node, profile)| may_vote(profile) && !self.contains(*node))
+    }
+
+    /// The voters that answer and have all that is committed, the best first, and among equals the one that has most.
+    pub fn successors(&self, env: &Env, status: &Status) -> Vec<NodeId> {
+        let (voters, policies) = (status.membership.voters.iter(), &env.machine.state().policies);
+        let fit = voters
+            .filter(|voter| env.is_online(**voter) && !self.contains(**voter) && !policies.excludes(**voter))
+            .filter_map(|voter| {
+                let peer = status.peers.get(voter)?;
+                let is_up_to_date = peer.state == PeerState::Replicate && peer.matched >= status.commit;
+                (peer.active && is_up_to_date)
+                    .then(|| (standing(env.profile_of(*voter)), Reverse(peer.matched), *voter))
+            });
+        let ranked: BTreeSet<_> = fit.collect();
+        ranked.into_iter().map(|(_, _, voter)| voter).collect()
+    }
+
+    /// Tells the best successor that can win to stand for election at once, behind the entries that are on their way to it.
+    /// False if nobody can take over: then it is tried again as long as this node is there. While it changes who votes, the
+    /// others may need this node's vote for their own: the change is finished first.
+    pub fn hand_over(&self, env: &Env, consensus: &mut Consensus) -> bool {
+        let status = consensus.raft.status();
+        if !status.is_settled() {
+            return false;
+        }
+        let mut successors = self.successors(env, &status).into_iter();
+        status.transferring.is_some()
+            || successors.any(|to| consensus.raft.transfer_in_haste(env.now, to).is_ok())
+    }
+}
+
+/// Leadership that comes to a node that is about to go would only move on, or back.
+pub(crate) fn refuses(env: &Env, message: &Message) -> bool {
+    env.leaving && matches!(message, Message::TimeoutNow { .. })
+}

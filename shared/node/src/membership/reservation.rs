@@ -1,0 +1,58 @@
+//! Whose the room is for good.
+//!
+//! As long as a cluster has stored nothing, its relay gives the room to members that bring another cluster, and to the next who comes
+//! when everybody has left. So before a leader takes the first command that stores something, it has the room reserved: what is
+//! acknowledged is never in a cluster that has lost its room.
+
+use crate::config::{Mutation, NodeConfig};
+use crate::contract::{Ready, RelayNotice};
+use crate::state_machine::Command;
+use base::time::{Duration, Time};
+
+/// A relay that has just started may wait for members of a cluster that it does not know yet: it is asked again.
+const ASK_AGAIN_AFTER: Duration = Duration::from_millis(200);
+
+/// A relay that does not know of another cluster has answered by then.
+const WITHHELD_AFTER: Duration = Duration::from_secs(4);
+
+#[derive(Debug, Default)]
+pub(crate) struct Reservation {
+    is_reserved: bool,
+    /// A command waits for it.
+    is_wanted: bool,
+    asked_at: Option<Time>,
+    /// Since when a command has waited for it.
+    waiting_since: Option<Time>,
+}
+
+impl Reservation {
+    /// What the relay says on admission.
+    pub fn welcome(&mut self, is_reserved: bool) {
+        *self = Reservation { is_reserved, ..Reservation::default() };
+    }
+
+    pub fn confirmed(&mut self) {
+        self.is_reserved = true;
+    }
+
+    /// The relay keeps the room for the members of another cluster.
+    pub fn is_withheld(&self, now: Time) -> bool {
+        !self.is_reserved && self.waiting_since.is_some_and(|since| now.since(since) >= WITHHELD_AFTER)
+    }
+
+    /// Whether this leader may take the command. Otherwise the relay is asked, and whoever brings it tries again.
+    pub fn admits(&mut self, command: &Command, config: &NodeConfig) -> bool {
+        let admits = self.is_reserved || !command.stores() || config.broken(Mutation::StoresUnreserved);
+        self.is_wanted |= !admits;
+        admits
+    }
+
+    pub fn ask(&mut self, now: Time, ready: &mut Ready) {
+        let is_due = self.asked_at.is_none_or(|at| now.since(at) >= ASK_AGAIN_AFTER);
+        if std::mem::take(&mut self.is_wanted) && !self.is_reserved && is_due {
+            self.asked_at = Some(now);
+            self.waiting_since.get_or_insert(now);
+            ready.to_relay.push(RelayNotice::Reserve);
+        }
+    }
+}

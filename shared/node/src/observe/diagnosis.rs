@@ -1,0 +1,252 @@
+//! Finds out what the trouble is, from what this node sees. What explains the rest comes first.
+
+use super::names::{kind_of, name_of};
+use super::view::ViewInputs;
+use crate::api::ProblemCode;
+use crate::api::trouble::{Half, NOTHING_SURVIVES, NoMajority, ONE_SERVER_VOTES, Reason, Trouble};
+use crate::context::Env;
+use crate::membership::autopilot::majority;
+use crate::state_machine::Document;
+use crate::wire::peer::IncompleteText;
+use base::ids::{Kind, NodeId};
+use base::time::{Duration, Time};
+use raft::{Campaign, Index, Refusal, Status, Term};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a healthy cluster does in far less. Before, silence is no trouble.
+const REPORT_AFTER: Duration = Duration::from_secs(1);
+
+/// Since when a log is longer than what is committed of it, without any of it being committed.
+#[derive(Debug, Default)]
+pub(crate) struct CommitWatchdog {
+    commit: Index,
+    stuck_since: Option<Time>,
+}
+
+impl CommitWatchdog {
+    pub fn look(&mut self, now: Time, status: &Status) {
+        if status.commit > self.commit || status.commit >= status.last.index {
+            *self = CommitWatchdog { commit: status.commit, stuck_since: None };
+        }
+        if status.commit < status.last.index {
+            self.stuck_since.get_or_insert(now);
+        }
+    }
+
+    pub fn stuck_since(&self) -> Option<Time> {
+        self.stuck_since
+    }
+}
+
+pub(crate) fn diagnose(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    cut_off(view_inputs)
+        .or_else(|| states_differ(env, view_inputs))
+        .or_else(|| disk_stalled(env, view_inputs))
+        .or_else(|| outside(env, view_inputs))
+        .or_else(|| no_majority(env, view_inputs))
+        .or_else(|| leaderless(env, view_inputs))
+        .or_else(|| no_progress(env, view_inputs))
+        .or_else(|| behind(env, view_inputs))
+        .or_else(|| incomplete(env, view_inputs))
+}
+
+/// Lost texts come before those that only wait for a member.
+fn incomplete(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let documents = &env.machine.state().documents;
+    let known = view_inputs.incomplete.iter().filter_map(|text| Some((text, documents.get(&text.document)?)));
+    let (lost, away): (Vec<_>, Vec<_>) = known.partition(|(text, _)| text.lost > 0);
+    let named = |texts: &[(&IncompleteText, &Document)]| {
+        texts.iter().map(|(_, document)| document.name.clone()).collect::<Vec<_>>()
+    };
+    if !lost.is_empty() {
+        return Some(Trouble::TextsLost { texts: named(&lost) });
+    }
+    let members: BTreeSet<NodeId> = away.iter().flat_map(|(text, _)| text.members.iter().copied()).collect();
+    (!away.is_empty())
+        .then(|| Trouble::TextsUnavailable { texts: named(&away), members: names(env, members) })
+}
+
+/// What people had better know while all is well.
+pub(crate) fn warning(env: &Env) -> Option<(ProblemCode, &'static str)> {
+    let is_server =
+        |node: &NodeId| env.profile_of(*node).is_some_and(|seen| seen.kind == Kind::Server && !seen.observer);
+    let servers = || env.membership.members().iter().filter(|node| is_server(node)).count();
+    match env.leader {
+        Some(_) if is_in_memory(env) => Some((ProblemCode::InMemory, NOTHING_SURVIVES)),
+        Some(_) if env.membership.all_voters().len() == 1 && servers() == 2 => {
+            Some((ProblemCode::OneServerVotes, ONE_SERVER_VOTES))
+        }
+        _ => None,
+    }
+}
+
+/// Whether all that the cluster has ends with its processes. One that votes with a disk takes the votes of those without, so
+/// the leader speaks for those that are away.
+fn is_in_memory(env: &Env) -> bool {
+    let is_in_memory = |node: NodeId| env.profile_of(node).is_some_and(|profile| !profile.durable);
+    let voters = env.membership.voters.iter().copied();
+    env.leader.is_some_and(is_in_memory) && voters.filter(|voter| env.is_online(*voter)).all(is_in_memory)
+}
+
+fn cut_off(view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    match view_inputs.refused {
+        Some(reason) => Some(Trouble::Refused { reason: reason.to_owned() }),
+        None => (!view_inputs.connected).then_some(Trouble::NotConnected),
+    }
+}
+
+/// Members that applied the same log hold the same state, whenever they say so.
+fn states_differ(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let mut seen: BTreeMap<u64, (NodeId, u64)> = BTreeMap::new();
+    let own = (env.me, view_inputs.own);
+    let others = view_inputs.statuses.iter().map(|(node, status)| (*node, *status));
+    // Who has applied nothing yet may still show the state of the cluster before.
+    let told = others.filter(|(node, _)| *node != env.me).chain([own]).filter(|(_, told)| told.applied > 0);
+    for (node, status) in told {
+        let (first, digest) = *seen.entry(status.applied).or_insert((node, status.digest));
+        if digest != status.digest {
+            let members = [name_of(env, first), name_of(env, node)];
+            return Some(Trouble::StatesDiffer { members, applied: status.applied });
+        }
+    }
+    None
+}
+
+fn disk_stalled(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let lasting = env.now.since(view_inputs.raft.writing_since?);
+    (lasting >= REPORT_AFTER).then_some(Trouble::DiskStalled { lasting })
+}
+
+/// A node that is not a member yet, or whose state is on its way.
+fn outside(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let is_member = env.membership.contains(env.me);
+    match (&view_inputs.raft.arriving, &view_inputs.raft.campaign) {
+        (Some(arrival), None) => {
+            let percent = (arrival.bytes.saturating_mul(100) / arrival.bytes_total.max(1)).min(100) as u8;
+            Some(Trouble::Installing { percent })
+        }
+        (_, Some(campaign)) if !is_member => {
+            Some(Trouble::NotLetIn { lasting: env.now.since(campaign.since) })
+        }
+        (_, None) if !is_member => Some(Trouble::CatchingUp { behind: lag(env, view_inputs) }),
+        _ => None,
+    }
+}
+
+/// Of two halves of a change, the one that lacks more.
+fn no_majority(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let membership = &env.membership;
+    let lasting =
+        view_inputs.raft.campaign.as_ref().map_or(Duration::ZERO, |campaign| env.now.since(campaign.since));
+    let halves = if membership.outgoing.is_empty() {
+        vec![(Half::All, &membership.voters)]
+    } else {
+        vec![(Half::Old, &membership.outgoing), (Half::New, &membership.voters)]
+    };
+    let lacks = halves.into_iter().filter_map(|(of, voters)| lack(env, of, voters, lasting));
+    lacks.max_by_key(|lack| lack.needed - lack.online).map(Trouble::NoMajority)
+}
+
+fn lack(env: &Env, of: Half, voters: &BTreeSet<NodeId>, lasting: Duration) -> Option<NoMajority> {
+    let (online, missing): (Vec<NodeId>, Vec<NodeId>) =
+        voters.iter().copied().partition(|voter| env.is_online(*voter));
+    let has_server = online.iter().any(|node| kind_of(env, *node) == Kind::Server);
+    let mut others = env.peers.values().chain([&env.profile]).filter(|seen| !seen.observer);
+    let in_memory = others.all(|seen| !seen.durable);
+    let (online, needed) = (online.len() as u32, majority(voters.len()) as u32);
+    (online < needed).then(|| NoMajority {
+        of,
+        online,
+        voters: voters.len() as u32,
+        needed,
+        missing: names(env, missing),
+        has_server,
+        in_memory,
+        lasting,
+    })
+}
+
+fn leaderless(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let campaign = view_inputs.raft.campaign.as_ref()?;
+    let lasting = env.now.since(campaign.since);
+    if view_inputs.raft.term >= Term::MAX {
+        return Some(Trouble::NoTermLeft);
+    }
+    if let Some(unresponsive) = unresponsive(env, campaign) {
+        return Some(unresponsive);
+    }
+    let refusals = (campaign.answers.iter())
+        .filter_map(|(node, answer)| Some((name_of(env, *node), reason(answer.refusal?))))
+        .collect();
+    Some(Trouble::Electing { lasting, rounds: campaign.rounds, refusals })
+}
+
+fn reason(refusal: Refusal) -> Reason {
+    match refusal {
+        Refusal::LogBehind => Reason::KnowsMore,
+        Refusal::LeaderAlive => Reason::HearsLeader,
+        Refusal::VoteGiven | Refusal::Stands => Reason::HelpsAnother,
+    }
+}
+
+/// Voters that are connected and let questions go unanswered, if the others are too few without them.
+fn unresponsive(env: &Env, campaign: &Campaign) -> Option<Trouble> {
+    if campaign.rounds == 0 {
+        return None;
+    }
+    let heard_at = |node: &NodeId| match campaign.answers.get(node) {
+        Some(answer) => answer.at.max(campaign.since),
+        None => campaign.since,
+    };
+    let voters = &env.membership.voters;
+    let online = voters.iter().copied().filter(|voter| env.is_online(*voter));
+    let (silent, answering): (Vec<NodeId>, Vec<NodeId>) =
+        online.partition(|voter| *voter != env.me && env.now.since(heard_at(voter)) >= REPORT_AFTER * 2);
+    let needed = majority(voters.len());
+    if answering.len() >= needed {
+        return None;
+    }
+    let last_heard = silent.iter().map(heard_at).max()?;
+    Some(Trouble::Mute {
+        silent: names(env, silent),
+        answering: answering.len() as u32,
+        voters: voters.len() as u32,
+        needed: needed as u32,
+        lasting: env.now.since(last_heard),
+    })
+}
+
+/// There is a leader, and still nothing moves.
+fn no_progress(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    if let Some(to) = view_inputs.raft.transferring {
+        return Some(Trouble::HandingOver { to: name_of(env, to) });
+    }
+    let lasting =
+        |since: Option<Time>| Some(env.now.since(since?)).filter(|lasting| *lasting >= REPORT_AFTER);
+    if let Some(lasting) = lasting(view_inputs.stuck_since) {
+        return Some(Trouble::NotCommitting { lasting, lagging: lagging(env, view_inputs.raft) });
+    }
+    lasting(view_inputs.turned_away_since).map(|lasting| Trouble::TurnedAway { lasting })
+}
+
+/// Voters that have not confirmed the first of the entries that wait; only a leader knows.
+fn lagging(env: &Env, raft: &Status) -> Vec<String> {
+    let voters = env.membership.all_voters().into_iter();
+    let late = voters.filter(|voter| raft.peers.get(voter).is_some_and(|peer| peer.matched <= raft.commit));
+    names(env, late)
+}
+
+fn behind(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
+    let behind = lag(env, view_inputs)?;
+    (behind > env.config.autopilot.lag_max).then_some(Trouble::CatchingUp { behind: Some(behind) })
+}
+
+fn lag(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<u64> {
+    let leader = env.leader.filter(|leader| *leader != env.me)?;
+    let status = view_inputs.statuses.get(&leader)?;
+    Some(status.commit.saturating_sub(view_inputs.own.applied))
+}
+
+fn names(env: &Env, nodes: impl IntoIterator<Item = NodeId>) -> Vec<String> {
+    nodes.into_iter().map(|node| name_of(env, node)).collect()
+}

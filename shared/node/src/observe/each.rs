@@ -1,0 +1,76 @@
+//! Asks every member how it sees the cluster: one that is cut off from the leader, or follows another one, shows only so.
+
+use crate::api::{MemberAnswer, Reply};
+use crate::context::Env;
+use crate::contract::{Ready, RequestId, Ticket};
+use crate::program::Level;
+use crate::wire::peer::{Gossip, OwnView, PeerMessage};
+use base::ids::NodeId;
+use base::time::{Duration, Time};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A member that has not answered by then is left out of the reply.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Default)]
+pub(crate) struct Inquiries {
+    open: BTreeMap<Ticket, Inquiry>,
+}
+
+#[derive(Debug)]
+struct Inquiry {
+    request: RequestId,
+    asked_at: Time,
+    awaited: BTreeSet<NodeId>,
+    answers: Vec<MemberAnswer>,
+}
+
+impl Inquiries {
+    pub fn len(&self) -> usize {
+        self.open.len()
+    }
+
+    /// Earlier programs do not know the question.
+    pub fn ask(&mut self, env: &mut Env, request: RequestId, own: OwnView, ready: &mut Ready) {
+        let ticket = env.tickets.next();
+        let members =
+            env.peers.iter().filter(|(_, seen)| !seen.observer && seen.program.speaks(Level::RETENTION));
+        let awaited: BTreeSet<NodeId> = members.map(|(node, _)| *node).collect();
+        for node in &awaited {
+            env.context(ready).control(*node, &PeerMessage::Gossip(Gossip::Ask(ticket)));
+        }
+        let answers = vec![MemberAnswer { node: env.me, after: Duration::ZERO, view: own }];
+        self.open.insert(ticket, Inquiry { request, asked_at: env.now, awaited, answers });
+    }
+
+    pub fn answered(&mut self, env: &Env, from: NodeId, ticket: Ticket, view: OwnView) {
+        if let Some(inquiry) = self.open.get_mut(&ticket)
+            && inquiry.awaited.remove(&from)
+        {
+            let after = env.now.since(inquiry.asked_at);
+            inquiry.answers.push(MemberAnswer { node: from, after, view });
+        }
+    }
+
+    pub fn advance(&mut self, now: Time, ready: &mut Ready) {
+        let ended =
+            |_: &Ticket, inquiry: &mut Inquiry| inquiry.awaited.is_empty() || inquiry.ends_at() <= now;
+        for (_, Inquiry { request, answers, .. }) in self.open.extract_if(.., ended) {
+            ready.replies.push((request, Ok(Reply::Answers(answers))));
+        }
+    }
+
+    pub fn abandon(&mut self, id: RequestId) {
+        self.open.retain(|_, inquiry| inquiry.request != id);
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.open.values().map(Inquiry::ends_at).min()
+    }
+}
+
+impl Inquiry {
+    fn ends_at(&self) -> Time {
+        self.asked_at + ANSWER_TIME_MAX
+    }
+}

@@ -1,0 +1,231 @@
+//! How everybody is doing: each member tells the leader, the leader tells everybody.
+
+use super::clocks::Clocks;
+use super::{lost_entries, timeline};
+use crate::api::Event;
+use crate::consensus::Consensus;
+use crate::context::Env;
+use crate::contract::Ready;
+use crate::data::TextPlane;
+use crate::program::Level;
+use crate::wire::peer::{
+    Gossip as Message, JobProgress, LostEntries, MachineStatus, MachineView, NodeStatus, PeerMessage,
+};
+use base::ids::NodeId;
+use base::limits;
+use base::time::Time;
+use std::collections::BTreeMap;
+
+#[derive(Debug, Default)]
+pub(crate) struct Gossip {
+    statuses: BTreeMap<NodeId, NodeStatus>,
+    machines: BTreeMap<NodeId, MachineView>,
+    clocks: Clocks,
+    /// On this node's own disk.
+    pub disk_free: Option<u64>,
+    /// What was told last, and when.
+    told: Option<(Told, Time)>,
+    progress_told: Vec<JobProgress>,
+    lost_told: Option<(Vec<(NodeId, LostEntries)>, Time)>,
+    due: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Told {
+    ToLeader(NodeId, NodeStatus),
+    ToAll(Vec<(NodeId, NodeStatus)>, Vec<(NodeId, MachineView)>),
+}
+
+impl Gossip {
+    pub fn statuses(&self) -> &BTreeMap<NodeId, NodeStatus> {
+        &self.statuses
+    }
+
+    pub fn machines(&self) -> &BTreeMap<NodeId, MachineView> {
+        &self.machines
+    }
+
+    pub fn clock_difference(&self) -> u64 {
+        let differences = self.machines.values().map(|machine| machine.clock_ahead_seconds.unsigned_abs());
+        differences.max().unwrap_or_default()
+    }
+
+    pub fn message(&mut self, env: &mut Env, from: NodeId, message: Message, ready: &mut Ready) {
+        let is_from_leader = env.leader == Some(from);
+        match message {
+            Message::Status(status) => self.remember(env, from, status, ready),
+            Message::Statuses(statuses) if is_from_leader => {
+                for (node, status) in statuses.into_iter().take(limits::ROOM_MEMBERS_MAX) {
+                    self.remember(env, node, status, ready);
+                }
+            }
+            Message::Progress(progress) if is_from_leader => ready.events.push(Event::Progress(progress)),
+            Message::LostEntries(lost) if is_from_leader => lost_entries::heard(env, lost, ready),
+            Message::Machine(MachineStatus { time, disk_free }) => {
+                if env.leader == Some(env.me) && env.peers.contains_key(&from) {
+                    self.clocks.read(env, from, time);
+                    self.machines.entry(from).or_default().disk_free = disk_free;
+                }
+            }
+            Message::Machines(machines) if is_from_leader => {
+                self.machines = machines.into_iter().take(limits::ROOM_MEMBERS_MAX).collect();
+            }
+            // Word of a leader that is none any more.
+            Message::Statuses(_) | Message::Progress(_) | Message::Machines(_) | Message::LostEntries(_) => {}
+            // The node answers these itself.
+            Message::Ask(_) | Message::Answer(..) => {}
+        }
+    }
+
+    /// This node knows best about itself, and nothing is kept of strangers.
+    fn remember(&mut self, env: &mut Env, node: NodeId, status: NodeStatus, ready: &mut Ready) {
+        if node != env.me && (env.is_online(node) || env.membership.contains(node)) {
+            // What somebody had found before this node knew it is no news.
+            let before = self.statuses.insert(node, status).unwrap_or(status);
+            timeline::look_at_store(env, node, before.store, status.store, ready);
+            note_room(env, node, &status);
+        }
+    }
+
+    /// Tells what is new, but not too often, and what is not new now and then.
+    pub fn advance(&mut self, env: &mut Env, consensus: &Consensus, text: &TextPlane, ready: &mut Ready) {
+        if self.due.is_some_and(|due| due > env.now) {
+            return;
+        }
+        self.due = Some(env.now + env.config.gossip_interval);
+        let own = own_status(env, consensus, text);
+        let before = self.statuses.insert(env.me, own).unwrap_or_default();
+        timeline::look_at_store(env, env.me, before.store, own.store, ready);
+        note_room(env, env.me, &own);
+        self.statuses.retain(|node, _| env.is_online(*node) || env.membership.contains(*node));
+        env.full.retain(|node| self.statuses.contains_key(node));
+        let is_unresponsive = |heard_at| env.now.since(heard_at) >= limits::MUTE_AFTER;
+        let peers = consensus.status().peers.iter();
+        env.unresponsive =
+            peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();
+        self.tell_progress(env, text, ready);
+        self.look_at_machines(env);
+        self.tell_lost_entries(env, ready);
+        let Some(words) = self.words(env) else { return };
+        let idle = env.config.gossip_idle_interval;
+        let is_news =
+            self.told.as_ref().is_none_or(|(told, at)| *told != words || env.now.since(*at) >= idle);
+        if !is_news {
+            return;
+        }
+        match &words {
+            Told::ToLeader(leader, status) => {
+                env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Status(*status)));
+                if knows_machines(env, *leader) {
+                    let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
+                    env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
+                }
+            }
+            Told::ToAll(statuses, machines) => {
+                to_all(env, Message::Statuses(statuses.clone()), |_, _| true, ready);
+                to_all(env, Message::Machines(machines.clone()), knows_machines, ready);
+            }
+        }
+        self.told = Some((words, env.now));
+    }
+
+    fn words(&self, env: &Env) -> Option<Told> {
+        let leader = env.leader?;
+        if leader == env.me {
+            let statuses = self.statuses.iter().map(|(node, status)| (*node, *status)).collect();
+            let machines = self.machines.iter().map(|(node, machine)| (*node, *machine)).collect();
+            return Some(Told::ToAll(statuses, machines));
+        }
+        self.statuses.get(&env.me).map(|status| Told::ToLeader(leader, *status))
+    }
+
+    /// The leader compares all clocks; others have it from the leader, and know their own disk best.
+    fn look_at_machines(&mut self, env: &Env) {
+        if env.leader == Some(env.me) {
+            let differing = self.clocks.differing(env);
+            self.machines.retain(|node, _| *node == env.me || env.peers.contains_key(node));
+            self.machines.entry(env.me).or_default();
+            for (node, machine) in &mut self.machines {
+                machine.clock_ahead_seconds = differing.get(node).copied().unwrap_or_default();
+            }
+        } else {
+            self.clocks = Clocks::default();
+        }
+        self.machines.entry(env.me).or_default().disk_free = self.own_disk_free();
+    }
+
+    fn own_disk_free(&self) -> Option<u64> {
+        // In steps of some percent: else it would be news all the time.
+        self.disk_free.map(|free| free & !((free >> 6).next_power_of_two() - 1))
+    }
+
+    fn tell_progress(&mut self, env: &mut Env, text: &TextPlane, ready: &mut Ready) {
+        let progress = if env.leader == Some(env.me) { text.progress() } else { Vec::new() };
+        if progress == self.progress_told {
+            return;
+        }
+        if env.leader == Some(env.me) {
+            to_all(env, Message::Progress(progress.clone()), |_, _| true, ready);
+            ready.events.push(Event::Progress(progress.clone()));
+        }
+        self.progress_told = progress;
+    }
+
+    /// When it is news, and now and then for those who came later.
+    fn tell_lost_entries(&mut self, env: &mut Env, ready: &mut Ready) {
+        lost_entries::forget(env);
+        if env.leader != Some(env.me) {
+            return;
+        }
+        let lost: Vec<_> = env.lost_entries.iter().map(|(node, lost)| (*node, *lost)).collect();
+        let idle = env.config.gossip_idle_interval;
+        let is_told = |(told, at): &(Vec<_>, Time)| *told == lost && env.now.since(*at) < idle;
+        if !lost.is_empty() && !self.lost_told.as_ref().is_some_and(is_told) {
+            to_all(env, Message::LostEntries(lost.clone()), knows_machines, ready);
+            self.lost_told = Some((lost, env.now));
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.due
+    }
+}
+
+pub(crate) fn own_status(env: &Env, consensus: &Consensus, text: &TextPlane) -> NodeStatus {
+    let status = consensus.status();
+    let load = text.load();
+    NodeStatus {
+        term: status.term.get(),
+        last: status.last.index.get(),
+        commit: status.commit.get(),
+        applied: status.delivered.get(),
+        digest: env.machine.digest(),
+        blocks: load.blocks,
+        bytes: load.bytes,
+        speed: load.speed,
+        threads: env.profile.threads,
+        busy: load.busy,
+        hidden: env.profile.hidden,
+        store: load.store,
+    }
+}
+
+pub(crate) fn note_room(env: &mut Env, node: NodeId, status: &NodeStatus) {
+    if status.store.is_full() {
+        env.full.insert(node);
+    } else {
+        env.full.remove(&node);
+    }
+}
+
+fn knows_machines(env: &Env, node: NodeId) -> bool {
+    env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::RETENTION))
+}
+
+fn to_all(env: &mut Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {
+    let message = PeerMessage::Gossip(message);
+    let peers: Vec<NodeId> = env.peers.keys().copied().filter(|peer| knows(env, *peer)).collect();
+    for peer in peers {
+        env.context(ready).control(peer, &message);
+    }
+}

@@ -1,0 +1,68 @@
+//! Reports members whose disks have lost log entries that they had acknowledged. The leader detects and repairs the loss; operators
+//! need to know, because the disk may be failing.
+
+use super::names::name_of;
+use super::timeline;
+use crate::context::Env;
+use crate::contract::Ready;
+use crate::wire::peer::LostEntries;
+use base::ids::NodeId;
+use base::limits;
+use base::time::Duration;
+use raft::Status;
+
+/// How long a loss is reported.
+const REPORTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// As the leader: records new losses. Returns whether there are any.
+pub(crate) fn look(env: &mut Env, status: &Status, ready: &mut Ready) -> bool {
+    let mut is_news = false;
+    for (node, peer) in &status.peers {
+        let Some(loss) = peer.loss else { continue };
+        let (acknowledged, kept) = (loss.acknowledged.get(), loss.kept.get());
+        // The same loss is seen until it is repaired.
+        if env.lost_entries.get(node).is_none_or(|known| known.acknowledged != acknowledged) {
+            let lost = LostEntries { at: env.stamp(), acknowledged, kept };
+            record(env, *node, lost, ready);
+            is_news = true;
+        }
+    }
+    is_news
+}
+
+/// From the leader.
+pub(crate) fn heard(env: &mut Env, lost: Vec<(NodeId, LostEntries)>, ready: &mut Ready) {
+    for (node, lost) in lost.into_iter().take(limits::ROOM_MEMBERS_MAX) {
+        let is_member = env.membership.contains(node) || env.is_online(node);
+        if is_member && env.lost_entries.get(&node) != Some(&lost) {
+            record(env, node, lost, ready);
+        }
+    }
+}
+
+fn record(env: &mut Env, node: NodeId, lost: LostEntries, ready: &mut Ready) {
+    env.lost_entries.insert(node, lost);
+    timeline::entries_lost(env, node, lost, ready);
+}
+
+/// Drops old reports, and those of members that have left.
+pub(crate) fn forget(env: &mut Env) {
+    let now = env.clock.estimate(env.now);
+    let (membership, peers, me) = (&env.membership, &env.peers, env.me);
+    env.lost_entries.retain(|node, lost| {
+        let is_member = membership.contains(*node) || peers.contains_key(node) || *node == me;
+        is_member && now.since(lost.at) < REPORTED_FOR
+    });
+}
+
+pub(crate) fn warning(env: &Env) -> Option<String> {
+    let one = |(node, lost): (&NodeId, &LostEntries)| {
+        format!(
+            "{} lost {} log entries that it had acknowledged, and is sent them again: its data folder was replaced by an older copy, or its disk is failing.",
+            name_of(env, *node),
+            lost.count()
+        )
+    };
+    let all: Vec<String> = env.lost_entries.iter().map(one).collect();
+    (!all.is_empty()).then(|| all.join(" "))
+}

@@ -1,0 +1,116 @@
+//! All problems of the cluster in one list, the worst first: what keeps it from working, then what may do so later.
+
+use super::diagnosis;
+use super::names::name_of;
+use crate::api::trouble::Trouble;
+use crate::api::{MemberView, Problem, ProblemCode, RoleView};
+use crate::context::Env;
+use base::ids::{Kind, NodeId};
+
+pub(crate) fn problems(env: &Env, trouble: Option<&Trouble>, members: &[MemberView]) -> Vec<Problem> {
+    let trouble = trouble.map(|trouble| Problem {
+        code: trouble.code().into(),
+        member: None,
+        message: trouble.to_string(),
+        remedy: Some(trouble.remedy()),
+    });
+    let code = trouble.as_ref().map(|trouble| trouble.code);
+    let is_cut_off = matches!(code, Some(ProblemCode::NotConnected | ProblemCode::Refused));
+    // Who is offline is a part of this trouble, or cannot be seen from here.
+    let explains_absences = is_cut_off || code == Some(ProblemCode::NoMajority);
+    let warning = diagnosis::warning(env).map(|(code, message)| Problem {
+        code,
+        member: None,
+        message: message.to_owned(),
+        remedy: None,
+    });
+    let offline = members.iter().filter(|_| !explains_absences).filter_map(offline);
+    let servers = servers_offline(env).filter(|_| !is_cut_off).map(|node| server_offline(env, node));
+    let others = members.iter().flat_map(|member| {
+        [entries_lost(member), clock(member), store_full(member), damaged(member), quarantined(member)]
+            .into_iter()
+            .flatten()
+    });
+    trouble.into_iter().chain(warning).chain(offline).chain(servers).chain(others).collect()
+}
+
+/// Servers that are away and have no vote any more. The cluster remembers them for an hour.
+pub(crate) fn servers_offline(env: &Env) -> impl Iterator<Item = NodeId> + '_ {
+    let members = env.machine.state().members.iter();
+    let servers = members.filter(|(_, record)| record.kind == Kind::Server).map(|(node, _)| *node);
+    servers.filter(|node| !env.is_online(*node) && !env.membership.is_voter(*node))
+}
+
+fn server_offline(env: &Env, node: NodeId) -> Problem {
+    Problem {
+        code: ProblemCode::ServerOffline,
+        member: Some(node),
+        message: format!("The server {} is offline.", name_of(env, node)),
+        remedy: Some(format!(
+            "Start it again; its log says why it stopped. If it will not return: `wordraft members remove {node}`."
+        )),
+    }
+}
+
+fn problem(code: ProblemCode, member: &MemberView, message: String, remedy: String) -> Option<Problem> {
+    Some(Problem { code, member: Some(member.node), message, remedy: Some(remedy) })
+}
+
+fn offline(member: &MemberView) -> Option<Problem> {
+    let MemberView { name, role, online, .. } = member;
+    if *online || !matches!(role, RoleView::Leader | RoleView::Follower) {
+        return None;
+    }
+    let remedy = format!(
+        "Start it again; its log says why it stopped. If it is lost for good, start another server, then `wordraft members remove '{name}'`."
+    );
+    problem(ProblemCode::VoterOffline, member, format!("{name} votes, and is offline."), remedy)
+}
+
+fn entries_lost(member: &MemberView) -> Option<Problem> {
+    let message = format!(
+        "{} lost {} log entries that it had acknowledged.",
+        member.name,
+        member.lost_entries?.count()
+    );
+    let remedy = "The cluster sends them again. Replace its disk, unless its data folder was restored from an older copy.";
+    problem(ProblemCode::EntriesLost, member, message, remedy.to_owned())
+}
+
+fn clock(member: &MemberView) -> Option<Problem> {
+    let seconds = member.clock_ahead_seconds;
+    let direction = if seconds > 0 { "ahead of" } else { "behind" };
+    let message = format!("The clock of {} is {} {direction} most others.", member.name, long(seconds));
+    let remedy = "Set it, best by NTP, then restart this member. If it became the leader, keys would expire at the wrong time.";
+    (seconds != 0).then(|| problem(ProblemCode::ClockDiffers, member, message, remedy.to_owned()))?
+}
+
+fn store_full(member: &MemberView) -> Option<Problem> {
+    let message = format!("{} has no space for more texts and results.", member.name);
+    let remedy = "Delete texts, free space on its disk, or raise its --store-max.";
+    member.is_full().then(|| problem(ProblemCode::StoreFull, member, message, remedy.to_owned()))?
+}
+
+fn damaged(member: &MemberView) -> Option<Problem> {
+    let (name, damaged, repaired) = (&member.name, member.store.damaged, member.store.repaired);
+    let message =
+        format!("{name} has found {damaged} damaged blocks since its start, and replaced {repaired}.");
+    let remedy = "Its disk may be failing: replace it if the number grows.";
+    (damaged > 0).then(|| problem(ProblemCode::BlocksDamaged, member, message, remedy.to_owned()))?
+}
+
+fn quarantined(member: &MemberView) -> Option<Problem> {
+    let (name, node, job) = (&member.name, member.node, member.quarantine?.job);
+    let message = format!("{name} counted wrong in job {job}, and gets no more tasks.");
+    let remedy = format!("Use `wordraft members pardon {node}` to give it tasks again.");
+    problem(ProblemCode::MemberQuarantined, member, message, remedy)
+}
+
+/// "5 s", "3 min", "25 h".
+fn long(seconds: i64) -> String {
+    match seconds.unsigned_abs() {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds @ 120..7200 => format!("{} min", seconds / 60),
+        seconds => format!("{} h", seconds / 3600),
+    }
+}

@@ -1,0 +1,102 @@
+//! What a member does for its cluster, and why it has no vote where it has none: the autopilot's rules, told from what every
+//! member sees.
+
+use crate::api::{ClusterView, MemberView, RoleView};
+use crate::membership::autopilot::{AutopilotConfig, seats, trial};
+use crate::membership::machines::{self, Machine};
+use crate::wire::session::Eligibility;
+use base::ids::Kind;
+use base::time::Duration;
+
+/// All of them learn and count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    Leads,
+    Votes,
+    Helps(NoVote),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoVote {
+    /// It has come just now, or has not everything yet.
+    New,
+    /// Others have a disk.
+    NoDisk,
+    /// It joined by invitation.
+    Invited,
+    /// No operator has named it, and it has not been connected for so long.
+    OnTrial(Duration),
+    /// Fewer than three members could vote, and two votes are worse than one.
+    TooFew,
+    /// Nobody looks at this tab, or its battery is low. Others come first.
+    Hidden,
+    /// Others on its machine vote, and no machine should have a majority.
+    Machine,
+    /// So many vote, and one more would make the cluster no safer.
+    Enough { servers: usize, tabs: usize },
+}
+
+impl Standing {
+    pub fn of(member: &MemberView, view: &ClusterView) -> Standing {
+        match member.role {
+            RoleView::Leader => Standing::Leads,
+            RoleView::Follower | RoleView::Candidate => Standing::Votes,
+            RoleView::Joining => Standing::Helps(NoVote::New),
+            RoleView::Learner => Standing::Helps(no_vote(member, &view.members)),
+        }
+    }
+}
+
+fn no_vote(member: &MemberView, members: &[MemberView]) -> NoVote {
+    // Of who is away, nobody says so. A server that votes has one.
+    let has_disk =
+        |member: &MemberView| member.durable.unwrap_or(member.kind == Kind::Server && votes(member));
+    if member.eligibility == Some(Eligibility::Never) {
+        return NoVote::Invited;
+    }
+    let members: Vec<&MemberView> =
+        members.iter().filter(|member| member.eligibility != Some(Eligibility::Never)).collect();
+    let disks_vote = members.iter().copied().any(has_disk);
+    if disks_vote && !has_disk(member) {
+        return NoVote::NoDisk;
+    }
+    let is_server = |member: &&MemberView| member.kind == Kind::Server;
+    let able: Vec<&MemberView> =
+        members.iter().copied().filter(|member| member.online && (has_disk(member) || !disks_vote)).collect();
+    let (servers, tabs): (Vec<&MemberView>, Vec<&MemberView>) =
+        members.iter().copied().filter(|member| votes(member)).partition(is_server);
+    let on_machines =
+        |members: &[&MemberView]| machines::count(members.iter().map(|member| machine_of(member)));
+    let able_servers: Vec<&MemberView> = able.iter().copied().filter(is_server).collect();
+    let counts = on_machines(&able_servers);
+    let share = machines::votes_max(&counts);
+    if is_server(&member)
+        && on_machines(&servers).get(&machine_of(member)).is_some_and(|votes| *votes >= share)
+    {
+        return NoVote::Machine;
+    }
+    let may_vote: usize = counts.values().map(|count| count.min(&share)).sum();
+    let able_count = able.len() - able_servers.len() + may_vote;
+    if servers.len() + tabs.len() < seats(may_vote, able_count) {
+        if member.eligibility != Some(Eligibility::AfterTrial) {
+            return NoVote::New;
+        }
+        let equals = if is_server(&member) { servers.len() } else { servers.len() + tabs.len() };
+        NoVote::OnTrial(trial(equals, &AutopilotConfig::default()))
+    } else if able.len() < 3 {
+        NoVote::TooFew
+    } else if member.hidden && tabs.iter().any(|tab| !tab.hidden) {
+        NoVote::Hidden
+    } else {
+        NoVote::Enough { servers: servers.len(), tabs: tabs.len() }
+    }
+}
+
+fn machine_of(member: &MemberView) -> Machine {
+    let domain = member.machine.as_deref().and_then(|domain| u64::from_str_radix(domain, 16).ok());
+    Machine::of(member.node, member.kind, domain.unwrap_or_default())
+}
+
+fn votes(member: &MemberView) -> bool {
+    matches!(member.role, RoleView::Leader | RoleView::Follower | RoleView::Candidate)
+}

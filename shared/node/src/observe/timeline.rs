@@ -1,0 +1,254 @@
+//! The time line: who came and went, who leads, what was stored and counted.
+
+use super::key_changes::KeyChanges;
+use super::names::{kind_of, name_of};
+use super::view::quorum;
+use crate::api::{Event, Happening, What};
+use crate::context::Env;
+use crate::contract::Ready;
+use crate::state_machine::{Action, Change, Job, JobState, Quarantine};
+use crate::wire::peer::{LostEntries, StoreStatus};
+use base::ids::{DocumentId, JobId, NodeId};
+use base::time::Time;
+use raft::{Membership, Term};
+use std::sync::Arc;
+use words::Totals;
+
+/// What was told last, so that the next look finds what is new.
+#[derive(Debug, Default)]
+pub(crate) struct Timeline {
+    /// The last leader that was told of.
+    led_by: Option<(NodeId, Term)>,
+    leader_lost_at: Option<Time>,
+    /// When the leader's connection closed, which is before anybody can know more.
+    leader_left_at: Option<Time>,
+    membership: Arc<Membership>,
+    quorum_lost: bool,
+    key_changes: KeyChanges,
+}
+
+impl Timeline {
+    pub fn new(membership: Arc<Membership>) -> Timeline {
+        Timeline { membership, ..Timeline::default() }
+    }
+
+    pub fn joined(&mut self, env: &Env, node: NodeId, ready: &mut Ready) {
+        if env.leader == Some(node) {
+            self.leader_left_at = None;
+        }
+        if env.profile_of(node).is_some_and(|profile| profile.observer) {
+            return;
+        }
+        let (name, kind) = (name_of(env, node), kind_of(env, node));
+        tell(env.now, What::MemberJoined { node, name, kind }, ready);
+    }
+
+    pub fn left(&mut self, env: &Env, node: NodeId, name: String, ready: &mut Ready) {
+        if env.leader == Some(node) {
+            self.leader_left_at = Some(env.now);
+        }
+        tell(env.now, What::MemberLeft { node, name }, ready);
+    }
+
+    /// Compares what is with what was told.
+    pub fn look(&mut self, env: &Env, connected: bool, ready: &mut Ready) {
+        self.look_at_leader(env, ready);
+        self.look_at_membership(env, ready);
+        if connected {
+            self.look_at_quorum(env, ready);
+        }
+        self.key_changes.look(env.now, ready);
+    }
+
+    pub fn keys_changed(
+        &mut self,
+        env: &Env,
+        at: Time,
+        by: Option<&str>,
+        changes: &[Change],
+        ready: &mut Ready,
+    ) {
+        if let Some(by) = by {
+            self.key_changes.applied(env.now, at, by, changes, ready);
+        }
+    }
+
+    fn look_at_leader(&mut self, env: &Env, ready: &mut Ready) {
+        let now = env.leader.map(|leader| (leader, env.term));
+        if now == self.led_by && self.leader_lost_at.is_none() {
+            return;
+        }
+        if let (Some((node, term)), None) = (self.led_by, self.leader_lost_at) {
+            self.leader_lost_at = Some(self.leader_left_at.take().unwrap_or(env.now));
+            let name = name_of(env, node);
+            tell(env.now, What::LeaderLost { node, name, term: term.get() }, ready);
+        }
+        if let Some((node, term)) = now {
+            let after_micros =
+                self.leader_lost_at.take().map_or(0, |lost| env.now.since(lost).as_micros() as u64);
+            let name = name_of(env, node);
+            tell(env.now, What::LeaderElected { node, name, term: term.get(), after_micros }, ready);
+            self.led_by = now;
+            self.leader_left_at = None;
+        }
+    }
+
+    fn look_at_membership(&mut self, env: &Env, ready: &mut Ready) {
+        if Arc::ptr_eq(&self.membership, &env.membership) || env.membership.is_joint() {
+            return;
+        }
+        let before = std::mem::replace(&mut self.membership, env.membership.clone());
+        // The first configuration that a node sees is no news.
+        if before.voters.is_empty() {
+            return;
+        }
+        let after = &env.membership;
+        for node in before.members().union(&after.members()).copied() {
+            let name = || name_of(env, node);
+            let what = match (before.is_voter(node), after.is_voter(node)) {
+                (false, true) => What::MemberPromoted { node, name: name() },
+                (true, false) if after.contains(node) => What::MemberDemoted { node, name: name() },
+                _ if !after.contains(node) => What::MemberRemoved { node, name: name() },
+                _ => continue,
+            };
+            tell(env.now, what, ready);
+        }
+    }
+
+    fn look_at_quorum(&mut self, env: &Env, ready: &mut Ready) {
+        let quorum = quorum(env);
+        let lost = quorum.online < quorum.needed;
+        if lost != self.quorum_lost {
+            self.quorum_lost = lost;
+            tell(env.now, if lost { What::QuorumLost } else { What::QuorumRestored }, ready);
+        }
+    }
+}
+
+/// Most voters were gone, with all that the cluster had.
+pub(crate) fn founded_anew(env: &Env, by: NodeId, ready: &mut Ready) {
+    tell(env.now, What::FoundedAnew { node: by, name: name_of(env, by) }, ready);
+}
+
+/// A member's disk has lost log entries.
+pub(crate) fn entries_lost(env: &Env, node: NodeId, lost: LostEntries, ready: &mut Ready) {
+    let what = What::EntriesLost { node, name: name_of(env, node), entries: lost.count() };
+    tell(lost.at, what, ready);
+}
+
+/// What a member says of its store, and what it said before. Its counts begin anew when it does.
+pub(crate) fn look_at_store(
+    env: &Env,
+    node: NodeId,
+    before: StoreStatus,
+    after: StoreStatus,
+    ready: &mut Ready,
+) {
+    let name = || name_of(env, node);
+    if after.damaged > before.damaged {
+        let blocks = after.damaged - before.damaged;
+        tell(env.now, What::BlocksDamaged { node, name: name(), blocks }, ready);
+    }
+    if after.repaired > before.repaired {
+        let blocks = after.repaired - before.repaired;
+        tell(env.now, What::BlocksRepaired { node, name: name(), blocks }, ready);
+    }
+}
+
+/// What a command changed. `at` is its own time, so that a node that catches up tells history as it was; `None` for a
+/// snapshot, which tells what is and not when it came.
+pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[Change], ready: &mut Ready) {
+    let (state, by) = (env.machine.state(), by.map(str::to_owned));
+    for change in changes {
+        let (event, what) = match change {
+            Change::Quarantined(node) | Change::Pardoned(node) => {
+                let what = judged(env, *node);
+                at.into_iter().for_each(|at| tell(at, what.clone(), ready));
+                continue;
+            }
+            Change::PolicyChanged(node) => {
+                let policy = state.policies.get(*node);
+                let what =
+                    What::PolicyChanged { node: *node, name: name_of(env, *node), policy, by: by.clone() };
+                at.into_iter().for_each(|at| tell(at, what.clone(), ready));
+                continue;
+            }
+            Change::Reported(action) => {
+                at.into_iter().for_each(|at| tell(at, reported(env, *action, by.clone()), ready));
+                continue;
+            }
+            Change::LevelRaised(level) => {
+                at.into_iter().for_each(|at| tell(at, What::LevelRaised { level: *level }, ready));
+                continue;
+            }
+            Change::DocumentAdded(id) => {
+                let Some(document) = state.documents.get(id) else { continue };
+                let (name, bytes) = (document.name.clone(), document.bytes);
+                let what = What::DocumentAdded { document: *id, name, bytes, by: by.clone() };
+                (Event::DocumentAdded(Box::new(document.clone())), what)
+            }
+            Change::DocumentRemoved(id) => {
+                (Event::DocumentRemoved(*id), What::DocumentRemoved { document: *id, by: by.clone() })
+            }
+            Change::DocumentsDescribed(ids) => {
+                let fields = |id: &DocumentId| (*id, state.fields.of(*id));
+                ready.events.push(Event::Fields(ids.iter().map(fields).collect()));
+                continue;
+            }
+            Change::JobSubmitted(id) | Change::JobEnded(id) => {
+                let Some(job) = state.jobs.get(id) else { continue };
+                (Event::Job(Box::new(job.clone())), story_of(*id, job, by.clone()))
+            }
+            Change::ResultDeleted(id) => {
+                let job = state.jobs.get(id).map(|job| Event::Job(Box::new(job.clone())));
+                ready.events.extend(job);
+                continue;
+            }
+            Change::JobForgotten(id) => {
+                ready.events.push(Event::JobForgotten(*id));
+                continue;
+            }
+            Change::MemberChanged(_) | Change::Key(_) => continue,
+        };
+        ready.events.push(event);
+        if let Some(at) = at {
+            tell(at, what, ready);
+        }
+    }
+}
+
+fn reported(env: &Env, action: Action, by: Option<String>) -> What {
+    match action {
+        Action::TransferLeadership { to: node } => {
+            What::LeadershipTransferred { node, name: name_of(env, node), by }
+        }
+        Action::SetFaults { faults } => What::FaultsSet { faults, by },
+    }
+}
+
+/// A member is in quarantine now, or out of it.
+fn judged(env: &Env, node: NodeId) -> What {
+    let name = name_of(env, node);
+    match env.machine.state().quarantined.get(node) {
+        Some(Quarantine { job, .. }) => What::MemberQuarantined { node, name, job },
+        None => What::MemberPardoned { node, name },
+    }
+}
+
+fn story_of(job_id: JobId, job: &Job, by: Option<String>) -> What {
+    match &job.state {
+        JobState::Running => What::JobSubmitted { job: job_id, by },
+        JobState::Done(result) => done(job_id, &result.summary.totals, result.micros),
+        JobState::Deleted(result) => done(job_id, &result.totals, result.micros),
+        JobState::Cancelled { .. } => What::JobCancelled { job: job_id, by },
+        JobState::Failed { reason, .. } => What::JobFailed { job: job_id, reason: reason.clone() },
+    }
+}
+
+fn done(job: JobId, totals: &Totals, micros: u64) -> What {
+    What::JobDone { job, total: totals.total, unique: totals.unique, micros }
+}
+
+pub(super) fn tell(at: Time, what: What, ready: &mut Ready) {
+    ready.events.push(Event::Happened(Happening { at, what }));
+}

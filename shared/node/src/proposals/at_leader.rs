@@ -1,0 +1,111 @@
+//! What a leader's raft holds, and for whom: commands until they are applied, reads until they are confirmed.
+
+use crate::consensus::Consensus;
+use crate::context::Env;
+use crate::contract::Ticket;
+use crate::state_machine::{Command, Outcome, Stamped};
+use crate::wire::peer::{ForwardError, Verdict};
+use base::ids::NodeId;
+use base::limits;
+use raft::{Index, Position, ProposeError, ReadError, ReadOutcome, ReadToken, Term};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug, Default)]
+pub(crate) struct LeaderRequests {
+    writes: BTreeMap<Index, (Term, Requester)>,
+    reads: BTreeMap<ReadToken, Requester>,
+    /// Whoever asks twice before the answer is answered once.
+    asked: BTreeSet<Requester>,
+}
+
+/// A node, maybe this one, and its name for the question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Requester {
+    pub node: NodeId,
+    pub ticket: Ticket,
+}
+
+impl LeaderRequests {
+    /// Appends a command to the log under this leader's time; its verdict follows unless this fails.
+    pub fn propose(
+        &mut self,
+        env: &mut Env,
+        consensus: &mut Consensus,
+        requester: Requester,
+        command: Command,
+    ) -> Result<(), ForwardError> {
+        if self.asked.contains(&requester) {
+            return Ok(());
+        }
+        self.admit()?;
+        if !env.reservation.admits(&command, &env.config) {
+            return Err(ForwardError::Busy);
+        }
+        let bytes = Stamped { at: env.stamp(), by: requester.node, command }.encode();
+        match consensus.raft.propose(env.now, [bytes.into()]) {
+            Ok(entries) => {
+                for entry in &entries {
+                    self.writes.insert(entry.index, (entry.term, requester));
+                }
+                self.asked.insert(requester);
+                Ok(())
+            }
+            Err(ProposeError::NotLeader { leader }) => Err(ForwardError::NotLeader { leader }),
+            Err(ProposeError::Busy | ProposeError::Transferring) => Err(ForwardError::Busy),
+            // Its sender checks the size first, so this is a peer of another opinion: it gives up in time.
+            Err(ProposeError::TooLarge { .. }) => Err(ForwardError::Busy),
+        }
+    }
+
+    pub fn read(
+        &mut self,
+        env: &mut Env,
+        consensus: &mut Consensus,
+        requester: Requester,
+    ) -> Result<(), ForwardError> {
+        if self.asked.contains(&requester) {
+            return Ok(());
+        }
+        self.admit()?;
+        let token = ReadToken(env.tickets.next().0);
+        self.reads.insert(token, requester);
+        self.asked.insert(requester);
+        consensus.raft.read(env.now, token);
+        Ok(())
+    }
+
+    fn admit(&self) -> Result<(), ForwardError> {
+        let waiting = self.writes.len() + self.reads.len();
+        if waiting < 2 * limits::REQUESTS_WAITING_MAX { Ok(()) } else { Err(ForwardError::Busy) }
+    }
+
+    /// The entry at `position` has been applied. Another term than the one proposed means that the command was lost.
+    pub fn applied(&mut self, position: Position, outcome: Option<Outcome>) -> Option<(Requester, Verdict)> {
+        let (term, requester) = self.writes.remove(&position.index)?;
+        self.asked.remove(&requester);
+        let verdict = match outcome {
+            Some(outcome) if term == position.term => Verdict::Applied { index: position.index, outcome },
+            _ => Verdict::Failed(ForwardError::NotLeader { leader: None }),
+        };
+        Some((requester, verdict))
+    }
+
+    pub fn confirmed(&mut self, outcome: ReadOutcome) -> Option<(Requester, Verdict)> {
+        let requester = self.reads.remove(&outcome.token)?;
+        self.asked.remove(&requester);
+        let verdict = match outcome.result {
+            Ok(index) => Verdict::ReadAt { index },
+            Err(ReadError::NotLeader { leader }) => Verdict::Failed(ForwardError::NotLeader { leader }),
+            Err(ReadError::Busy) => Verdict::Failed(ForwardError::Busy),
+        };
+        Some((requester, verdict))
+    }
+
+    /// This node leads no longer: what is in the log may still commit, or not.
+    pub fn leadership_lost(&mut self) -> Vec<(Requester, Verdict)> {
+        self.asked.clear();
+        let writes = std::mem::take(&mut self.writes).into_values().map(|(_, requester)| requester);
+        let reads = std::mem::take(&mut self.reads).into_values();
+        writes.chain(reads).map(|requester| (requester, Verdict::Failed(ForwardError::Unknown))).collect()
+    }
+}

@@ -1,0 +1,349 @@
+//! What this node wants from the log: commands to be applied and reads to be confirmed, wherever the leader is.
+//!
+//! An operation is tried until it has its answer or its time is over. Trying again is safe even when the fate of the attempt
+//! before is unknown: a command names what it makes, or has its place in a session, so a second copy changes nothing.
+//!
+//! Operations are looked at when something concerns them: none is in the way of another, however many are open.
+
+pub(super) mod at_leader;
+mod operation;
+mod session;
+#[cfg(test)]
+mod tests;
+
+pub(super) use operation::{Change, Finished, Question};
+
+use super::config::Mutation;
+use super::consensus::Consensus;
+use super::context::{Env, Submission};
+use super::contract::{RequestId, Ticket};
+use crate::state_machine::{Command, Outcome, Rejection};
+use crate::wire::peer::{Ask, ForwardError, Verdict};
+use at_leader::{LeaderRequests, Requester};
+use base::codec;
+use base::ids::NodeId;
+use base::limits;
+use base::time::Time;
+use operation::{Operation, Stage, What};
+use raft::Index;
+use session::OwnSession;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug, Default)]
+pub(super) struct Proposals {
+    open: BTreeMap<Ticket, Operation>,
+    by_request: BTreeMap<RequestId, Ticket>,
+    /// When each is looked at next.
+    due: BTreeSet<(Time, Ticket)>,
+    /// Decided, and not yet to be seen in this node's own state.
+    applying: BTreeSet<(Index, Ticket)>,
+    session: OwnSession,
+    /// Values of all that is open.
+    bytes: usize,
+    /// Values on their way to the leader.
+    forwarded: usize,
+    /// Wait until fewer are.
+    held: BTreeSet<Ticket>,
+    /// Changes that were given up undecided, since the start: their time was over, or whoever asked had gone.
+    failed: u64,
+}
+
+impl Proposals {
+    pub fn len(&self) -> usize {
+        self.open.len()
+    }
+
+    /// Changes that clients wait for.
+    pub fn pending(&self) -> usize {
+        self.open.values().filter(|operation| operation.is_undecided_change()).count()
+    }
+
+    pub fn failed(&self) -> u64 {
+        self.failed
+    }
+
+    /// Since when a leader has had no room for something of this node's.
+    pub fn turned_away_since(&self) -> Option<Time> {
+        let waiting = self.open.values().filter(|operation| matches!(operation.stage, Stage::Waiting { .. }));
+        waiting.filter_map(|operation| operation.turned_away_since).min()
+    }
+
+    /// What is open keeps so many values in memory that no further one is taken for the moment.
+    pub fn is_full(&self) -> bool {
+        self.bytes >= limits::REQUESTS_BYTES_MAX
+    }
+
+    pub fn write(&mut self, env: &mut Env, submission: Submission) {
+        let Submission { command, request } = submission;
+        let client = request.and_then(|id| env.clients.get(&id).cloned());
+        self.open(env, What::Write { command, request, client });
+    }
+
+    pub fn read(&mut self, env: &mut Env, request: RequestId, question: Question) {
+        self.open(env, What::Read { request, question });
+    }
+
+    /// A change that is applied once, however often it takes to bring it there.
+    pub fn call(&mut self, env: &mut Env, request: RequestId, change: Change) {
+        let client = env.clients.get(&request).cloned();
+        self.open(env, What::Call { request, change, place: None, client });
+    }
+
+    fn open(&mut self, env: &mut Env, what: What) {
+        let ticket = env.tickets.next();
+        let operation = Operation::new(what, env);
+        self.bytes += operation.bytes();
+        if let Some(request) = operation.request() {
+            self.by_request.insert(request, ticket);
+        }
+        self.due.insert((operation.due, ticket));
+        self.open.insert(ticket, operation);
+    }
+
+    fn close(&mut self, ticket: Ticket) -> Option<Operation> {
+        let operation = self.open.remove(&ticket)?;
+        self.failed += u64::from(operation.is_undecided_change());
+        self.bytes -= operation.bytes();
+        self.forwarded -= operation.forwarded;
+        self.held.remove(&ticket);
+        self.due.remove(&(operation.due, ticket));
+        if let Some(index) = operation.needs() {
+            self.applying.remove(&(index, ticket));
+        }
+        if let Some(request) = operation.request() {
+            self.by_request.remove(&request);
+        }
+        if let What::Call { place: Some(place), .. } = operation.what {
+            self.session.answered(place);
+        }
+        Some(operation)
+    }
+
+    /// Whoever asked is gone. A command that is on its way may still happen.
+    pub fn abandon(&mut self, id: RequestId) {
+        if let Some(ticket) = self.by_request.get(&id).copied() {
+            self.close(ticket);
+        }
+    }
+
+    /// Whoever leads now has not heard of what the leader before was asked.
+    pub fn leader_changed(&mut self, env: &Env) {
+        let leads = env.leader == Some(env.me);
+        // What was this node's as the leader, the new one does by itself, and would not take from here.
+        let outdated = self.open.iter().filter(|(_, operation)| !operation.is_for_members() && !leads);
+        let outdated: Vec<Ticket> = outdated.map(|(ticket, _)| *ticket).collect();
+        for ticket in outdated {
+            self.close(ticket);
+        }
+        self.ask_again_unless(env.now, |leader| Some(leader) == env.leader);
+    }
+
+    pub fn peer_left(&mut self, peer: NodeId, now: Time) {
+        self.ask_again_unless(now, |leader| leader != peer);
+    }
+
+    pub fn disconnected(&mut self, env: &Env) {
+        self.session.leave();
+        self.ask_again_unless(env.now, |leader| leader == env.me);
+    }
+
+    fn ask_again_unless(&mut self, now: Time, still_good: impl Fn(NodeId) -> bool) {
+        for (ticket, operation) in &mut self.open {
+            if matches!(operation.stage, Stage::Asked { leader, .. } if !still_good(leader)) {
+                operation.stage = Stage::Waiting { retry_at: now };
+            }
+            if matches!(operation.stage, Stage::Waiting { .. }) {
+                look_at(&mut self.due, *ticket, operation, now);
+            }
+        }
+    }
+
+    /// What `from` says became of an operation. Nobody but the member that was asked last is believed; what another one, asked
+    /// before, says too late is asked again.
+    pub fn judged(&mut self, from: NodeId, ticket: Ticket, verdict: Verdict, now: Time) {
+        let Some(operation) = self.open.get_mut(&ticket) else { return };
+        if !matches!(operation.stage, Stage::Asked { leader, .. } if leader == from) {
+            return;
+        }
+        match (verdict, &mut operation.what) {
+            (Verdict::Applied { index, outcome }, What::Write { .. } | What::Call { .. } | What::Open) => {
+                if let (
+                    Outcome::Rejected(Rejection::NoSession | Rejection::OutOfSequence),
+                    What::Call { place: Some(place), .. },
+                ) = (&outcome, &operation.what)
+                {
+                    // A copy may have found it while it was there, so no other session takes this call.
+                    self.session.is_gone(*place);
+                }
+                operation.stage = Stage::Decided { index, outcome: Some(outcome) };
+            }
+            (Verdict::ReadAt { index }, What::Read { .. }) => {
+                operation.stage = Stage::Decided { index, outcome: None };
+            }
+            (Verdict::Failed(ForwardError::Unknown), _) => operation.stage = Stage::Waiting { retry_at: now },
+            // An answer to a question that was not asked changes nothing.
+            (Verdict::Applied { .. } | Verdict::ReadAt { .. }, _) => return,
+            (Verdict::Failed(error), _) => operation.refused(error, now),
+        }
+        look_at(&mut self.due, ticket, operation, now);
+    }
+
+    /// Does what is due: hands operations to the leader, and gives back those that have ended.
+    pub fn advance(
+        &mut self,
+        env: &mut Env,
+        consensus: &mut Consensus,
+        leader_requests: &mut LeaderRequests,
+        applied: Index,
+    ) -> Vec<Finished> {
+        let mut finished = Vec::new();
+        while let Some(ticket) = self.next_due(env.now) {
+            let Some(mut operation) = self.open.remove(&ticket) else { continue };
+            self.forwarded -= std::mem::take(&mut operation.forwarded);
+            self.hand_on(ticket, &mut operation, env, consensus, leader_requests);
+            if operation.is_forwarded() {
+                operation.forwarded = operation.bytes();
+                self.forwarded += operation.forwarded;
+            }
+            let has_ended = operation.has_ended(applied, env.now);
+            if !has_ended && let Some(index) = operation.needs() {
+                self.applying.insert((index, ticket));
+            }
+            operation.due = operation.next_due(env);
+            if !has_ended {
+                self.due.insert((operation.due, ticket));
+            }
+            self.open.insert(ticket, operation);
+            if has_ended && let Some(operation) = self.close(ticket) {
+                self.session_opened(&operation, env.now);
+                finished.extend(operation.finish(env, applied));
+            }
+            if self.session.begin_to_open() {
+                self.open(env, What::Open);
+            }
+        }
+        finished
+    }
+
+    fn next_due(&mut self, now: Time) -> Option<Ticket> {
+        if self.forwarded < limits::FORWARDED_BYTES_MAX
+            && let Some(ticket) = self.held.pop_first()
+            && let Some(operation) = self.open.get_mut(&ticket)
+        {
+            operation.stage = Stage::Waiting { retry_at: now };
+            look_at(&mut self.due, ticket, operation, now);
+        }
+        let (_, ticket) = self.due.first().copied().filter(|(at, _)| *at <= now)?;
+        self.due.pop_first();
+        Some(ticket)
+    }
+
+    /// An operation that opens a session has ended, in whatever way: those who wait for one go on.
+    fn session_opened(&mut self, operation: &Operation, now: Time) {
+        if !matches!(operation.what, What::Open) {
+            return;
+        }
+        let session = match operation.stage {
+            Stage::Decided { outcome: Some(Outcome::Opened(session)), .. } => Some(session),
+            _ => None,
+        };
+        for ticket in self.session.opened(session, now) {
+            if let Some(operation) = self.open.get_mut(&ticket) {
+                operation.stage = Stage::Waiting { retry_at: now };
+                look_at(&mut self.due, ticket, operation, now);
+            }
+        }
+    }
+
+    fn hand_on(
+        &mut self,
+        ticket: Ticket,
+        operation: &mut Operation,
+        env: &mut Env,
+        consensus: &mut Consensus,
+        leader_requests: &mut LeaderRequests,
+    ) {
+        let now = env.now;
+        // Whoever slept through its time is not sent on its way to happen late.
+        let is_wanted = operation.is_due(now) && operation.expires_at > now;
+        let Some(leader) = env.leader.filter(|_| is_wanted) else { return };
+        let is_full = leader != env.me && self.forwarded >= limits::FORWARDED_BYTES_MAX;
+        if is_full && operation.bytes() > 0 {
+            self.held.insert(ticket);
+            operation.stage = Stage::Waiting { retry_at: operation.expires_at };
+            return;
+        }
+        let level = env.machine.state().programs.level();
+        let ask = match &mut operation.what {
+            What::Write { command, client, .. } => {
+                Ask::Apply(command.clone().sent_by(client.as_ref(), level))
+            }
+            What::Read { .. } => Ask::ReadIndex,
+            What::Open => Ask::Apply(Command::OpenSession),
+            What::Call { change, place, client, .. } => {
+                if place.is_none() && self.session.is_full() {
+                    operation.back_off(now);
+                    return;
+                }
+                if env.config.broken(Mutation::RetryIsAnotherCall) {
+                    *place = None;
+                }
+                *place =
+                    place.or_else(|| self.session.take_place(ticket, &env.machine.state().sessions, now));
+                let Some(place) = *place else {
+                    // Until there is a session.
+                    operation.stage = Stage::Waiting { retry_at: operation.expires_at };
+                    return;
+                };
+                Ask::Apply(change.clone().command(place).sent_by(client.as_ref(), level))
+            }
+        };
+        operation.attempts += 1;
+        if leader != env.me {
+            let again_at = Some(now + operation.answer_timeout(env.config.ask_again_after, self.forwarded));
+            env.forwarding.ask(leader, ticket, ask);
+            operation.stage = Stage::Asked { leader, again_at };
+            return;
+        }
+        let requester = Requester { node: env.me, ticket };
+        let taken = match ask {
+            Ask::Apply(command) => leader_requests.propose(env, consensus, requester, command),
+            Ask::ReadIndex => leader_requests.read(env, consensus, requester),
+        };
+        match taken {
+            Ok(()) => operation.stage = Stage::Asked { leader, again_at: None },
+            Err(error) => {
+                operation.attempts -= 1;
+                operation.refused(error, now);
+            }
+        }
+    }
+
+    /// The state has moved on: what waits for it is looked at again.
+    pub fn applied(&mut self, now: Time, applied: Index) {
+        while let Some((_, ticket)) = self.applying.first().copied().filter(|(index, _)| *index <= applied) {
+            self.applying.pop_first();
+            if let Some(operation) = self.open.get_mut(&ticket) {
+                look_at(&mut self.due, ticket, operation, now);
+            }
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.due.first().map(|(at, _)| *at)
+    }
+}
+
+fn look_at(due: &mut BTreeSet<(Time, Ticket)>, ticket: Ticket, operation: &mut Operation, now: Time) {
+    due.remove(&(operation.due, ticket));
+    due.insert((now, ticket));
+    operation.due = now;
+}
+
+/// A command that no log would take.
+pub(super) fn is_too_large(command: &Command) -> bool {
+    codec::encoded_bytes(command) + STAMP_BYTES_MAX > limits::COMMAND_BYTES_MAX
+}
+
+/// Version byte, time, member and client in front of a command.
+const STAMP_BYTES_MAX: usize = 64 + limits::MEMBER_NAME_BYTES_MAX;

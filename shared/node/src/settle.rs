@@ -1,0 +1,143 @@
+//! Lets raft and everything that follows from it come to rest.
+
+use super::Node;
+use super::api::Event;
+use super::consensus::Committed;
+use super::consensus::apply::{self, Applied, ReplicaError};
+use super::contract::Ready;
+use super::errors;
+use super::observe::{lost_entries, timeline};
+use super::proposals::at_leader::Requester;
+use super::proposals::is_too_large;
+use crate::state_machine::Change;
+use crate::wire::peer::Verdict;
+use raft::Snapshot;
+
+/// Rounds of one input. What is left waits for the next: each round that does something leaves a deadline behind.
+const ROUNDS_MAX: usize = 16;
+
+impl Node {
+    pub(super) fn settle(&mut self, ready: &mut Ready) {
+        self.settle_raft(ready);
+        std::mem::take(&mut self.env.forwarding).send(&mut self.env.context(ready));
+    }
+
+    fn settle_raft(&mut self, ready: &mut Ready) {
+        for _ in 0..ROUNDS_MAX {
+            self.send_proposals(ready);
+            let Some(committed) = self.consensus.collect(self.env.now, ready) else { return };
+            self.display.touch();
+            if let Err(error) = self.take_in(committed, ready) {
+                self.halted = true;
+                ready.events.push(Event::Fatal(error.to_string()));
+                return;
+            }
+        }
+    }
+
+    fn send_proposals(&mut self, ready: &mut Ready) {
+        for submission in std::mem::take(&mut self.env.submissions) {
+            if !is_too_large(&submission.command) {
+                self.proposals.write(&mut self.env, submission);
+            } else if let Some(id) = submission.request {
+                ready.replies.push((id, Err(errors::command_too_large())));
+            }
+        }
+        let applied = self.env.applied;
+        let finished =
+            self.proposals.advance(&mut self.env, &mut self.consensus, &mut self.leader_requests, applied);
+        for operation in finished {
+            self.requests.finished(&mut self.env.context(ready), operation);
+        }
+        self.membership_requests.advance(&mut self.env, &mut self.consensus, &mut self.duties, ready);
+    }
+
+    fn take_in(&mut self, committed: Committed, ready: &mut Ready) -> Result<(), ReplicaError> {
+        if committed.state_changed {
+            self.state_changed(ready);
+        }
+        let status = self.consensus.status();
+        if status.is_settled() {
+            self.env.settled = status.membership.clone();
+        }
+        if let Some(snapshot) = committed.install {
+            self.install(&snapshot, ready)?;
+        }
+        let mut changes = Vec::new();
+        for entry in &committed.entries {
+            let applied = apply::apply(&mut self.env.machine, &self.env.profile.program, entry)?;
+            changes.extend(self.applied(applied, ready));
+        }
+        for outcome in committed.reads {
+            if let Some((requester, verdict)) = self.leader_requests.confirmed(outcome) {
+                self.judge(requester, verdict);
+            }
+        }
+        self.env.time_applied();
+        self.proposals.applied(self.env.now, self.env.applied);
+        if !changes.is_empty() {
+            self.text.applied(&mut self.env.context(ready), &changes);
+            self.requests.applied(&mut self.env.context(ready), &changes);
+        }
+        if committed.want_snapshot {
+            let snapshot = self.env.machine.snapshot();
+            // One that raft does not want any more, it asks for again.
+            let _stale = self.consensus.raft.compact(self.env.now, self.env.applied, snapshot.into());
+        }
+        Ok(())
+    }
+
+    pub(super) fn state_changed(&mut self, ready: &mut Ready) {
+        let status = self.consensus.status();
+        self.env.membership = status.membership.clone();
+        if lost_entries::look(&mut self.env, status, ready) {
+            // Such a member must not vote.
+            self.duties.run_soon(self.env.now);
+        }
+        let leader = status.leader.filter(|_| self.bootstrap.is_confirmed());
+        if (self.env.leader, self.env.term) == (leader, status.term) {
+            return;
+        }
+        self.display.touch();
+        let led = self.env.leader == Some(self.env.me);
+        (self.env.leader, self.env.term) = (leader, status.term);
+        if led {
+            for (requester, verdict) in self.leader_requests.leadership_lost() {
+                self.judge(requester, verdict);
+            }
+        }
+        self.proposals.leader_changed(&self.env);
+        self.text.leader_changed(&mut self.env.context(ready));
+    }
+
+    fn install(&mut self, snapshot: &Snapshot, ready: &mut Ready) -> Result<(), ReplicaError> {
+        let changes = apply::install(&mut self.env.machine, &self.env.profile.program, snapshot)?;
+        self.env.applied = snapshot.meta.last.index;
+        self.takeover.installed();
+        timeline::applied(&self.env, None, None, &changes, ready);
+        self.text.restored(&mut self.env.context(ready));
+        self.requests.restored(&mut self.env.context(ready), &changes);
+        Ok(())
+    }
+
+    fn applied(&mut self, applied: Applied, ready: &mut Ready) -> Vec<Change> {
+        self.env.applied = applied.position.index;
+        let by = applied.by.as_deref();
+        timeline::applied(&self.env, Some(applied.at), by, &applied.changes, ready);
+        self.timeline.keys_changed(&self.env, applied.at, by, &applied.changes, ready);
+        if let Some((requester, verdict)) = self.leader_requests.applied(applied.position, applied.outcome) {
+            self.judge(requester, verdict);
+        }
+        applied.changes
+    }
+
+    fn judge(&mut self, requester: Requester, verdict: Verdict) {
+        if requester.node == self.env.me {
+            self.proposals.judged(requester.node, requester.ticket, verdict, self.env.now);
+        } else {
+            // It is about to be woken anyway, and may be asked next for what it wrote.
+            self.consensus.raft.tell_commit(requester.node);
+            self.env.forwarding.answer(requester, verdict);
+        }
+    }
+}

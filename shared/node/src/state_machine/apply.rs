@@ -1,0 +1,386 @@
+//! Applies commands in log order.
+
+use super::command::{Action, Command, Outcome, Rejection, Stamped};
+use super::fields::TextFields;
+use super::key::KeyEvent;
+use super::kind::JobKind;
+use super::policies::{MemberPolicy, PolicyRecord};
+use super::sessions::{Admission, Call};
+use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
+use super::sums::{Print, Sums};
+use crate::naming::{distinct, friendly_name};
+use crate::program::Level;
+use base::codec::DecodeError;
+use base::ids::{DocumentId, JobId, NodeId};
+use base::limits;
+use base::time::Time;
+use std::collections::BTreeMap;
+
+/// The replicated state, and what its entries come to.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct StateMachine {
+    pub(super) state: State,
+    pub(super) sums: Sums,
+}
+
+/// What applying a command changed, for whoever watches.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Change {
+    DocumentAdded(DocumentId),
+    DocumentRemoved(DocumentId),
+    /// What is said about these texts is another now.
+    DocumentsDescribed(Vec<DocumentId>),
+    JobSubmitted(JobId),
+    JobEnded(JobId),
+    /// It has ended, and nothing is known of it any more.
+    JobForgotten(JobId),
+    MemberChanged(NodeId),
+    Quarantined(NodeId),
+    Pardoned(NodeId),
+    Key(KeyEvent),
+    LevelRaised(Level),
+    /// The job is known, and its result is deleted.
+    ResultDeleted(JobId),
+    PolicyChanged(NodeId),
+    Reported(Action),
+}
+
+impl StateMachine {
+    pub fn state(&self) -> &State {
+        &self.state
+    }
+
+    /// A hash over the whole state, kept up to date in steps: two members at the same applied index must agree on it.
+    pub fn digest(&self) -> u64 {
+        let counters = (self.state.keys.version(), self.state.sessions.opened());
+        self.sums.digest ^ Print::of("counters", &(), &counters).hash
+    }
+
+    pub fn snapshot(&self) -> Vec<u8> {
+        self.state.encode()
+    }
+
+    pub fn restore(snapshot: &[u8]) -> Result<StateMachine, DecodeError> {
+        let mut state = State::decode(snapshot)?;
+        let mut sums = Sums::default();
+        let documents = state.documents.values().map(Document::print);
+        let removed = state.removed.iter().map(|(id, at)| Print::of("removed", id, at));
+        let jobs = state.jobs.values().map(Job::print);
+        let members = state.members.iter().map(|(id, record)| Print::of("member", id, record));
+        documents.chain(removed).chain(jobs).chain(members).for_each(|print| sums.count_in(print));
+        state.quarantined.restore(&mut sums);
+        state.keys.restore(&mut sums);
+        state.sessions.restore(&mut sums);
+        state.programs.restore(&mut sums);
+        state.fields.restore(&mut sums);
+        state.policies.restore(&mut sums);
+        Ok(StateMachine { state, sums })
+    }
+
+    /// Makes it what a new cluster goes on with: nobody is a member yet, and no version of a key names a second change.
+    pub fn begin_anew(&mut self) {
+        let State { members, quarantined, now, .. } = &self.state;
+        let (known, at) = (members.keys().copied().chain(quarantined.iter().map(|(node, _)| node)), *now);
+        for node in known.collect::<Vec<_>>() {
+            let _done = self
+                .apply(Stamped { at, by: node, command: Command::ForgetMember { node } }, &mut Vec::new());
+        }
+        // Who was kept out stays out.
+        let blocked = |record: &PolicyRecord| record.policy == MemberPolicy::Blocked;
+        let decided = self.state.policies.iter().filter(|(_, record)| !blocked(record));
+        let decided: Vec<NodeId> = decided.map(|(node, _)| node).collect();
+        for node in decided {
+            let _done = self.state.policies.set(node, None, &mut self.sums, &mut Vec::new());
+        }
+        self.state.keys.leap();
+    }
+
+    /// Applies one command and notes in `changes` what it changed. A rejected command changes nothing but the clock.
+    pub fn apply(&mut self, stamped: Stamped, changes: &mut Vec<Change>) -> Outcome {
+        let at = self.state.now.max(stamped.at);
+        self.state.now = at;
+        let Stamped { by, command, .. } = stamped;
+        let (client, command) = match command {
+            Command::For { client, command } => (Some(client), *command),
+            command => (None, command),
+        };
+        self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected)
+    }
+
+    fn execute(
+        &mut self,
+        at: Time,
+        by: NodeId,
+        client: Option<Author>,
+        command: Command,
+        changes: &mut Vec<Change>,
+    ) -> Result<Outcome, Rejection> {
+        if client.as_ref().is_some_and(|client| client.name.len() > limits::MEMBER_NAME_BYTES_MAX) {
+            return Err(Rejection::Invalid("the client's name is too long: shorten it".to_owned()));
+        }
+        let is_known = self.state.programs.level() >= Level::RETENTION;
+        let author = is_known.then(|| client.unwrap_or_else(|| self.author(by)));
+        let done = match command {
+            Command::AddDocument { id, name, blocks, retention } => {
+                self.add_document(Document::new(at, id, name, blocks, retention, None, author), changes)
+            }
+            Command::AddText { id, name, blocks, retention, origin } => {
+                let document = Document::new(at, id, name, blocks, retention, Some(origin), author);
+                self.add_document(document, changes)
+            }
+            Command::DeleteDocument { id } => {
+                self.delete_document(at, id, changes).map(|()| self.delete_results_of(at, id, changes))
+            }
+            Command::SubmitJob { id, documents, options } => {
+                self.submit_job((at, author), id, documents, options, JobKind::Words, changes)
+            }
+            // No leader proposes them before: an earlier snapshot could not hold what they do.
+            command @ (Command::SubmitJobOf { .. }
+            | Command::SetFields { .. }
+            | Command::DeleteResults { .. }
+            | Command::ForgetJob { .. }
+            | Command::SetPolicy { .. }
+            | Command::Report { .. })
+                if self.state.programs.level() < command.level() =>
+            {
+                Err(Rejection::Invalid(format!("the cluster has not reached level {}", command.level())))
+            }
+            Command::For { .. } => Err(Rejection::Invalid("a client has no clients".to_owned())),
+            Command::SetFields { call, texts } => {
+                return self.once(at, by, call, |machine| {
+                    machine.set_fields(texts, changes).map(|()| Outcome::Done)
+                });
+            }
+            Command::SubmitJobOf { id, documents, options, kind } => {
+                self.submit_job((at, author), id, documents, options, kind, changes)
+            }
+            Command::CancelJob { id } => self.end_job(id, JobState::Cancelled { at }, changes),
+            Command::FinishJob { id, result } => self.end_job(id, JobState::Done(result), changes),
+            Command::FailJob { id, reason } => self.end_job(id, JobState::Failed { at, reason }, changes),
+            Command::SetMember { node, record } => self.set_member(node, Some(record), changes),
+            Command::ForgetMember { node } => {
+                self.state.quarantined.release(node, &mut self.sums, changes);
+                self.state.programs.set(node, None, &mut self.sums);
+                self.set_member(node, None, changes)
+            }
+            Command::Quarantine { node, job } => {
+                self.state.quarantined.put(at, node, job, &mut self.sums, changes);
+                Ok(())
+            }
+            Command::Pardon { node } => self.state.quarantined.pardon(by, node, &mut self.sums, changes),
+            Command::SetPolicy { node, policy } => self.set_policy(at, by, author, node, policy, changes),
+            Command::Report { action } => {
+                changes.push(Change::Reported(action));
+                Ok(())
+            }
+            Command::Expire => {
+                self.expire(at, changes);
+                Ok(())
+            }
+            Command::OpenSession => {
+                return Ok(Outcome::Opened(self.state.sessions.open(at, by, &mut self.sums)));
+            }
+            Command::ChangeKey { call, change } => {
+                return self.once(at, by, call, |machine| {
+                    machine.state.keys.change(at, author, change, &mut machine.sums, changes)
+                });
+            }
+            Command::ExpireKeys => {
+                self.state.keys.expire(at, &mut self.sums, changes);
+                self.state.sessions.expire(at, &mut self.sums);
+                Ok(())
+            }
+            Command::DeleteResults { jobs } => {
+                jobs.into_iter().for_each(|id| self.delete_result(at, id, Deletion::ForSpace, changes));
+                Ok(())
+            }
+            Command::ForgetJob { id } => self.forget_job(id, changes),
+            Command::RaiseLevel { level } => {
+                self.state.programs.raise(level, &mut self.sums, changes);
+                Ok(())
+            }
+            Command::SetProgram { node, program } => {
+                self.state.programs.set(node, Some(program), &mut self.sums);
+                Ok(())
+            }
+        };
+        done.map(|()| Outcome::Done)
+    }
+
+    /// Who a command is from.
+    pub fn author_of(&self, stamped: &Stamped) -> Author {
+        match &stamped.command {
+            Command::For { client, .. } => client.clone(),
+            _ => self.author(stamped.by),
+        }
+    }
+
+    /// A member's name, which no other one has.
+    fn author(&self, id: NodeId) -> Author {
+        let chosen = |id| {
+            self.state.members.get(id).map(|record| record.name.as_str()).filter(|name| !name.is_empty())
+        };
+        let name = chosen(&id).map_or_else(|| friendly_name(id), str::to_owned);
+        let is_shared = self.state.members.keys().any(|other| *other != id && chosen(other) == Some(&name));
+        Author { id, name: distinct(id, name, is_shared) }
+    }
+
+    /// A second copy of the call comes to the same, and changes nothing.
+    fn once(
+        &mut self,
+        at: Time,
+        by: NodeId,
+        call: Call,
+        change: impl FnOnce(&mut StateMachine) -> Result<Outcome, Rejection>,
+    ) -> Result<Outcome, Rejection> {
+        if let Admission::Again(outcome) = self.state.sessions.admit(at, by, &call, &mut self.sums)? {
+            return Ok(outcome);
+        }
+        let outcome = change(self).unwrap_or_else(Outcome::Rejected);
+        self.state.sessions.remember(&call, &outcome, &mut self.sums);
+        Ok(outcome)
+    }
+
+    fn add_document(&mut self, document: Document, changes: &mut Vec<Change>) -> Result<(), Rejection> {
+        let id = document.id;
+        if let Some(known) = self.state.documents.get(&id) {
+            let is_kept = known.expires_at.is_none() == document.expires_at.is_none();
+            let is_same = known.name == document.name && known.blocks == document.blocks && is_kept;
+            return if is_same { Ok(()) } else { Err(Rejection::OtherRequest) };
+        }
+        // A copy of the command that was under way while somebody deleted what the first one made.
+        if self.state.removed.contains_key(&id) {
+            return Err(Rejection::NoDocument(id));
+        }
+        if self.state.documents.len() >= limits::DOCUMENTS_MAX {
+            return Err(Rejection::TooManyDocuments { documents_max: limits::DOCUMENTS_MAX as u32 });
+        }
+        if document.blocks.len() > limits::DOCUMENT_CHUNKS_MAX {
+            return Err(Rejection::Invalid(format!(
+                "a document has at most {} chunks: split the text",
+                limits::DOCUMENT_CHUNKS_MAX
+            )));
+        }
+        if document.name.len() > limits::DOCUMENT_NAME_BYTES_MAX {
+            return Err(Rejection::Invalid(format!(
+                "a document's name has at most {} bytes: shorten it",
+                limits::DOCUMENT_NAME_BYTES_MAX
+            )));
+        }
+        if document.origin.as_ref().is_some_and(Origin::is_too_long) {
+            return Err(Rejection::Invalid("the kind of a file has a longer name than any".to_owned()));
+        }
+        self.check_room()?;
+        self.sums.count_in(document.print());
+        self.state.documents.insert(id, document);
+        changes.push(Change::DocumentAdded(id));
+        Ok(())
+    }
+
+    fn set_fields(
+        &mut self,
+        texts: BTreeMap<DocumentId, TextFields>,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        if let Some(unknown) = texts.keys().find(|id| !self.state.documents.contains_key(id)) {
+            return Err(Rejection::NoDocument(*unknown));
+        }
+        self.check_room()?;
+        let described = texts.keys().copied().collect();
+        self.state.fields.set(texts, &mut self.sums)?;
+        changes.push(Change::DocumentsDescribed(described));
+        Ok(())
+    }
+
+    pub(super) fn check_room(&self) -> Result<(), Rejection> {
+        let bytes_max = limits::STATE_BYTES_MAX;
+        if self.sums.bytes > bytes_max { Err(Rejection::StateFull { bytes_max }) } else { Ok(()) }
+    }
+
+    fn delete_document(
+        &mut self,
+        at: Time,
+        id: DocumentId,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        if let Some(job) = self.running_job_of(id) {
+            return Err(Rejection::DocumentInUse { document: id, job });
+        }
+        let document = self.state.documents.remove(&id).ok_or(Rejection::NoDocument(id))?;
+        self.sums.count_out(document.print());
+        self.state.fields.forget(id, &mut self.sums);
+        self.sums.count_in(Print::of("removed", &id, &at));
+        self.state.removed.insert(id, at);
+        changes.push(Change::DocumentRemoved(id));
+        Ok(())
+    }
+
+    fn expire(&mut self, at: Time, changes: &mut Vec<Change>) {
+        let over: Vec<DocumentId> = (self.state.documents.values())
+            .filter(|document| document.expires_at.is_some_and(|expires_at| expires_at <= at))
+            .map(|document| document.id)
+            .collect();
+        for id in over {
+            // One that a running job still counts goes with the next expiry.
+            let _in_use = self.delete_document(at, id, changes);
+        }
+        let is_old =
+            |_: &DocumentId, removed_at: &mut Time| at.since(*removed_at) >= limits::REMOVED_DOCUMENT_AGE_MAX;
+        let forgotten: Vec<(DocumentId, Time)> = self.state.removed.extract_if(.., is_old).collect();
+        forgotten.iter().for_each(|(id, at)| self.sums.count_out(Print::of("removed", id, at)));
+    }
+
+    fn set_policy(
+        &mut self,
+        at: Time,
+        by: NodeId,
+        author: Option<Author>,
+        node: NodeId,
+        policy: Option<MemberPolicy>,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        if node == by && policy == Some(MemberPolicy::Blocked) {
+            return Err(Rejection::OwnBlock);
+        }
+        let name = self.author(node).name;
+        let by = author.unwrap_or_else(|| self.author(by));
+        let record = policy.map(|policy| PolicyRecord { policy, name, by, since: at });
+        self.state.policies.set(node, record, &mut self.sums, changes)
+    }
+
+    fn set_member(
+        &mut self,
+        node: NodeId,
+        record: Option<MemberRecord>,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        if record.as_ref().is_some_and(|record| record.name.len() > limits::MEMBER_NAME_BYTES_MAX) {
+            return Err(Rejection::Invalid(format!(
+                "a member's name has at most {} bytes: shorten it",
+                limits::MEMBER_NAME_BYTES_MAX
+            )));
+        }
+        let http = record.as_ref().and_then(|record| record.http.as_ref());
+        if http.is_some_and(|http| http.len() > limits::ADDRESS_BYTES_MAX) {
+            return Err(Rejection::Invalid(format!(
+                "a member's address has at most {} bytes",
+                limits::ADDRESS_BYTES_MAX
+            )));
+        }
+        if self.state.members.get(&node) == record.as_ref() {
+            return Ok(());
+        }
+        if let Some(record) = &record {
+            self.sums.count_in(Print::of("member", &node, record));
+        }
+        let before = match record {
+            Some(record) => self.state.members.insert(node, record),
+            None => self.state.members.remove(&node),
+        };
+        if let Some(before) = before {
+            self.sums.count_out(Print::of("member", &node, &before));
+        }
+        changes.push(Change::MemberChanged(node));
+        Ok(())
+    }
+}

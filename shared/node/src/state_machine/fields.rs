@@ -1,0 +1,103 @@
+//! What people say about their texts: an author, a year, the group that a text belongs to.
+
+use super::command::Rejection;
+use super::sums::{Print, Sums};
+use base::ids::DocumentId;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use words::lowercase_of;
+
+/// Fields that a text may have.
+pub const FIELDS_MAX: usize = 32;
+pub const FIELD_NAME_BYTES_MAX: usize = 64;
+pub const FIELD_VALUE_BYTES_MAX: usize = 256;
+
+/// Of one text, by name.
+pub type TextFields = BTreeMap<String, String>;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Fields {
+    texts: BTreeMap<DocumentId, TextFields>,
+}
+
+impl Fields {
+    pub fn all(&self) -> &BTreeMap<DocumentId, TextFields> {
+        &self.texts
+    }
+
+    pub fn of(&self, text: DocumentId) -> TextFields {
+        self.texts.get(&text).cloned().unwrap_or_default()
+    }
+
+    /// An empty value takes a field away. Either all of these texts are changed or none is.
+    pub(super) fn set(
+        &mut self,
+        changes: BTreeMap<DocumentId, TextFields>,
+        sums: &mut Sums,
+    ) -> Result<(), Rejection> {
+        let changed = |(id, changes): (DocumentId, TextFields)| {
+            let mut fields = self.of(id);
+            fields.retain(|known, _| !changes.keys().any(|name| is_same(name, known)));
+            fields.extend(changes);
+            fields.retain(|_, value| !value.is_empty());
+            check_fields(&fields).map_err(Rejection::Invalid).map(|()| (id, fields))
+        };
+        let changed: Vec<(DocumentId, TextFields)> =
+            changes.into_iter().map(changed).collect::<Result<_, _>>()?;
+        for (id, fields) in changed {
+            self.forget(id, sums);
+            if !fields.is_empty() {
+                sums.count_in(Print::of("fields", &id, &fields));
+                self.texts.insert(id, fields);
+            }
+        }
+        Ok(())
+    }
+
+    /// The text is gone.
+    pub(super) fn forget(&mut self, id: DocumentId, sums: &mut Sums) {
+        if let Some(fields) = self.texts.remove(&id) {
+            sums.count_out(Print::of("fields", &id, &fields));
+        }
+    }
+
+    pub(super) fn restore(&self, sums: &mut Sums) {
+        self.texts.iter().for_each(|(id, fields)| sums.count_in(Print::of("fields", id, fields)));
+    }
+}
+
+/// Author and author are one field.
+fn is_same(one: &str, other: &str) -> bool {
+    one.chars().map(lowercase_of).eq(other.chars().map(lowercase_of))
+}
+
+/// The error says what is wrong with one of them.
+pub fn check_fields(fields: &TextFields) -> Result<(), String> {
+    let invalid = |message: String| Err(message);
+    if fields.len() > FIELDS_MAX {
+        return invalid(format!("a text has at most {FIELDS_MAX} fields: leave some out"));
+    }
+    for (name, value) in fields {
+        // What stands between conditions, and in them.
+        let is_name = |c: char| !c.is_control() && !"=<>!&,".contains(c);
+        if name.trim().is_empty() || name.trim() != name || !name.chars().all(is_name) {
+            return invalid(format!(
+                "\"{}\" cannot be the name of a field: it takes letters, digits, spaces and most signs, but none of = < > ! & and commas",
+                name.escape_debug()
+            ));
+        }
+        if name.len() > FIELD_NAME_BYTES_MAX || value.len() > FIELD_VALUE_BYTES_MAX {
+            return invalid(format!(
+                "the name of a field has at most {FIELD_NAME_BYTES_MAX} bytes and its value {FIELD_VALUE_BYTES_MAX}: shorten \"{}\"",
+                name.escape_debug()
+            ));
+        }
+        if value.chars().any(char::is_control) {
+            return invalid(format!(
+                "the value of \"{name}\" has control characters in it: write one line of text"
+            ));
+        }
+    }
+    Ok(())
+}

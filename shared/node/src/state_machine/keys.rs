@@ -1,0 +1,276 @@
+//! The key-value pairs.
+//!
+//! A pair whose time is over is gone for every reader and every condition from the first stamp on that says so; the leader's
+//! `ExpireKeys` takes it out of memory. Both look at the stamps in the log alone, so what one reader found gone, no other
+//! finds again, whatever the clock of the next leader says.
+
+use super::apply::Change;
+use super::command::{Outcome, Rejection};
+use super::key::{Condition, Entry, Key, KeyChange, KeyEvent, KeyHappened, KeyOperation, Version};
+use super::state::Author;
+use super::sums::{Print, Sums};
+use base::limits;
+use base::time::Time;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+use std::sync::Arc;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Keys {
+    entries: BTreeMap<Key, Entry>,
+    /// The number of the latest change.
+    version: Version,
+    /// Follows from `entries`.
+    #[serde(skip)]
+    ends: BTreeSet<(Time, Key)>,
+    #[serde(skip)]
+    authors: Authors,
+}
+
+impl Keys {
+    /// As a snapshot has them.
+    pub(super) fn of(entries: BTreeMap<Key, Entry>, version: Version) -> Keys {
+        Keys { entries, version, ..Keys::default() }
+    }
+
+    pub(super) fn entries(&self) -> &BTreeMap<Key, Entry> {
+        &self.entries
+    }
+
+    pub fn version(&self) -> Version {
+        self.version
+    }
+
+    /// Leaves out as many versions as the cluster before may have given since this state was its own.
+    pub(super) fn leap(&mut self) {
+        self.version = Version::new(self.version.get().saturating_add(limits::VERSIONS_LEFT_OUT));
+    }
+
+    /// Those whose time is over are counted until they are taken out.
+    pub fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    pub fn get(&self, key: &Key, now: Time) -> Option<&Entry> {
+        self.entries.get(key).filter(|entry| !entry.is_over(now))
+    }
+
+    /// In order, those after `after` only.
+    pub fn with_prefix(
+        &self,
+        prefix: &str,
+        after: Option<&Key>,
+        now: Time,
+    ) -> impl Iterator<Item = (&Key, &Entry)> {
+        let start = match after.map(Key::as_str).filter(|after| *after >= prefix) {
+            Some(after) => Bound::Excluded(after),
+            None => Bound::Included(prefix),
+        };
+        self.entries
+            .range::<str, _>((start, Bound::Unbounded))
+            .take_while(move |(key, _)| key.as_str().starts_with(prefix))
+            .filter(move |(_, entry)| !entry.is_over(now))
+    }
+
+    /// When the next key's time is over.
+    pub fn next_end(&self) -> Option<Time> {
+        self.ends.first().map(|(at, _)| *at)
+    }
+
+    pub(super) fn change(
+        &mut self,
+        at: Time,
+        by: Option<Author>,
+        change: KeyChange,
+        sums: &mut Sums,
+        changes: &mut Vec<Change>,
+    ) -> Result<Outcome, Rejection> {
+        let KeyChange { key, condition, operation } = change;
+        let current = self.get(&key, at).map(|entry| entry.version);
+        if !condition.holds(current) {
+            return Err(Rejection::KeyConflict { current });
+        }
+        let by = by.map(|author| self.authors.share(author));
+        match operation {
+            KeyOperation::Put { value, ttl } => {
+                let content = Content { value, expires_at: ttl.map(|ttl| at + ttl), flags: 0, by };
+                let version = self.put(at, key, content, sums, changes)?;
+                Ok(Outcome::Put { version, created: current.is_none() })
+            }
+            KeyOperation::Cache(operation) => self.cache(at, by, key, operation, sums, changes),
+            KeyOperation::Delete if current.is_none() => Err(Rejection::NoKey),
+            KeyOperation::Delete => {
+                self.remove(key, KeyHappened::Deleted, by, sums, changes);
+                Ok(Outcome::Done)
+            }
+        }
+    }
+
+    /// The time of a key that is there ends then. Its value stays, and its version with it.
+    pub(super) fn end_at(&mut self, key: &Key, expires_at: Option<Time>, sums: &mut Sums) {
+        let Some(entry) = self.entries.get_mut(key) else { return };
+        sums.count_out(print(key, entry));
+        let before = std::mem::replace(&mut entry.expires_at, expires_at);
+        sums.count_in(print(key, entry));
+        self.ends.extend(expires_at.map(|at| (at, key.clone())));
+        if let Some(before) = before.filter(|before| Some(*before) != expires_at) {
+            self.ends.remove(&(before, key.clone()));
+        }
+    }
+
+    pub(super) fn put(
+        &mut self,
+        at: Time,
+        key: Key,
+        Content { value, expires_at, flags, by }: Content,
+        sums: &mut Sums,
+        changes: &mut Vec<Change>,
+    ) -> Result<Version, Rejection> {
+        if value.len() > limits::VALUE_BYTES_MAX {
+            return Err(Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 });
+        }
+        let before = self.entries.get(&key).map(|entry| print(&key, entry));
+        if before.is_none() && self.entries.len() >= limits::KEYS_MAX {
+            return Err(Rejection::TooManyKeys { keys_max: limits::KEYS_MAX as u32 });
+        }
+        let is_over = self.entries.get(&key).is_some_and(|entry| entry.is_over(at));
+        // That its time was over is a change of its own, and comes first.
+        let version = if is_over { self.version.next().next() } else { self.version.next() };
+        let entry = Entry { value: value.clone(), version, expires_at, flags, by: by.clone() };
+        let after = print(&key, &entry);
+        // A full state still takes what makes it smaller.
+        let grows = self.entries.get(&key).is_none_or(|entry| value.len() > entry.value.len());
+        if grows && sums.bytes > limits::STATE_BYTES_MAX {
+            return Err(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
+        }
+        if is_over {
+            self.remove(key.clone(), KeyHappened::Expired, None, sums, changes);
+        }
+        self.version = version;
+        sums.count_in(after);
+        if let Some(at) = expires_at {
+            self.ends.insert((at, key.clone()));
+        }
+        if let Some(replaced) = self.entries.insert(key.clone(), entry) {
+            before.into_iter().for_each(|before| sums.count_out(before));
+            if replaced.expires_at != expires_at {
+                self.forget_end(&key, &replaced);
+            }
+        }
+        let happened = KeyHappened::Put { value, expires_at };
+        changes.push(Change::Key(KeyEvent { key, version, happened, by }));
+        Ok(version)
+    }
+
+    fn remove(
+        &mut self,
+        key: Key,
+        happened: KeyHappened,
+        by: Option<Arc<Author>>,
+        sums: &mut Sums,
+        changes: &mut Vec<Change>,
+    ) {
+        let Some(removed) = self.entries.remove(&key) else { return };
+        sums.count_out(print(&key, &removed));
+        self.forget_end(&key, &removed);
+        self.version = self.version.next();
+        changes.push(Change::Key(KeyEvent { key, version: self.version, happened, by }));
+    }
+
+    fn forget_end(&mut self, key: &Key, entry: &Entry) {
+        if let Some(at) = entry.expires_at {
+            self.ends.remove(&(at, key.clone()));
+        }
+    }
+
+    /// Takes out keys whose time is over, the oldest first and not too many at a time.
+    pub(super) fn expire(&mut self, at: Time, sums: &mut Sums, changes: &mut Vec<Change>) {
+        let over = self.ends.iter().take_while(|(end, _)| *end <= at).take(limits::EXPIRED_KEYS_MAX);
+        let over: Vec<Key> = over.map(|(_, key)| key.clone()).collect();
+        for key in over {
+            self.remove(key, KeyHappened::Expired, None, sums, changes);
+        }
+    }
+
+    /// Makes what follows from the entries, which come from a snapshot.
+    pub(super) fn restore(&mut self, sums: &mut Sums) {
+        for (key, entry) in &mut self.entries {
+            entry.by = entry.by.take().map(|by| self.authors.share(Arc::unwrap_or_clone(by)));
+            sums.count_in(print(key, entry));
+            self.ends.extend(entry.expires_at.map(|at| (at, key.clone())));
+        }
+    }
+}
+
+/// What a key is to hold.
+pub(super) struct Content {
+    pub value: Bytes,
+    pub expires_at: Option<Time>,
+    pub flags: u32,
+    pub by: Option<Arc<Author>>,
+}
+
+/// One copy of each author, however many keys it has changed.
+#[derive(Clone, Debug, Default)]
+struct Authors {
+    known: BTreeSet<Arc<Author>>,
+    /// So many were in use at the latest look.
+    used: usize,
+}
+
+impl Authors {
+    fn share(&mut self, author: Author) -> Arc<Author> {
+        if let Some(known) = self.known.get(&author) {
+            return known.clone();
+        }
+        if self.known.len() > 2 * self.used + 16 {
+            self.known.retain(|author| Arc::strong_count(author) > 1);
+            self.used = self.known.len();
+        }
+        let author = Arc::new(author);
+        self.known.insert(author.clone());
+        author
+    }
+}
+
+/// It only saves memory.
+impl PartialEq for Authors {
+    fn eq(&self, _: &Authors) -> bool {
+        true
+    }
+}
+
+/// Members that know no flags and authors come to the same, for a value that has none.
+fn print(key: &Key, entry: &Entry) -> Print {
+    match (entry.flags, &entry.by) {
+        (0, None) => Print::of("key", key, &entry.without_flags()),
+        (_, None) => Print::of("key", key, &entry.without_author()),
+        (_, Some(_)) => Print::of("key", key, entry),
+    }
+}
+
+impl Entry {
+    /// As programs of the first level know it.
+    pub(super) fn without_flags(&self) -> impl Serialize {
+        let Entry { value, version, expires_at, flags: _, by: _ } = self;
+        (value, version, expires_at)
+    }
+
+    /// As programs know it that speak a level before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    pub(super) fn without_author(&self) -> impl Serialize {
+        let Entry { value, version, expires_at, flags, by: _ } = self;
+        (value, version, expires_at, flags)
+    }
+}
+
+impl KeyChange {
+    pub fn put(key: Key, value: Bytes) -> KeyChange {
+        KeyChange { key, condition: Condition::Any, operation: KeyOperation::Put { value, ttl: None } }
+    }
+}

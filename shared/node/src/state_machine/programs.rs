@@ -1,0 +1,71 @@
+//! What the members' programs speak, and the level that they have reached together.
+
+use super::apply::Change;
+use super::sums::{Print, Sums};
+use crate::program::{Level, Program};
+use base::ids::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Programs {
+    level: Level,
+    /// Of members, those that are away included, since [`Level::PROGRAMS`].
+    of: BTreeMap<NodeId, Program>,
+}
+
+impl Programs {
+    /// What every member speaks. It never falls.
+    pub fn level(&self) -> Level {
+        self.level
+    }
+
+    pub fn get(&self, node: NodeId) -> Option<&Program> {
+        self.of.get(&node)
+    }
+
+    pub(super) fn restore(&self, sums: &mut Sums) {
+        if self.level > Level::FIRST {
+            sums.count_in(print_level(self.level));
+        }
+        self.of.iter().for_each(|(node, program)| sums.count_in(print(*node, program)));
+    }
+
+    /// A second copy, or a late one, changes nothing.
+    pub(super) fn raise(&mut self, level: Level, sums: &mut Sums, changes: &mut Vec<Change>) {
+        if level <= self.level {
+            return;
+        }
+        if self.level > Level::FIRST {
+            sums.count_out(print_level(self.level));
+        }
+        sums.count_in(print_level(level));
+        self.level = level;
+        changes.push(Change::LevelRaised(level));
+    }
+
+    /// Snapshots of the first level have no room for it.
+    pub(super) fn set(&mut self, node: NodeId, program: Option<Program>, sums: &mut Sums) {
+        if self.level < Level::PROGRAMS {
+            return;
+        }
+        if let Some(program) = &program {
+            sums.count_in(print(node, program));
+        }
+        let before = match program {
+            Some(program) => self.of.insert(node, program),
+            None => self.of.remove(&node),
+        };
+        if let Some(before) = before {
+            sums.count_out(print(node, &before));
+        }
+    }
+}
+
+fn print_level(level: Level) -> Print {
+    Print::of("level", &(), &level)
+}
+
+fn print(node: NodeId, program: &Program) -> Print {
+    Print::of("program", &node, program)
+}

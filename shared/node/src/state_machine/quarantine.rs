@@ -1,0 +1,91 @@
+//! Members that were outvoted about a count: they get no more tasks until somebody pardons them, or they are removed.
+
+use super::apply::Change;
+use super::command::Rejection;
+use super::sums::{Print, Sums};
+use base::ids::{JobId, NodeId};
+use base::limits;
+use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Quarantined(BTreeMap<NodeId, Quarantine>);
+
+/// Why a member is not trusted with tasks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Quarantine {
+    /// The count that it had wrong.
+    pub job: JobId,
+    pub since: Time,
+}
+
+impl Quarantined {
+    pub fn get(&self, node: NodeId) -> Option<Quarantine> {
+        self.0.get(&node).copied()
+    }
+
+    pub fn contains(&self, node: NodeId) -> bool {
+        self.0.contains_key(&node)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (NodeId, Quarantine)> {
+        self.0.iter().map(|(node, quarantine)| (*node, *quarantine))
+    }
+
+    pub(super) fn restore(&self, sums: &mut Sums) {
+        self.0.iter().for_each(|(node, quarantine)| sums.count_in(print(*node, quarantine)));
+    }
+
+    /// The first reason stays. When there are too many, the one that has been in for longest gets out.
+    pub(super) fn put(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        job: JobId,
+        sums: &mut Sums,
+        changes: &mut Vec<Change>,
+    ) {
+        if self.contains(node) {
+            return;
+        }
+        if self.0.len() >= limits::QUARANTINED_MAX
+            && let Some((oldest, _)) = self.iter().min_by_key(|(node, quarantine)| (quarantine.since, *node))
+        {
+            self.release(oldest, sums, changes);
+        }
+        let quarantine = Quarantine { job, since: at };
+        sums.count_in(print(node, &quarantine));
+        self.0.insert(node, quarantine);
+        changes.push(Change::Quarantined(node));
+    }
+
+    /// Asked for by member `by`, who must not be in the same position.
+    pub(super) fn pardon(
+        &mut self,
+        by: NodeId,
+        node: NodeId,
+        sums: &mut Sums,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        if !self.contains(node) {
+            return Err(Rejection::NotQuarantined(node));
+        }
+        if self.contains(by) {
+            return Err(Rejection::OwnPardon);
+        }
+        self.release(node, sums, changes);
+        Ok(())
+    }
+
+    pub(super) fn release(&mut self, node: NodeId, sums: &mut Sums, changes: &mut Vec<Change>) {
+        if let Some(quarantine) = self.0.remove(&node) {
+            sums.count_out(print(node, &quarantine));
+            changes.push(Change::Pardoned(node));
+        }
+    }
+}
+
+fn print(node: NodeId, quarantine: &Quarantine) -> Print {
+    Print::of("quarantine", &node, quarantine)
+}

@@ -1,0 +1,331 @@
+//! The replicated state itself.
+
+use super::fields::Fields;
+use super::key::Version;
+use super::keys::Keys;
+use super::kind::JobKind;
+use super::policies::Policies;
+use super::programs::Programs;
+use super::quarantine::Quarantined;
+use super::sessions::Sessions;
+use super::sums::Print;
+use crate::block::BlockRef;
+use base::ids::{DocumentId, JobId, Kind, NodeId};
+use base::limits;
+use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use words::{Mode, Summary, TableReader, Totals};
+
+/// Everything a snapshot holds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct State {
+    pub documents: BTreeMap<DocumentId, Document>,
+    /// When documents went that are gone for less than [`base::limits::REMOVED_DOCUMENT_AGE_MAX`]: a late copy of the
+    /// command that made one must not bring it back, without its bytes.
+    pub removed: BTreeMap<DocumentId, Time>,
+    pub jobs: BTreeMap<JobId, Job>,
+    pub members: BTreeMap<NodeId, MemberRecord>,
+    /// Members that counted wrong.
+    pub quarantined: Quarantined,
+    pub keys: Keys,
+    pub sessions: Sessions,
+    /// The latest stamp that was applied.
+    pub now: Time,
+    pub programs: Programs,
+    pub fields: Fields,
+    pub policies: Policies,
+}
+
+impl State {
+    /// Nobody has stored anything: no text, no result, no key.
+    pub fn is_unused(&self) -> bool {
+        let State { documents, removed, jobs, keys, .. } = self;
+        documents.is_empty() && removed.is_empty() && jobs.is_empty() && keys.version() == Version::default()
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Document {
+    pub id: DocumentId,
+    pub name: String,
+    pub bytes: u64,
+    /// The text, in order.
+    pub blocks: Vec<BlockRef>,
+    pub added_at: Time,
+    pub expires_at: Option<Time>,
+    /// `None`: it came as it is, or before [`Level::PROGRAMS`](crate::program::Level::PROGRAMS).
+    pub origin: Option<Origin>,
+    /// Who added it. `None`: before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    pub by: Option<Author>,
+}
+
+impl Document {
+    pub(super) fn new(
+        at: Time,
+        id: DocumentId,
+        name: String,
+        blocks: Vec<BlockRef>,
+        retention: Retention,
+        origin: Option<Origin>,
+        by: Option<Author>,
+    ) -> Document {
+        let expires_at = match retention {
+            Retention::Keep => None,
+            Retention::Transient => Some(at + limits::TRANSIENT_DOCUMENT_AGE_MAX),
+        };
+        let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
+        Document { id, name, bytes, blocks, added_at: at, expires_at, origin, by }
+    }
+
+    /// As programs of the first level know it.
+    pub(super) fn without_origin(&self) -> impl Serialize {
+        let Document { id, name, bytes, blocks, added_at, expires_at, origin: _, by: _ } = self;
+        (id, name, bytes, blocks, added_at, expires_at)
+    }
+
+    /// As programs know it that speak a level before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    pub(super) fn without_author(&self) -> impl Serialize {
+        let Document { id, name, bytes, blocks, added_at, expires_at, origin, by: _ } = self;
+        (id, name, bytes, blocks, added_at, expires_at, origin)
+    }
+
+    /// Members that know no origins and authors come to the same, for a document that has none.
+    pub(super) fn print(&self) -> Print {
+        match (&self.origin, &self.by) {
+            (None, None) => Print::of("document", &self.id, &self.without_origin()),
+            (Some(_), None) => Print::of("document", &self.id, &self.without_author()),
+            (_, Some(_)) => Print::of("document", &self.id, self),
+        }
+    }
+}
+
+/// Who has brought something into the log: a member, or a client of one.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct Author {
+    pub id: NodeId,
+    /// As it was called then.
+    pub name: String,
+}
+
+/// The file that a text was read from.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Origin {
+    /// In words: "Word document".
+    pub kind: String,
+    /// Of a plain text beyond ASCII.
+    pub encoding: Option<String>,
+    /// The encoding was not said anywhere.
+    pub is_guess: bool,
+    /// Version of the reader: a later one may see more in the same file.
+    pub reader: u16,
+    /// Words as word processors count them: what stands between white space. None before all of the text is there.
+    pub words_by_space: Option<u64>,
+}
+
+impl Origin {
+    pub(super) fn is_too_long(&self) -> bool {
+        self.kind.len() + self.encoding.as_ref().map_or(0, String::len) > limits::ORIGIN_BYTES_MAX
+    }
+}
+
+/// How long a document stays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Retention {
+    Keep,
+    /// Until [`base::limits::TRANSIENT_DOCUMENT_AGE_MAX`] after it was added.
+    Transient,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Job {
+    pub id: JobId,
+    pub documents: Vec<DocumentId>,
+    pub options: JobOptions,
+    pub submitted_at: Time,
+    pub state: JobState,
+    pub kind: JobKind,
+    /// Who asked for it. `None`: before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    pub by: Option<Author>,
+}
+
+impl Job {
+    /// Whether it counts pieces of texts that may be longer than a word.
+    pub fn shows_passages(&self) -> bool {
+        self.kind.sequence().is_some() || self.options.mode.needs_spaces()
+    }
+
+    /// Of each of its documents, when it is done.
+    pub fn totals(&self) -> impl Iterator<Item = (DocumentId, &Totals)> {
+        let totals = match (&self.state, self.documents.as_slice()) {
+            (JobState::Done(result), [_]) => std::slice::from_ref(&result.summary.totals),
+            (JobState::Done(result), _) => result.documents.as_slice(),
+            _ => &[],
+        };
+        self.documents.iter().copied().zip(totals)
+    }
+
+    /// As programs know it that speak a level before [`Level::SEQUENCES`](crate::program::Level::SEQUENCES).
+    pub(super) fn without_kind(&self) -> impl Serialize {
+        let Job { id, documents, options, submitted_at, state, kind: _, by: _ } = self;
+        (id, documents, options, submitted_at, state)
+    }
+
+    /// As programs know it that speak a level before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    pub(super) fn without_author(&self) -> impl Serialize {
+        let Job { id, documents, options, submitted_at, state, kind, by: _ } = self;
+        (id, documents, options, submitted_at, state, kind)
+    }
+
+    /// Members that know no kinds and authors come to the same, for a job that counts words and has none.
+    pub(super) fn print(&self) -> Print {
+        match (self.kind, &self.by) {
+            (JobKind::Words, None) => Print::of("job", &self.id, &self.without_kind()),
+            (_, None) => Print::of("job", &self.id, &self.without_author()),
+            (_, Some(_)) => Print::of("job", &self.id, self),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobOptions {
+    pub mode: Mode,
+    /// Words in the summary's `top`, at most [`base::limits::SUMMARY_TOP_MAX`].
+    pub top: u32,
+    /// Members that run each task and must agree, at most [`base::limits::VERIFY_MAX`]; 1 is no verification.
+    pub verify: u8,
+}
+
+impl JobOptions {
+    /// Members that run each task, where it is more than one.
+    pub fn verified(&self) -> Option<u8> {
+        (self.verify > 1).then_some(self.verify)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum JobState {
+    Running,
+    Done(Box<JobResult>),
+    Cancelled {
+        at: Time,
+    },
+    Failed {
+        at: Time,
+        reason: String,
+    },
+    /// It was done, and its result is deleted. Since [`Level::RETENTION`](crate::program::Level::RETENTION).
+    Deleted(DeletedResult),
+}
+
+/// The totals of a deleted result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeletedResult {
+    pub at: Time,
+    pub why: Deletion,
+    pub totals: Totals,
+    pub micros: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Deletion {
+    /// A client deleted this text, which was counted.
+    WithText(DocumentId),
+    /// Members needed the space.
+    ForSpace,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct JobResult {
+    pub summary: Summary,
+    /// What each document has of it, in a job of several.
+    pub documents: Vec<Totals>,
+    /// The complete table as an encoded stream (`words::Table`), cut into blocks anywhere. One in several ranges has no end:
+    /// its totals are in the summary.
+    pub table: Vec<BlockRef>,
+    /// Where it can be read without what comes before, in order.
+    pub ranges: Vec<TableRange>,
+    pub workers: Vec<WorkerShare>,
+    /// From the job's submission to its last task, as its leader saw it.
+    pub micros: u64,
+}
+
+/// Words that stand together in blocks of their own.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TableRange {
+    /// No word of it comes before this.
+    pub from: Vec<u8>,
+    pub blocks: u32,
+}
+
+/// A range with where it begins, in bytes from the beginning of the table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TablePart<'a> {
+    pub from: &'a [u8],
+    pub offset: u64,
+    pub blocks: &'a [BlockRef],
+}
+
+impl TablePart<'_> {
+    /// Reads its blocks, from the first on, and nothing but these.
+    pub fn reader(&self) -> TableReader {
+        if self.offset == 0 { TableReader::new() } else { TableReader::resume_at(self.offset) }
+    }
+}
+
+impl JobResult {
+    /// Puts the next range of words behind those that are there. `top`: words that every summary was asked for.
+    pub fn append(
+        &mut self,
+        from: Vec<u8>,
+        summary: Summary,
+        documents: Vec<Totals>,
+        table: Vec<BlockRef>,
+        top: u32,
+    ) {
+        let offset = self.table.iter().map(|block| u64::from(block.bytes)).sum();
+        self.summary.append(summary, offset, top as usize);
+        self.documents.resize_with(documents.len(), Totals::default);
+        self.documents.iter_mut().zip(documents).for_each(|(sum, more)| *sum += more);
+        self.ranges.push(TableRange { from, blocks: table.len() as u32 });
+        self.table.extend(table);
+    }
+
+    /// The table range by range.
+    pub fn parts(&self) -> impl Iterator<Item = TablePart<'_>> {
+        let (mut rest, mut offset) = (self.table.as_slice(), 0);
+        self.ranges.iter().map(move |range| {
+            let (blocks, after) = rest.split_at((range.blocks as usize).min(rest.len()));
+            let part = TablePart { from: &range.from, offset, blocks };
+            offset += blocks.iter().map(|block| u64::from(block.bytes)).sum::<u64>();
+            rest = after;
+            part
+        })
+    }
+
+    /// Those that can hold `word` or a later one, and what lies at `offset` in the table or behind it.
+    pub fn parts_from(&self, word: &[u8], offset: u64) -> impl Iterator<Item = TablePart<'_>> {
+        let is_needless = |next: &TablePart<'_>| next.from <= word || next.offset <= offset;
+        self.parts().skip(self.parts().skip(1).take_while(is_needless).count())
+    }
+}
+
+/// What one member did for a job.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkerShare {
+    pub node: NodeId,
+    pub name: String,
+    pub kind: Kind,
+    pub bytes: u64,
+    pub tasks: u32,
+}
+
+/// What the cluster remembers of a member.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MemberRecord {
+    pub name: String,
+    pub kind: Kind,
+    pub http: Option<String>,
+    pub domain: u64,
+}

@@ -1,0 +1,87 @@
+use super::*;
+use crate::program::{Level, Program};
+use base::codec::{DecodeError, encode};
+
+const NODE: NodeId = NodeId::from_bytes([3; 10]);
+
+#[test]
+fn the_level_never_falls() {
+    let mut machine = StateMachine::default();
+    run(&mut machine, vec![RaiseLevel { level: Level::PROGRAMS }, RaiseLevel { level: Level::FIRST }]);
+    assert_eq!(machine.state().programs.level(), Level::PROGRAMS);
+    let mut changes = Vec::new();
+    let again = Stamped { at: Time::ZERO, by: ME, command: RaiseLevel { level: Level::PROGRAMS } };
+    machine.apply(again, &mut changes);
+    assert_eq!(changes, []);
+}
+
+#[test]
+fn a_snapshot_has_the_version_of_its_level() {
+    let mut machine = StateMachine::default();
+    run(&mut machine, vec![add(1, Retention::Keep), SetProgram { node: NODE, program: Program::this() }]);
+    assert_eq!(machine.snapshot()[0], 5);
+    assert_eq!(StateMachine::restore(&machine.snapshot()).as_ref(), Ok(&machine));
+
+    let set = SetProgram { node: NODE, program: Program::this() };
+    run(&mut machine, vec![RaiseLevel { level: Level::PROGRAMS }, set]);
+    assert_eq!(machine.snapshot()[0], 6);
+    let restored = StateMachine::restore(&machine.snapshot()).unwrap();
+    assert_eq!((&restored, restored.digest()), (&machine, machine.digest()));
+
+    run(&mut machine, vec![ForgetMember { node: NODE }]);
+    assert_eq!(machine.state().programs.get(NODE), None);
+}
+
+#[test]
+fn what_a_job_counts_is_known_from_its_level_on() {
+    let three = JobKind::of_sequence(3).unwrap();
+    let SubmitJob { documents, options, .. } = submit(1, &[1]) else { unreachable!() };
+    let mut machine = StateMachine::default();
+    run(&mut machine, vec![add(1, Retention::Keep), RaiseLevel { level: Level::PROGRAMS }, submit(1, &[1])]);
+    assert_eq!(machine.snapshot()[0], 6);
+    assert_eq!(StateMachine::restore(&machine.snapshot()).as_ref(), Ok(&machine));
+
+    let command = three.submit(job(2), documents.clone(), options);
+    assert_eq!(command.level(), Level::SEQUENCES);
+    run(&mut machine, vec![RaiseLevel { level: Level::SEQUENCES }, command.clone()]);
+    let kinds: Vec<JobKind> = machine.state().jobs.values().map(|job| job.kind).collect();
+    assert_eq!((machine.snapshot()[0], kinds), (7, vec![JobKind::Words, three]));
+    let restored = StateMachine::restore(&machine.snapshot()).unwrap();
+    assert_eq!((&restored, restored.digest()), (&machine, machine.digest()));
+
+    assert_eq!(run(&mut machine, vec![command]), Outcome::Done);
+    let other = JobKind::Words.submit(job(2), documents, options);
+    assert_eq!(run(&mut machine, vec![other]), Outcome::Rejected(Rejection::OtherRequest));
+}
+
+#[test]
+fn where_a_text_comes_from_is_known_and_kept() {
+    let AddDocument { id, name, blocks, retention } = add(1, Retention::Keep) else { unreachable!() };
+    let (kind, encoding) = ("plain text".to_owned(), Some("windows-1251".to_owned()));
+    let origin = Origin { kind, encoding, is_guess: true, reader: 1, words_by_space: Some(5) };
+    let text = |origin: &Origin| AddText {
+        id,
+        name: name.clone(),
+        blocks: blocks.clone(),
+        retention,
+        origin: origin.clone(),
+    };
+    let mut machine = StateMachine::default();
+    run(&mut machine, vec![RaiseLevel { level: Level::PROGRAMS }]);
+    let endless = Origin { kind: "x".repeat(limits::ORIGIN_BYTES_MAX + 1), ..origin.clone() };
+    assert!(matches!(run(&mut machine, vec![text(&endless)]), Outcome::Rejected(Rejection::Invalid(_))));
+    assert_eq!(run(&mut machine, vec![text(&origin)]), Outcome::Done);
+    assert_eq!(machine.state().documents[&id].origin, Some(origin));
+    let restored = StateMachine::restore(&machine.snapshot()).unwrap();
+    assert_eq!((&restored, restored.digest()), (&machine, machine.digest()));
+}
+
+#[test]
+fn a_command_has_the_version_that_it_needs_and_no_other() {
+    let stamped = |command| Stamped { at: Time::ZERO, by: ME, command };
+    let (old, new) = (stamped(Expire), stamped(RaiseLevel { level: Level::PROGRAMS }));
+    assert_eq!((old.encode()[0], new.encode()[0]), (5, 6));
+    assert_eq!(Stamped::decode(&new.encode()), Ok(new.clone()));
+    assert_eq!(Stamped::decode(&encode(5, &new)), Err(DecodeError::Malformed));
+    assert_eq!(Stamped::decode(&encode(9, &new)), Err(DecodeError::Version { ours: 8, theirs: 9 }));
+}

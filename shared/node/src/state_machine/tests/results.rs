@@ -1,0 +1,117 @@
+//! How long results stay, and what is left of them.
+
+use super::*;
+use crate::program::Level;
+use words::{Summary, Totals};
+
+const TOTALS: Totals = Totals { total: 7, unique: 3, bytes: 40, lines: 2 };
+
+fn finish(n: u8) -> Command {
+    let summary = Summary { totals: TOTALS, ..Summary::default() };
+    let table = vec![BlockRef { hash: Hash::of(&[n, n]), bytes: 9 }];
+    FinishJob {
+        id: job(n),
+        result: Box::new(JobResult { summary, table, micros: 5, ..JobResult::default() }),
+    }
+}
+
+/// Text 1 is counted by itself and with text 2, and text 2 by itself.
+fn counted(level: Level) -> StateMachine {
+    let mut machine = StateMachine::default();
+    run(
+        &mut machine,
+        vec![
+            RaiseLevel { level },
+            add(1, Retention::Transient),
+            add(2, Retention::Keep),
+            submit(1, &[1]),
+            submit(2, &[2]),
+            submit(3, &[2, 1]),
+            finish(1),
+            finish(2),
+            finish(3),
+        ],
+    );
+    machine
+}
+
+fn why(machine: &StateMachine, n: u8) -> Option<Deletion> {
+    match &machine.state().jobs[&job(n)].state {
+        JobState::Deleted(DeletedResult { why, totals, micros: 5, .. }) if *totals == TOTALS => Some(*why),
+        JobState::Done(_) => None,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn apply(machine: &mut StateMachine, command: Command) -> Vec<Change> {
+    let mut changes = Vec::new();
+    let stamped = Stamped { at: machine.state().now, by: ME, command };
+    assert_eq!(machine.apply(stamped, &mut changes), Outcome::Done);
+    changes
+}
+
+#[test]
+fn results_go_with_any_of_their_texts_and_leave_their_sums() {
+    let mut machine = counted(Level::RETENTION);
+    let changes = apply(&mut machine, DeleteDocument { id: document(1) });
+    let deleted = |n| Change::ResultDeleted(job(n));
+    assert_eq!(changes, [Change::DocumentRemoved(document(1)), deleted(1), deleted(3)]);
+    let with_text = Some(Deletion::WithText(document(1)));
+    assert_eq!([1, 2, 3].map(|n| why(&machine, n)), [with_text, None, with_text]);
+    let restored = StateMachine::restore(&machine.snapshot()).unwrap();
+    assert_eq!((&restored, restored.digest()), (&machine, machine.digest()));
+}
+
+#[test]
+fn members_of_earlier_levels_keep_results_without_their_texts() {
+    let mut machine = counted(Level::SEQUENCES);
+    assert_eq!(
+        apply(&mut machine, DeleteDocument { id: document(1) }),
+        [Change::DocumentRemoved(document(1))]
+    );
+    assert_eq!([1, 2, 3].map(|n| why(&machine, n)), [None; 3]);
+    for command in [DeleteResults { jobs: vec![job(1)] }, ForgetJob { id: job(1) }] {
+        let before = machine.state().jobs.clone();
+        assert!(matches!(run(&mut machine, vec![command]), Outcome::Rejected(Rejection::Invalid(_))));
+        assert_eq!(machine.state().jobs, before);
+    }
+}
+
+#[test]
+fn a_text_whose_time_is_over_leaves_its_results() {
+    let mut machine = counted(Level::RETENTION);
+    let at = machine.state().now + limits::TRANSIENT_DOCUMENT_AGE_MAX;
+    let mut changes = Vec::new();
+    machine.apply(Stamped { at, by: ME, command: Expire }, &mut changes);
+    assert_eq!(changes, [Change::DocumentRemoved(document(1))]);
+    assert_eq!([1, 3].map(|n| why(&machine, n)), [None; 2]);
+}
+
+#[test]
+fn a_result_that_made_way_is_counted_again_for_whoever_asks_again() {
+    let mut machine = counted(Level::RETENTION);
+    let jobs = vec![job(1), job(9), job(3)];
+    let changes = apply(&mut machine, DeleteResults { jobs: jobs.clone() });
+    assert_eq!(changes, [Change::ResultDeleted(job(1)), Change::ResultDeleted(job(3))]);
+    assert_eq!(why(&machine, 1), Some(Deletion::ForSpace));
+    assert_eq!(apply(&mut machine, DeleteResults { jobs }), [], "a second copy");
+    assert_eq!(run(&mut machine, vec![submit(1, &[2])]), Outcome::Rejected(Rejection::OtherRequest));
+    assert_eq!(apply(&mut machine, submit(1, &[1])), [Change::JobSubmitted(job(1))]);
+    assert_eq!(machine.state().jobs[&job(1)].state, JobState::Running);
+    run(&mut machine, vec![finish(1)]);
+    assert_eq!(why(&machine, 1), None);
+    assert_eq!(StateMachine::restore(&machine.snapshot()).unwrap().digest(), machine.digest());
+}
+
+#[test]
+fn a_job_that_has_ended_can_be_forgotten() {
+    let mut machine = counted(Level::RETENTION);
+    run(&mut machine, vec![submit(4, &[1])]);
+    let forget = |n| ForgetJob { id: job(n) };
+    assert_eq!(run(&mut machine, vec![forget(4)]), Outcome::Rejected(Rejection::JobRunning(job(4))));
+    assert_eq!(apply(&mut machine, forget(1)), [Change::JobForgotten(job(1))]);
+    assert_eq!(run(&mut machine, vec![forget(1)]), Outcome::Rejected(Rejection::NoJob(job(1))));
+    assert_eq!(run(&mut machine, vec![CancelJob { id: job(4) }, forget(4)]), Outcome::Done);
+    assert_eq!(machine.state().jobs.keys().copied().collect::<Vec<_>>(), [job(2), job(3)]);
+    assert_eq!(StateMachine::restore(&machine.snapshot()).unwrap().digest(), machine.digest());
+}

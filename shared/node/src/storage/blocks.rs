@@ -1,0 +1,390 @@
+//! Blocks: chunks of texts, partials of tasks, pieces of tables.
+//!
+//! One file has their bytes, each block in one piece, and an index says where. What no row names is free.
+//! So a write has two syncs, first the bytes, then the rows, and whatever the power takes between them was never there.
+//!
+//! After an error in the index, and at each opening, its file is replaced by a new one, with the rows that are known to be durable. What
+//! a failed sync was to write is written again: a system may show it, and the disk not have it.
+
+use super::earlier;
+use super::index::{Index, PLACES};
+use super::space::Space;
+use super::{CopyOnWrite, IndexFile, READ_BYTES, ReadBuffer, StorageError, guarded};
+use crate::block::{BlockError, BlockName};
+use base::ids::Hash;
+use base::limits;
+use bytes::Bytes;
+use redb::{Database, ReadableTable as _, StorageBackend};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use twox_hash::xxhash3_128;
+
+pub(super) const NAME_BYTES: usize = 33;
+
+pub(super) type NameKey = [u8; NAME_BYTES];
+
+/// A node's blocks. Natively any number of threads read while one writes.
+#[derive(Debug)]
+pub struct BlockStore {
+    /// Held by who changes index and contents, until both say the same.
+    index: Mutex<Index>,
+    file: Box<dyn StorageBackend>,
+    contents: Mutex<Contents>,
+    /// One for each that was ever needed at a time.
+    buffers: Mutex<Vec<Box<ReadBuffer>>>,
+}
+
+#[derive(Debug, Default)]
+struct Contents {
+    held: BTreeMap<BlockName, Arc<Place>>,
+    /// Of blocks that are gone. Whoever reads one still has its place: only then is it free.
+    left: Vec<Arc<Place>>,
+    space: Space,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Place {
+    start: u64,
+    length: u64,
+    checksum: u128,
+}
+
+type Written = BTreeMap<BlockName, Arc<Place>>;
+
+impl BlockStore {
+    /// Opens the store and lists what is in it, with lengths. `file` has the bytes.
+    pub fn open(
+        index: impl IndexFile + 'static,
+        file: impl StorageBackend,
+    ) -> Result<(BlockStore, BTreeMap<BlockName, u64>), StorageError> {
+        guarded(|| {
+            let index = Index::new(index);
+            let former = index.read()?;
+            let contents = Contents::read(&former, &file)?;
+            file.set_len(contents.space.end())?;
+            let store = BlockStore {
+                index: Mutex::new(index),
+                file: Box::new(file),
+                contents: Mutex::new(contents),
+                buffers: Mutex::default(),
+            };
+            earlier::blocks(&former, |name, bytes| {
+                let written = store.write_missing(&[(name, bytes)])?;
+                store.contents().held.extend(written);
+                Ok(())
+            })?;
+            drop(former);
+            let rewritten = store.restore(&mut lock(&store.index));
+            match rewritten {
+                // Blocks can be read. The next change tries again.
+                Ok(()) | Err(StorageError::Full) => {}
+                Err(error) => return Err(error),
+            }
+            let inventory = store.contents().held.iter().map(|(name, place)| (*name, place.length)).collect();
+            Ok((store, inventory))
+        })
+    }
+
+    /// One that ends with its process.
+    pub fn in_memory() -> Result<BlockStore, StorageError> {
+        Ok(BlockStore::open(CopyOnWrite::default(), CopyOnWrite::default())?.0)
+    }
+
+    /// Makes one block durable.
+    pub fn put(&self, name: BlockName, bytes: &[u8]) -> Result<(), BlockError> {
+        self.put_all([(name, bytes)])
+    }
+
+    /// Makes several blocks durable together, all of them or none. Bytes that are there already, and whole, cost no
+    /// write; others under the same name are replaced. After an error the store can be used as before.
+    ///
+    /// Fails with [`BlockError::Damaged`] when bytes do not have the hash that names them.
+    pub fn put_all<'a>(
+        &self,
+        blocks: impl IntoIterator<Item = (BlockName, &'a [u8])>,
+    ) -> Result<(), BlockError> {
+        let blocks: Vec<_> = blocks.into_iter().collect();
+        if !blocks.iter().all(|(name, bytes)| name.is_of(Hash::of(bytes))) {
+            return Err(BlockError::Damaged);
+        }
+        let mut index = lock(&self.index);
+        Ok(guarded(|| self.write_all(&mut index, &blocks))?)
+    }
+
+    fn write_all(&self, index: &mut Index, blocks: &[(BlockName, &[u8])]) -> Result<(), StorageError> {
+        self.restore(index)?;
+        let written = self.write_missing(blocks)?;
+        if written.is_empty() {
+            return Ok(());
+        }
+        let noted = index.change(|table| {
+            for (name, place) in &written {
+                table.insert(&key_of(*name), place.row())?;
+            }
+            Ok(())
+        });
+        let mut contents = self.contents();
+        match noted {
+            Ok(()) => {
+                for (name, place) in written {
+                    let replaced = contents.held.insert(name, place);
+                    contents.left.extend(replaced);
+                }
+            }
+            // The failed index may name these places. They are used again only after it was rewritten.
+            Err(_) => contents.left.extend(written.into_values()),
+        }
+        noted
+    }
+
+    /// Rewrites an index that has failed, before anything is changed.
+    fn restore(&self, index: &mut Index) -> Result<(), StorageError> {
+        if !index.has_failed() {
+            return Ok(());
+        }
+        let held = self.contents().held.clone();
+        index.rewrite(&held)
+    }
+
+    /// Makes the bytes of blocks durable that are not here yet, and returns where they are.
+    fn write_missing(&self, blocks: &[(BlockName, &[u8])]) -> Result<Written, StorageError> {
+        let mut written = Written::new();
+        let result = self.write_bytes(blocks, &mut written);
+        if result.is_err() {
+            self.contents().left.extend(std::mem::take(&mut written).into_values());
+            // On a full disk others need the room. What cannot be cut off now is used or cut off later.
+            let _stays_longer = self.give_room_back();
+        }
+        result.map(|()| written)
+    }
+
+    fn write_bytes(&self, blocks: &[(BlockName, &[u8])], written: &mut Written) -> Result<(), StorageError> {
+        for &(name, bytes) in blocks {
+            let (length, checksum) = (bytes.len() as u64, checksum(name, bytes));
+            let is_same = |place: &Arc<Place>| place.length == length && place.checksum == checksum;
+            let is_there = match written.get(&name) {
+                Some(place) => is_same(place),
+                None => self.place_of(name).filter(is_same).is_some_and(|place| {
+                    // Where it cannot even be read, it is written elsewhere.
+                    self.read(name, &place, |_| ()).unwrap_or(false)
+                }),
+            };
+            if is_there {
+                continue;
+            }
+            let (start, end) = {
+                let mut contents = self.contents();
+                contents.reclaim();
+                (contents.space.take(length), contents.space.end())
+            };
+            let replaced = written.insert(name, Arc::new(Place { start, length, checksum }));
+            self.contents().left.extend(replaced);
+            if end > self.file.len()? {
+                self.file.set_len(end)?;
+            }
+            self.file.write(start, bytes)?;
+        }
+        if written.is_empty() { Ok(()) } else { Ok(self.file.sync_data()?) }
+    }
+
+    /// Cuts off what is free at the end of the file.
+    fn give_room_back(&self) -> Result<(), StorageError> {
+        let mut contents = self.contents();
+        let end_before = contents.space.end();
+        contents.reclaim();
+        match contents.space.end() {
+            end if end < end_before => Ok(self.file.set_len(end)?),
+            _ => Ok(()),
+        }
+    }
+
+    /// Up to `bytes_max` bytes from `offset` on, and the length of the whole block.
+    ///
+    /// The whole block is verified before any of it is given out. A damaged one is removed, so that it can be fetched again.
+    pub fn get(&self, name: BlockName, offset: u64, bytes_max: u32) -> Result<(Bytes, u64), BlockError> {
+        let mut bytes = Vec::new();
+        self.stream(name, |piece, total| {
+            bytes.reserve_exact(total.min(limits::PARTIAL_BYTES_MAX).saturating_sub(bytes.len()));
+            bytes.extend_from_slice(piece);
+        })?;
+        let total = bytes.len() as u64;
+        let start = offset.min(total);
+        let end = start.saturating_add(u64::from(bytes_max)).min(total);
+        Ok((Bytes::from(bytes).slice(start as usize..end as usize), total))
+    }
+
+    /// Gives the whole block to `take`, piece by piece, with the length of all. Only at the end is it known whether it was whole:
+    /// on an error, whatever came of the pieces has to be forgotten. A damaged block is removed, as by [`BlockStore::get`].
+    pub fn stream(&self, name: BlockName, mut take: impl FnMut(&[u8], usize)) -> Result<(), BlockError> {
+        let place = self.place_of(name).ok_or(BlockError::Missing)?;
+        if self.read(name, &place, |piece| take(piece, place.length as usize))? {
+            return Ok(());
+        }
+        let mut index = lock(&self.index);
+        // Another may have found out before, and a good copy have come since.
+        if self.place_of(name).is_some_and(|now| Arc::ptr_eq(&now, &place)) {
+            // Where that fails too, whoever keeps account of what is here does not count on it any more.
+            let _still_there = guarded(|| self.remove_all(&mut index, &[name]));
+        }
+        Err(BlockError::Damaged)
+    }
+
+    /// Up to `bytes_max` bytes from `offset` on, for who can tell by themselves whether they are whole: nothing else of
+    /// the block is read.
+    pub fn get_part(&self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, BlockError> {
+        let place = self.place_of(name).ok_or(BlockError::Missing)?;
+        let mut part = vec![0; place.length.saturating_sub(offset).min(bytes_max as u64) as usize];
+        if !part.is_empty() {
+            self.file.read(place.start + offset, &mut part).map_err(StorageError::from)?;
+        }
+        Ok(part.into())
+    }
+
+    /// Removes blocks. Names that are not there do no harm.
+    pub fn delete(&self, names: impl IntoIterator<Item = BlockName>) -> Result<(), BlockError> {
+        let names: Vec<_> = names.into_iter().collect();
+        let mut index = lock(&self.index);
+        Ok(guarded(|| self.remove_all(&mut index, &names))?)
+    }
+
+    fn remove_all(&self, index: &mut Index, names: &[BlockName]) -> Result<(), StorageError> {
+        self.restore(index)?;
+        index.change(|table| {
+            for name in names {
+                table.remove(&key_of(*name))?;
+            }
+            Ok(())
+        })?;
+        {
+            let mut contents = self.contents();
+            for name in names {
+                let removed = contents.held.remove(name);
+                contents.left.extend(removed);
+            }
+        }
+        self.give_room_back()
+    }
+
+    /// False when the bytes are not those that were written.
+    fn read(&self, name: BlockName, place: &Place, take: impl FnMut(&[u8])) -> Result<bool, StorageError> {
+        let mut buffer = lock(&self.buffers).pop().unwrap_or_else(ReadBuffer::new);
+        let is_whole = place.read(name, &*self.file, &mut buffer, take);
+        lock(&self.buffers).push(buffer);
+        Ok(is_whole?)
+    }
+
+    fn place_of(&self, name: BlockName) -> Option<Arc<Place>> {
+        self.contents().held.get(&name).cloned()
+    }
+
+    fn contents(&self) -> MutexGuard<'_, Contents> {
+        lock(&self.contents)
+    }
+}
+
+impl Place {
+    /// See [`BlockStore::read`].
+    fn read(
+        &self,
+        name: BlockName,
+        file: &dyn StorageBackend,
+        buffer: &mut ReadBuffer,
+        mut take: impl FnMut(&[u8]),
+    ) -> io::Result<bool> {
+        let mut hasher = xxhash3_128::Hasher::new();
+        for at in (0..self.length).step_by(READ_BYTES) {
+            let piece = &mut buffer[..(self.length - at).min(READ_BYTES as u64) as usize];
+            file.read(self.start + at, piece)?;
+            hasher.write(piece);
+            take(piece);
+        }
+        hasher.write(&key_of(name));
+        Ok(hasher.finish_128() == self.checksum)
+    }
+
+    fn end(&self) -> u64 {
+        self.start.saturating_add(self.length)
+    }
+
+    pub fn row(&self) -> (u64, u64, u128) {
+        (self.start, self.length, self.checksum)
+    }
+}
+
+impl Contents {
+    /// A row that cannot be right is dropped: what it named is as good as lost, and other members have copies.
+    fn read(index: &Database, file: &dyn StorageBackend) -> Result<Contents, StorageError> {
+        let transaction = index.begin_write()?;
+        let mut contents = Contents::default();
+        let mut rows: Vec<(BlockName, Place)> = Vec::new();
+        let file_bytes = file.len()?;
+        for row in transaction.open_table(PLACES)?.iter()? {
+            let (key, place) = row?;
+            let (start, length, checksum) = place.value();
+            let place = Place { start, length, checksum };
+            let is_possible = place.end() <= file_bytes && length <= limits::PARTIAL_BYTES_MAX as u64;
+            rows.extend(name_of(key.value()).filter(|_| is_possible).map(|name| (name, place)));
+        }
+        transaction.abort()?;
+        rows.sort_unstable_by_key(|(_, place)| place.start);
+        // Of rows that name the same bytes, at most one is right.
+        let (mut is_doubtful, mut last) = (vec![false; rows.len()], 0);
+        for at in 1..rows.len() {
+            if rows[at].1.start < rows[last].1.end() {
+                (is_doubtful[last], is_doubtful[at]) = (true, true);
+            }
+            if rows[at].1.end() > rows[last].1.end() {
+                last = at;
+            }
+        }
+        let mut buffer = ReadBuffer::new();
+        for ((name, place), is_doubtful) in rows.into_iter().zip(is_doubtful) {
+            let is_right = !is_doubtful || place.read(name, file, &mut buffer, |_| ()).unwrap_or(false);
+            if is_right && contents.space.claim(place.start, place.length) {
+                contents.held.insert(name, Arc::new(place));
+            }
+        }
+        Ok(contents)
+    }
+
+    fn reclaim(&mut self) {
+        for place in self.left.extract_if(.., |place| Arc::strong_count(place) == 1) {
+            self.space.give_back(place.start, place.length);
+        }
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The name is part of it, so that a row whose name rots finds nothing.
+fn checksum(name: BlockName, bytes: &[u8]) -> u128 {
+    let mut hasher = xxhash3_128::Hasher::new();
+    hasher.write(bytes);
+    hasher.write(&key_of(name));
+    hasher.finish_128()
+}
+
+pub(super) fn key_of(name: BlockName) -> NameKey {
+    let (kind, hash) = match name {
+        BlockName::Content(hash) => (0, hash),
+        BlockName::Partial(hash) => (3, hash),
+        BlockName::Receipt(hash) => (4, hash),
+    };
+    let mut key = [kind; NAME_BYTES];
+    key[1..].copy_from_slice(hash.as_bytes());
+    key
+}
+
+pub(super) fn name_of(key: &NameKey) -> Option<BlockName> {
+    let mut hash = [0; 32];
+    hash.copy_from_slice(&key[1..]);
+    match key[0] {
+        0 => Some(BlockName::Content(Hash::from_bytes(hash))),
+        3 => Some(BlockName::Partial(Hash::from_bytes(hash))),
+        4 => Some(BlockName::Receipt(Hash::from_bytes(hash))),
+        _ => None,
+    }
+}

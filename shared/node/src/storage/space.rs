@@ -1,0 +1,114 @@
+//! Which parts of a file are free.
+
+use std::collections::BTreeMap;
+
+/// What a file system reads and writes at a time: a block that shares none with another can be written without reading.
+const PAGE_BYTES: u64 = 4096;
+
+/// The room of a file that grows as it must. Everything up to `end` that is not free is taken.
+#[derive(Debug, Default)]
+pub(super) struct Space {
+    /// Where each free part begins, and its length. No two of them touch, and none reaches `end`.
+    free: BTreeMap<u64, u64>,
+    end: u64,
+}
+
+impl Space {
+    /// Takes a part that is known to be in use. They are told in the order in which they lie: false when it overlaps one before.
+    pub fn claim(&mut self, start: u64, bytes: u64) -> bool {
+        let Some(end) = start.checked_add(pages(bytes)) else { return false };
+        let is_free = start >= self.end;
+        if is_free {
+            if start > self.end {
+                self.free.insert(self.end, start - self.end);
+            }
+            self.end = end;
+        }
+        is_free
+    }
+
+    /// Takes the first part that is long enough, and returns where it begins.
+    pub fn take(&mut self, bytes: u64) -> u64 {
+        let bytes = pages(bytes);
+        let Some((&start, &length)) = self.free.iter().find(|(_, length)| **length >= bytes) else {
+            self.end += bytes;
+            return self.end - bytes;
+        };
+        self.free.remove(&start);
+        if length > bytes {
+            self.free.insert(start + bytes, length - bytes);
+        }
+        start
+    }
+
+    /// What was taken is free again.
+    pub fn give_back(&mut self, mut start: u64, bytes: u64) {
+        let mut end = start + pages(bytes);
+        if let Some(after) = self.free.remove(&end) {
+            end += after;
+        }
+        if let Some((&before, &length)) = self.free.range(..start).next_back()
+            && before + length == start
+        {
+            self.free.remove(&before);
+            start = before;
+        }
+        match end == self.end {
+            true => self.end = start,
+            false => _ = self.free.insert(start, end - start),
+        }
+    }
+
+    /// How long the file has to be.
+    pub fn end(&self) -> u64 {
+        self.end
+    }
+}
+
+/// Even what is empty takes a place of its own.
+fn pages(bytes: u64) -> u64 {
+    bytes.max(1).next_multiple_of(PAGE_BYTES)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use base::rng::Rng;
+
+    #[test]
+    fn parts_never_overlap_and_all_that_is_given_back_is_used_again() {
+        let mut rng = Rng::from_u64(1);
+        let mut space = Space::default();
+        let mut taken: Vec<(u64, u64)> = Vec::new();
+        for _ in 0..5000 {
+            if rng.below(2) == 0 && !taken.is_empty() {
+                let (start, bytes) = taken.swap_remove(rng.below(taken.len() as u64) as usize);
+                space.give_back(start, bytes);
+            } else {
+                let bytes = rng.below(5 * PAGE_BYTES);
+                let start = space.take(bytes);
+                let is_apart =
+                    |other: &(u64, u64)| start >= other.0 + pages(other.1) || other.0 >= start + pages(bytes);
+                assert!(taken.iter().all(is_apart));
+                taken.push((start, bytes));
+            }
+            let mut sorted = taken.clone();
+            sorted.sort();
+            let mut again = Space::default();
+            assert!(sorted.iter().all(|(start, bytes)| again.claim(*start, *bytes)));
+            assert_eq!((&again.free, again.end), (&space.free, space.end));
+        }
+        taken.into_iter().for_each(|(start, bytes)| space.give_back(start, bytes));
+        assert_eq!((space.free.len(), space.end), (0, 0));
+    }
+
+    #[test]
+    fn what_overlaps_is_told() {
+        let mut space = Space::default();
+        assert!(space.claim(0, PAGE_BYTES + 1));
+        assert!(!space.claim(PAGE_BYTES, 1));
+        assert!(!space.claim(u64::MAX, 1));
+        assert!(space.claim(4 * PAGE_BYTES, 1));
+        assert_eq!((space.take(2 * PAGE_BYTES), space.end()), (2 * PAGE_BYTES, 5 * PAGE_BYTES));
+    }
+}

@@ -1,0 +1,380 @@
+//! Who should vote, as tables. A line such as `S+L S+v T+l T-l` lists nodes: **S**erver, **T**ab, **H**idden tab, tab with
+//! **M**emory only, tab that is **N**ew here, tab that was **I**nvited, server **U**nnamed by any
+//! operator, server that a manager has **C**hosen as a voter or **E**xcluded, or **G**uest; `+` online and stable, `*` online and new, `~` gone a moment ago,
+//! `m` online for minutes, `h` for hours, `-` gone for long, `!` online with a part of its log lost; **L**eader, **v**oter, **l**earner or `.` for a stranger. The answer lists the same nodes with their new
+//! roles, or is empty for no change. Servers with the same digit at the end run on one machine.
+
+use crate::NodeConfig;
+use crate::membership::autopilot::{Candidate, Facts, Link, decide};
+use crate::membership::machines::Machine;
+use crate::state_machine::MemberPolicy;
+use crate::wire::session::Eligibility;
+use base::ids::{Kind, NodeId};
+use base::limits;
+use base::time::{Duration, Time};
+use raft::Membership;
+use std::collections::{BTreeMap, BTreeSet};
+
+const NOW: Time = Time::from_millis(100_000_000);
+
+fn node(number: usize) -> NodeId {
+    let mut bytes = [0; 10];
+    bytes[..2].copy_from_slice(&(number as u16 + 1).to_be_bytes());
+    NodeId::from_bytes(bytes)
+}
+
+fn ago(duration: Duration) -> Time {
+    Time::from_micros(NOW.as_micros() - duration.as_micros() as u64)
+}
+
+fn plan(before: &str, unwanted: &[usize]) -> String {
+    plan_with(&NodeConfig::default(), before, unwanted)
+}
+
+pub(super) fn plan_with(config: &NodeConfig, before: &str, unwanted: &[usize]) -> String {
+    let mut membership = Membership::default();
+    let mut candidates = BTreeMap::new();
+    let mut leader = node(0);
+    let words: Vec<&str> = before.split_whitespace().collect();
+    for (number, word) in words.iter().enumerate() {
+        let [kind, link, role, machine @ ..] = word.as_bytes() else { panic!("{word}") };
+        match role {
+            b'L' | b'v' => membership.voters.insert(node(number)),
+            b'l' => membership.learners.insert(node(number)),
+            _ => false,
+        };
+        if *role == b'L' {
+            leader = node(number);
+        }
+        let long_ago = ago(Duration::from_secs(100));
+        candidates.insert(
+            node(number),
+            Candidate {
+                kind: if matches!(kind, b'S' | b'U' | b'C' | b'E') { Kind::Server } else { Kind::Tab },
+                machine: match machine {
+                    [machine] => Machine::OfServers(u64::from(*machine)),
+                    _ => Machine::Of(node(number)),
+                },
+                durable: *kind != b'M',
+                returned: *kind != b'N',
+                observer: *kind == b'G',
+                eligibility: match kind {
+                    b'I' => Eligibility::Never,
+                    b'U' => Eligibility::AfterTrial,
+                    _ => Eligibility::AtOnce,
+                },
+                policy: match kind {
+                    b'C' => Some(MemberPolicy::Voter),
+                    b'E' => Some(MemberPolicy::NonVoter),
+                    _ => None,
+                },
+                present_since: Some(match link {
+                    b'm' => ago(Duration::from_secs(3 * 60)),
+                    b'h' => ago(Duration::from_secs(3 * 60 * 60)),
+                    _ => long_ago,
+                }),
+                incomplete: *link == b'!',
+                link: match link {
+                    b'+' | b'!' | b'm' | b'h' => Link::Online { since: long_ago },
+                    b'*' => Link::Online { since: ago(Duration::from_millis(500)) },
+                    b'~' => Link::Gone { since: ago(Duration::from_millis(500)) },
+                    b'5' => Link::Gone { since: ago(Duration::from_secs(5)) },
+                    _ => Link::Gone { since: long_ago },
+                },
+                caught_up_since: matches!(link, b'+' | b'*' | b'm' | b'h').then_some(long_ago),
+                hidden_since: (*kind == b'H').then_some(long_ago),
+            },
+        );
+    }
+    let unwanted: BTreeSet<NodeId> = unwanted.iter().map(|number| node(*number)).collect();
+    let facts = Facts {
+        now: NOW,
+        leader,
+        membership: &membership,
+        candidates: &candidates,
+        unwanted: &unwanted,
+        leaving: &BTreeSet::new(),
+    };
+    let Some(change) = decide(&facts, config) else { return String::new() };
+    let role = |number: usize| match node(number) {
+        node if change.voters.contains(&node) => 'v',
+        node if change.learners.contains(&node) => 'l',
+        _ => '.',
+    };
+    words
+        .iter()
+        .enumerate()
+        .map(|(number, word)| format!("{}{}", &word[..2], role(number)))
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+#[test]
+fn no_machine_has_a_majority_where_three_can_share_the_votes() {
+    check(&[
+        // A relay with three nodes, and servers on machines of their own.
+        ("S+L1 S+v1 S+v1", ""),
+        ("S+L1 S+v1 S+v1 S+l2", ""),
+        ("S+L1 S+v1 S+v1 S+l2 S+l3", "S+v S+l S+l S+v S+v"),
+        ("S+L1 S+l1 S+l1 S+v2 S+v3", ""),
+        ("S+L1 S+v1 S+v1 S+l2 S+l3 S+l4", "S+v S+v S+l S+v S+v S+v"),
+        // One of the three machines is lost for longer than a restart takes.
+        ("S+L1 S+l1 S+l1 S+v2 S-v3", "S+v S+v S+l S+v S-."),
+        // Tabs are fewer than the servers that vote.
+        ("S+L1 S+v1 S+v1 S+l2 S+l3 T+l T+l T+l", "S+v S+l S+l S+v S+v T+v T+v T+l"),
+        ("S+L1 S+v1 S+l2 S+l2 S+l3 S+l3", "S+v S+v S+v S+v S+v S+l"),
+    ]);
+}
+
+#[test]
+fn nobody_gets_a_vote_by_invitation() {
+    check(&[
+        ("S+L I+l I+l I+l", ""),
+        ("S+L S+v S+v I+l I+l", ""),
+        ("S+L S+v S~v I+l I+l", ""),
+        // It founded the room.
+        ("I+L I+l I+l", ""),
+        ("I+L T+l I+l", "I+l T+v I+l"),
+        // What only disks have is not left to memory.
+        ("I+L M+l I+l", ""),
+        // An earlier program gave them votes.
+        ("I+L I+v I+v", ""),
+        ("I+L I+v I+v T+l", "I+l I+l I+l T+v"),
+        ("T+L I+v I+v", "T+v I+l I+l"),
+    ]);
+}
+
+#[test]
+fn who_is_not_named_by_an_operator_has_to_stay_first() {
+    check(&[
+        ("S+L U+l U+l", ""),
+        ("S+L Uml Uml", "S+v Umv Umv"),
+        ("S+L S+v S+v Uml Uml", ""),
+        ("S+L S+v S+v Uhl Uhl", "S+v S+v S+v Uhv Uhv"),
+        ("S+L S+v S-v Uml", "S+v S+v S-. Umv"),
+        // Three tabs vote, and no server.
+        ("T+L T+v T+v U+l", ""),
+        ("T+L T+v T+v Uml", "T+v T+v T+l Umv"),
+    ]);
+}
+
+#[test]
+fn managers_choose_who_votes() {
+    check(&[
+        ("S+L S+v S+v C+l E+l", "S+v S+v S+l C+v E+l"),
+        ("S+L S+v S+v S+v S+v S+v S+v C+l", "S+v S+v S+v S+v S+v S+v S+l C+v"),
+        ("S+L S+v S+v E+l E+l", ""),
+    ]);
+}
+
+#[test]
+fn who_has_lost_a_part_of_its_log_does_not_vote() {
+    check(&[
+        ("S+L S+v S+v S!v S+v", "S+v S+v S+v S!l S+l"),
+        ("S+L S+v S+v S!v S+v S+l", "S+v S+v S+v S!l S+v S+v"),
+        // Two voters would need each other.
+        ("S+L S!v S+v", "S+v S!l S+l"),
+        ("S+L S!l S+l", ""),
+        // The other one cannot be asked, so nothing is decided without it.
+        ("S+L S!v S-v", ""),
+    ]);
+}
+
+fn check(table: &[(&str, &str)]) {
+    for (before, after) in table {
+        assert_eq!(plan(before, &[]), *after, "after {before}");
+    }
+}
+
+#[test]
+fn strangers_become_learners_and_learners_voters() {
+    check(&[
+        ("S+L", ""),
+        ("S+L S+.", "S+v S+l"),
+        ("S+L T*. T+.", "S+v T*l T+l"),
+        // Two voters need both; one and a learner do as well.
+        ("S+L S+l", ""),
+        ("S+L S+l S+l", "S+v S+v S+v"),
+        // Not before it has stayed a while.
+        ("S+L S+l S*l", ""),
+        ("S+L S+v S+v S+l", ""),
+        ("S+L S+v S+v S+l S+l", "S+v S+v S+v S+v S+v"),
+        ("S+L G+l G+l", ""),
+        // An earlier program may have given it a vote.
+        ("S+L S+v G+v S+l", "S+v S+v G+l S+v"),
+        // A single voter stays the one it is.
+        ("T+L S+l", ""),
+    ]);
+}
+
+#[test]
+fn seven_vote_at_most() {
+    check(&[("S+L S+l S+l S+l S+l S+l S+l S+l S+l", "S+v S+v S+v S+v S+v S+v S+v S+l S+l")]);
+}
+
+#[test]
+fn a_full_room_takes_those_who_are_there() {
+    let line = |voters: usize, gone: usize, strangers: usize, roles: [&str; 4]| {
+        let [leader, voter, learner, stranger] = roles;
+        let others = [vec![voter; voters - 1], vec![learner; gone], vec![stranger; strangers]].concat();
+        [vec![leader], others].concat().join(" ")
+    };
+    let full = limits::ROOM_MEMBERS_MAX - 7;
+    let before = ["S+L", "S+v", "T~l", "T+."];
+    assert_eq!(plan(&line(7, full, 0, before), &[]), "", "all of them fit");
+    let after = plan(&line(7, full, 9, before), &[]);
+    let count = |what: &str| after.split(' ').filter(|word| *word == what).count();
+    assert_eq!((count("S+v"), count("T+l"), count("T~l"), count("T~.")), (7, 9, full - 9, 9));
+    assert_eq!(count("T+."), 0);
+}
+
+#[test]
+fn servers_come_first_then_tabs_that_are_seen() {
+    check(&[
+        ("T+L T+v T+v S+l S+l S+l", "T+v T+v T+l S+v S+v S+v"),
+        ("S+L S+v S+v T+l H+l T+l", "S+v S+v S+v T+v H+l T+v"),
+        // Two tabs are as many as three servers carry.
+        ("S+L S+v S+v T+v T+v T+l T+l", ""),
+        ("S+L S+v S+v T+v H+v T+l T+l", "S+v S+v S+v T+v H+l T+v T+l"),
+        ("S+L S+v S+v T+v T+v S+l S+l", "S+v S+v S+v T+v T+v S+v S+v"),
+        ("S+L S+v S+v S+v T+l T+l T+l T+l", "S+v S+v S+v S+v T+v T+v T+v T+l"),
+        // Its disk may end with a private window.
+        ("S+L S+v S+v N+l T+l N+l T+l", "S+v S+v S+v N+l T+v N+l T+v"),
+        ("S+L S+v S+v N+v T+v T+l", ""),
+        // Without three servers there is nothing to anchor to.
+        ("S+L T+l T+l T+l T+l", "S+v T+v T+v T+v T+v"),
+    ]);
+}
+
+#[test]
+fn dead_voters_are_swapped_or_demoted_and_never_below_three() {
+    check(&[
+        ("S+L S~v S+v S+l", ""),
+        ("S+L S5v S+v S+l", "S+v S5l S+v S+v"),
+        // Gone for so long that it is not even a learner any more.
+        ("S+L S-v S+v S+l", "S+v S-. S+v S+v"),
+        ("S+L S-v S+v", ""),
+        ("S+L S5v S+v S+v S+v", "S+v S5l S+v S+v S+l"),
+        ("S+L S5v S5v S+v S+v", "S+v S5l S5l S+v S+v"),
+        ("S+L S+v S+v S+v S5v S5v S5v", "S+v S+v S+v S+l S5l S5l S5l"),
+        // More than a minority is gone: nothing is decided without them.
+        ("S+L S-v S-v", ""),
+        ("S+L S-v S-v S+l S+l", ""),
+    ]);
+}
+
+#[test]
+fn dead_learners_are_removed_after_a_while() {
+    check(&[("S+L S5l", ""), ("S+L S-l", "S+v S-."), ("S+L S-.", "")]);
+}
+
+#[test]
+fn an_unwanted_member_goes_unless_too_few_would_be_left() {
+    assert_eq!(plan("S+L S~v S+v S+l", &[1]), "S+v S~. S+v S+v");
+    assert_eq!(plan("S+L S~v S+v", &[1]), "");
+    assert_eq!(plan("S+L S~l S+l", &[1]), "S+v S~. S+l");
+}
+
+#[test]
+fn with_three_servers_among_the_voters_they_are_a_majority_whatever_came_before() {
+    for servers in 3..=9 {
+        for tabs in 0..=9 {
+            for voters in 1..=3 {
+                let server = |number| {
+                    if number == 0 {
+                        "S+L"
+                    } else if number < voters {
+                        "S+v"
+                    } else {
+                        "S+l"
+                    }
+                };
+                let words: Vec<&str> = (0..servers).map(server).chain((0..tabs).map(|_| "T+l")).collect();
+                let before = words.join(" ");
+                let after = plan(&before, &[]);
+                let after = if after.is_empty() { before.replace('L', "v") } else { after };
+                let count = |kind: &str| {
+                    after.split(' ').filter(|word| word.starts_with(kind) && word.ends_with('v')).count()
+                };
+                let (servers, tabs) = (count("S"), count("T"));
+                assert!((servers + tabs) % 2 == 1 && servers + tabs <= 7, "{after}");
+                assert!(servers > tabs, "{after}");
+            }
+        }
+    }
+}
+
+/// How many voters are left after each death, when every voter but the leader dies, one after the other, and the autopilot has
+/// its say in between.
+fn voters_after_each_death(config: &NodeConfig) -> Vec<usize> {
+    let mut members = "S+L S+v S+v S+v S+v".to_owned();
+    let mut voters = Vec::new();
+    while let Some(victim) = members.rfind("S+v") {
+        members.replace_range(victim..victim + 3, "S5v");
+        let after = plan_with(config, &members, &[]);
+        if !after.is_empty() {
+            members = after.replacen("S+v", "S+L", 1);
+        }
+        voters.push(members.matches(['v', 'L']).count());
+    }
+    voters
+}
+
+/// Bug 22 of `shared/raft/tests/raft/bugs`: 5 voters become 3, then 1, and the next failure is the last.
+pub fn five_that_die_one_after_the_other_never_leave_fewer_than_three_voters(config: NodeConfig) {
+    assert_eq!(voters_after_each_death(&config), [3, 3, 3, 3]);
+}
+
+/// The other half of bug 22: who is restarted is back before its vote is given away.
+pub fn a_rolling_restart_changes_no_voter(config: NodeConfig) {
+    let restarts = [
+        "S+L S~v S+v S+l",
+        "S+L S+v S~v S+l",
+        "S+L S~v S+v S+v S+v S+l",
+        "S+L S+v S~v S+v S+v S+l",
+        "S+L S+v S+v S~v S+v S+l",
+        "S+L S+v S+v S+v S~v S+l",
+    ];
+    for restart in restarts {
+        assert_eq!(plan_with(&config, restart, &[]), "", "{restart}");
+    }
+}
+
+#[test]
+fn the_examples_of_the_document_hold() {
+    // Servers, and how many of them and of twenty tabs vote (docs/autopilot.md).
+    let table = [(0, (0, 7)), (1, (1, 6)), (2, (2, 5)), (3, (3, 2)), (4, (4, 3)), (5, (5, 2)), (7, (7, 0))];
+    for (servers, expected) in table {
+        let all = [vec!["S+l"; servers], vec!["T+l"; 20]].concat().join(" ");
+        let after = plan(&all.replacen('l', "L", 1), &[]);
+        let votes =
+            |kind| after.split(' ').filter(|word| word.starts_with(kind) && word.ends_with('v')).count();
+        assert_eq!((votes('S'), votes('T')), expected, "{servers} servers");
+    }
+    check(&[
+        // All tabs are closed, one server dies, one tab is closed, one is hidden, two more servers come.
+        ("S+L S+v S+v T5v T5v T5l", "S+v S+v S+v T5l T5l T5l"),
+        ("S+L S+v S5v T+v T+v T+l T+l T+l", "S+v S+v S5l T+v T+v T+v T+v T+v"),
+        ("S+L S+v S+v T5v T+v T+l", "S+v S+v S+v T5l T+v T+v"),
+        ("S+L S+v S+v H+v T+v T+l", "S+v S+v S+v H+l T+v T+v"),
+        ("S+L S+v S+v T+v T+v S+l S+l", "S+v S+v S+v T+v T+v S+v S+v"),
+    ]);
+}
+
+pub fn one_pass_prunes_a_minority_at_most(config: NodeConfig) {
+    for voters in [3, 5, 7] {
+        for gone in 0..voters {
+            let others = [vec!["S+v"; voters - 1 - gone], vec!["S-v"; gone]].concat();
+            let before = [vec!["S+L"], others].concat().join(" ");
+            let after = plan_with(&config, &before, &[]);
+            if after.is_empty() {
+                continue;
+            }
+            let count = |kind| after.split(' ').filter(|w| w.starts_with(kind) && w.ends_with('v')).count();
+            let (live, dead) = (count("S+"), count("S-"));
+            assert!(gone <= (voters - 1) / 2 && live + dead >= 3, "{before} -> {after}");
+            // One that is there may have to step back, so that the number stays odd.
+            assert!(voters - gone - live <= 1, "{before} -> {after}");
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! What members that joined by invitation may do.
+
+use super::requests::added;
+use crate::api::{ErrorCode, Reply, Request};
+use crate::program::Level;
+use crate::state_machine::KeyChange;
+use crate::testing::Cluster;
+use crate::wire::invitation::Permission;
+
+#[test]
+fn contributors_change_only_what_they_have_added() {
+    let (mut cluster, nodes) = Cluster::of_servers(330, 3);
+    let pupil = cluster.follower();
+    cluster.show(pupil, |profile| profile.permission = Permission::Contribute);
+    let level = |cluster: &Cluster| cluster.node(pupil).env.machine.state().programs.level();
+    cluster.wait("authors", |cluster| level(cluster) == Level::NEWEST);
+    let teacher = nodes.into_iter().find(|node| *node != pupil).expect("another member");
+    let [own, other] =
+        [(pupil, "own"), (teacher, "other")].map(|(node, name)| added(&mut cluster, node, name).id);
+    let change = KeyChange::put("colour".parse().expect("a key"), "red".into());
+    for refused in [Request::DeleteDocument { document: other }, Request::ChangeKey { change }] {
+        let error = cluster.ask(pupil, refused).expect_err("it is somebody else's");
+        assert_eq!(error.code, ErrorCode::NotPermitted, "{error:?}");
+    }
+    assert_eq!(cluster.ask(pupil, Request::DeleteDocument { document: own }), Ok(Reply::Done));
+    let unknown = cluster.ask(pupil, Request::DeleteDocument { document: own }).expect_err("it is deleted");
+    assert_eq!(unknown.code, ErrorCode::NotFound);
+    assert_eq!(cluster.ask(teacher, Request::DeleteDocument { document: other }), Ok(Reply::Done));
+}

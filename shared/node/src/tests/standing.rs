@@ -1,0 +1,59 @@
+//! What a member is told of its own part is what the autopilot has decided, with the true reason.
+
+use crate::api::{Reply, Request};
+use crate::testing::Cluster;
+use crate::{NoVote, Standing};
+use base::ids::{Kind, NodeId};
+use base::time::Duration;
+
+fn standing(cluster: &mut Cluster, node: NodeId) -> Standing {
+    let Ok(Reply::Cluster(view)) = cluster.ask(node, Request::Cluster) else { panic!("no view") };
+    let member = view.members.iter().find(|member| member.node == node).expect("it knows itself");
+    Standing::of(member, &view)
+}
+
+#[test]
+fn every_reason_has_its_time() {
+    let mut cluster = Cluster::new(900);
+    let join = |cluster: &mut Cluster, kind, durable| {
+        let node = cluster.start(kind);
+        cluster.show(node, |profile| profile.durable = durable);
+        cluster.run_for(Duration::from_secs(4));
+        node
+    };
+    let server = join(&mut cluster, Kind::Server, true);
+    assert_eq!(standing(&mut cluster, server), Standing::Leads);
+    let tab = join(&mut cluster, Kind::Tab, true);
+    assert_eq!(standing(&mut cluster, tab), Standing::Helps(NoVote::TooFew));
+    let phone = join(&mut cluster, Kind::Tab, false);
+    assert_eq!(standing(&mut cluster, phone), Standing::Helps(NoVote::NoDisk));
+    assert_eq!(standing(&mut cluster, tab), Standing::Helps(NoVote::TooFew), "a phone is no help to it");
+
+    let second = join(&mut cluster, Kind::Tab, true);
+    assert_eq!([tab, second].map(|tab| standing(&mut cluster, tab)), [Standing::Votes; 2]);
+    let third = join(&mut cluster, Kind::Tab, true);
+    let enough = Standing::Helps(NoVote::Enough { servers: 1, tabs: 2 });
+    assert_eq!(standing(&mut cluster, third), enough);
+
+    cluster.show(second, |profile| profile.hidden = true);
+    cluster.run_for(Duration::from_secs(10));
+    assert_eq!(standing(&mut cluster, third), Standing::Votes);
+    assert_eq!(standing(&mut cluster, second), Standing::Helps(NoVote::Hidden));
+
+    let newcomer = cluster.start(Kind::Tab);
+    assert_eq!(standing(&mut cluster, newcomer), Standing::Helps(NoVote::New));
+}
+
+#[test]
+fn nobody_stays_new() {
+    for (servers, tabs) in (0..=4).flat_map(|servers| (1..=4).map(move |tabs| (servers, tabs))) {
+        let mut cluster = Cluster::new(901);
+        let kinds = [vec![Kind::Server; servers], vec![Kind::Tab; tabs]].concat();
+        let nodes: Vec<NodeId> = kinds.into_iter().map(|kind| cluster.start(kind)).collect();
+        cluster.run_for(Duration::from_secs(10));
+        for node in nodes {
+            let standing = standing(&mut cluster, node);
+            assert_ne!(standing, Standing::Helps(NoVote::New), "{servers} servers, {tabs} tabs");
+        }
+    }
+}

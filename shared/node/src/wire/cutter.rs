@@ -1,0 +1,212 @@
+//! What goes out next on one connection, and in which pieces.
+//!
+//! The pieces are as large as the connection is fast, so that no heartbeat waits for long behind one.
+
+use super::PIECES_SINCE;
+use super::outbox::{Outbox, Wanted};
+use super::pieces::{Cut, LANES, Lane};
+use super::session::{Carrier, Class};
+use base::limits;
+use base::time::Duration;
+
+/// A piece that takes longer to leave is followed by smaller ones, and one that takes a quarter of it by larger ones.
+const PIECE_TIME: Duration = Duration::from_millis(150);
+
+/// Bulk of up to so many bytes passes larger one on a slow connection: what a member there asks for of a block, with its head, and
+/// not whole blocks.
+const SHORT_BULK_BYTES: usize = 5 * limits::FETCH_BYTES_MIN;
+
+#[derive(Debug)]
+pub struct Cutter {
+    version: u8,
+    /// What is under way, by [`Lane`].
+    lanes: [Option<Cut>; LANES],
+    piece_bytes: usize,
+}
+
+impl Cutter {
+    /// For somebody who speaks `version`.
+    pub fn new(version: u8) -> Cutter {
+        Cutter { version, lanes: Default::default(), piece_bytes: limits::PIECE_BYTES_MIN }
+    }
+
+    /// The next message, of what is under way or what `take` gives. `None`: nothing waits.
+    pub fn next<T: Carrier>(
+        &mut self,
+        mut take: impl FnMut(Wanted) -> Option<(Class, T)>,
+    ) -> Option<Vec<u8>> {
+        loop {
+            let taken = self.wanted().and_then(&mut take);
+            let Some((class, mut frame)) = taken else { return self.piece() };
+            let carried = frame.carried().filter(|carried| carried.bytes() > self.piece_bytes);
+            let Some(carried) = carried.filter(|_| self.version >= PIECES_SINCE).map(std::mem::take) else {
+                return Some(frame.encode_as(self.version));
+            };
+            let lane = match class {
+                Class::Control => Lane::Control,
+                Class::Bulk if carried.bytes() <= SHORT_BULK_BYTES => Lane::ShortBulk,
+                Class::Bulk => Lane::Bulk,
+            };
+            self.lanes[lane as usize] = Some(Cut::new(lane, &frame.encode_as(self.version), carried));
+        }
+    }
+
+    /// What passes the frames that are under way. On a fast connection nothing passes its own kind: order saves the receiver from
+    /// asking for what is on its way.
+    fn wanted(&self) -> Option<Wanted> {
+        let [control, short, bulk] = self.lanes.each_ref().map(Option::is_some);
+        let passing = if self.is_slow() { self.piece_bytes } else { 0 };
+        match (control, short || bulk) {
+            (true, _) if !self.is_slow() => None,
+            (true, _) => Some(Wanted { control_up_to: passing, bulk_up_to: 0 }),
+            (false, true) => {
+                let bulk_up_to = if self.is_slow() && !short { SHORT_BULK_BYTES } else { 0 };
+                Some(Wanted { control_up_to: usize::MAX, bulk_up_to })
+            }
+            (false, false) => Some(Wanted::ANYTHING),
+        }
+    }
+
+    /// Whether a small control frame may go out past all that waits, where the socket itself has room for it.
+    pub fn lets_pass<T>(&self, outbox: &Outbox<T>) -> bool {
+        self.is_slow() || (self.lanes[Lane::Control as usize].is_none() && !outbox.has_control())
+    }
+
+    fn piece(&mut self) -> Option<Vec<u8>> {
+        let lane = self.lanes.iter_mut().find(|lane| lane.is_some())?;
+        let cut = lane.as_mut()?;
+        let piece = cut.next(self.piece_bytes);
+        if cut.is_over() {
+            *lane = None;
+        }
+        Some(piece)
+    }
+
+    /// What a piece has at present, at most.
+    pub fn piece_bytes(&self) -> usize {
+        self.piece_bytes
+    }
+
+    fn is_slow(&self) -> bool {
+        self.piece_bytes < limits::PIECE_BYTES_MAX
+    }
+
+    /// So long did the connection take for so many bytes.
+    pub fn sent(&mut self, bytes: usize, took: Duration) {
+        if took > PIECE_TIME {
+            self.piece_bytes = (self.piece_bytes / 2).max(limits::PIECE_BYTES_MIN);
+        } else if took < PIECE_TIME / 4 && bytes >= self.piece_bytes {
+            self.piece_bytes = (self.piece_bytes * 2).min(limits::PIECE_BYTES_MAX);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::wire::pieces::{Arrived, Joiner};
+    use crate::wire::session::{ClientFrame, Frame};
+    use base::ids::NodeId;
+
+    const FAST: Duration = Duration::from_millis(1);
+    const SLOW: Duration = Duration::from_secs(1);
+
+    struct Line {
+        outbox: Outbox<ClientFrame>,
+        cutter: Cutter,
+        joiner: Joiner,
+    }
+
+    impl Line {
+        fn new(version: u8) -> Line {
+            Line { outbox: Outbox::default(), cutter: Cutter::new(version), joiner: Joiner::default() }
+        }
+
+        fn send(&mut self, class: Class, bytes: usize) -> ClientFrame {
+            let frame = match class {
+                Class::Control => Frame { head: vec![1; bytes].into(), bulk: Default::default() },
+                Class::Bulk => Frame { head: vec![2; 9].into(), bulk: vec![3; bytes].into() },
+            };
+            let frame = ClientFrame::Send { to: NodeId::from_bytes([1; 10]), class, frame };
+            self.outbox.offer(class, bytes, frame.clone());
+            frame
+        }
+
+        /// What arrives next, and the messages that it took.
+        fn next(&mut self, took: Duration) -> Option<(usize, ClientFrame)> {
+            for messages in 1.. {
+                let message = self.cutter.next(|wanted| self.outbox.take(wanted))?;
+                self.cutter.sent(message.len(), took);
+                match self.joiner.take(message.into()).unwrap() {
+                    Arrived::Nothing => {}
+                    Arrived::Whole(frame) => return Some((messages, ClientFrame::decode(&frame).unwrap())),
+                    Arrived::Joined(joined) => return Some((messages, ClientFrame::join(joined).unwrap())),
+                }
+            }
+            None
+        }
+    }
+
+    #[test]
+    fn a_heartbeat_waits_for_one_small_piece_on_a_slow_connection() {
+        let mut line = Line::new(PIECES_SINCE);
+        let bulk = line.send(Class::Bulk, 1 << 20);
+        let append = line.send(Class::Control, 256 << 10);
+        for _ in 0..3 {
+            let piece = line.cutter.next(|wanted| line.outbox.take(wanted)).unwrap();
+            assert!(piece.len() < 2 * limits::PIECE_BYTES_MIN);
+            line.cutter.sent(piece.len(), SLOW);
+            assert_eq!(line.joiner.take(piece.into()), Ok(Arrived::Nothing));
+            let heartbeat = line.send(Class::Control, 30);
+            assert_eq!(line.next(SLOW), Some((1, heartbeat)));
+        }
+        assert_eq!(line.next(SLOW).map(|(_, frame)| frame), Some(append));
+        assert_eq!(line.next(SLOW).map(|(_, frame)| frame), Some(bulk));
+        assert_eq!(line.next(SLOW), None);
+    }
+
+    #[test]
+    fn a_fast_connection_keeps_the_order_of_control_in_few_pieces() {
+        let mut line = Line::new(PIECES_SINCE);
+        line.send(Class::Bulk, 4 << 20);
+        line.next(FAST).unwrap();
+        let frames = [256 << 10, 30, 200 << 10].map(|bytes| line.send(Class::Control, bytes));
+        let arrived: Vec<_> = std::iter::from_fn(|| line.next(FAST)).collect();
+        assert!(arrived.iter().all(|(messages, _)| *messages <= 3));
+        assert_eq!(arrived.into_iter().map(|(_, frame)| frame).collect::<Vec<_>>(), frames);
+    }
+
+    #[test]
+    fn what_was_asked_for_passes_whole_blocks_on_a_slow_connection() {
+        let mut line = Line::new(PIECES_SINCE);
+        let block = line.send(Class::Bulk, 1 << 20);
+        let piece = line.cutter.next(|wanted| line.outbox.take(wanted)).unwrap();
+        line.cutter.sent(piece.len(), SLOW);
+        line.joiner.take(piece.into()).unwrap();
+        let (later, asked) =
+            (line.send(Class::Bulk, 1 << 20), line.send(Class::Bulk, limits::FETCH_BYTES_MIN));
+        let order = [(); 3].map(|()| line.next(SLOW).map(|(_, frame)| frame));
+        assert_eq!(order, [Some(asked), Some(block), Some(later)]);
+    }
+
+    #[test]
+    fn a_small_control_frame_passes_larger_ones_on_a_slow_connection_alone() {
+        for (took, passes) in [(SLOW, true), (FAST, false)] {
+            let mut line = Line::new(PIECES_SINCE);
+            line.send(Class::Bulk, 4 << 20);
+            line.next(took).unwrap();
+            assert!(line.cutter.lets_pass(&line.outbox), "nothing waits");
+            line.send(Class::Control, 256 << 10);
+            assert_eq!(line.cutter.lets_pass(&line.outbox), passes, "one waits");
+            line.cutter.next(|wanted| line.outbox.take(wanted)).unwrap();
+            assert_eq!(line.cutter.lets_pass(&line.outbox), passes, "one is under way");
+        }
+    }
+
+    #[test]
+    fn earlier_versions_get_whole_frames() {
+        let mut line = Line::new(2);
+        let bulk = line.send(Class::Bulk, 1 << 20);
+        assert_eq!(line.next(SLOW), Some((1, bulk)));
+    }
+}

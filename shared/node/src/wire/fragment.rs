@@ -1,0 +1,168 @@
+//! What stands behind the `#` of a link to a room: the secret or invitation that lets in, and the authority whose certificate to
+//! expect; on the page also what is asked of the texts. Browsers and programs keep it to themselves, and no server logs it; only what is
+//! derived from the secret travels.
+
+use super::identity::RoomToken;
+use super::invitation::{Credential, Invitation};
+use percent_encoding::percent_decode_str;
+use std::fmt::{self, Write as _};
+
+/// Between what lets in and the fingerprint.
+const AUTHORITY: &str = "&ca=";
+
+/// Before a question about the texts, which always ends with the rules for words.
+const QUESTION: &str = "&?";
+pub const RULES: &str = "rules";
+
+/// Chats would take these for the end of a link. The first begins what browsers write for other letters.
+const ENCODED: [char; 7] = ['%', ' ', '"', '<', '>', '\'', '`'];
+
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Fragment {
+    pub pass: Option<Pass>,
+    /// `None`: one that the machine trusts already.
+    pub authority: Option<Fingerprint>,
+}
+
+/// What lets somebody into a room.
+#[derive(Clone, PartialEq, Eq)]
+pub enum Pass {
+    Secret(String),
+    Invitation(Invitation),
+}
+
+/// Names a certificate: the first half of its SHA-256.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fingerprint([u8; 16]);
+
+impl Fragment {
+    /// `PASS`, `PASS&ca=FINGERPRINT` or `&ca=FINGERPRINT`, with or without a question.
+    pub fn parse(text: &str) -> Fragment {
+        let (text, _) = split_question(text);
+        let parts = text.rsplit_once(AUTHORITY);
+        let known = parts.and_then(|(pass, authority)| Some((pass, Fingerprint::from_text(authority)?)));
+        let (pass, authority) = match known {
+            Some((pass, authority)) => (pass, Some(authority)),
+            None => (text, None),
+        };
+        let readable = percent_decode_str(pass).decode_utf8();
+        Fragment { pass: Pass::parse(readable.as_deref().unwrap_or(pass)), authority }
+    }
+}
+
+/// The question is `NAME=VALUE&…`, as in the query of an address.
+pub fn split_question(text: &str) -> (&str, Option<&str>) {
+    match text.rsplit_once(QUESTION) {
+        Some((rest, question)) if question.contains(RULES) => (rest, Some(question)),
+        _ => (text, None),
+    }
+}
+
+impl Pass {
+    /// What is no invitation is a secret: people choose theirs freely. `None`: there is nothing.
+    pub fn parse(text: &str) -> Option<Pass> {
+        let secret = || Some(text.to_owned()).filter(|text| !text.is_empty()).map(Pass::Secret);
+        Invitation::from_text(text).map(Pass::Invitation).or_else(secret)
+    }
+
+    /// What is shown to whoever asks for it; the secret itself is never sent.
+    pub fn credential(&self) -> Credential {
+        match self {
+            Pass::Secret(secret) => Credential::Member(RoomToken::member(secret)),
+            Pass::Invitation(invitation) => Credential::Invitation(invitation.clone()),
+        }
+    }
+}
+
+impl fmt::Display for Pass {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Pass::Secret(secret) => f.write_str(secret),
+            Pass::Invitation(invitation) => write!(f, "{invitation}"),
+        }
+    }
+}
+
+/// As it stands in a link, with the `#`.
+impl fmt::Display for Fragment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self != Fragment::default() {
+            f.write_str("#")?;
+        }
+        match &self.pass {
+            Some(Pass::Secret(secret)) => secret.chars().try_for_each(|letter| match letter {
+                letter if ENCODED.contains(&letter) => write!(f, "%{:02X}", u32::from(letter)),
+                letter => f.write_char(letter),
+            })?,
+            Some(Pass::Invitation(invitation)) => write!(f, "{invitation}")?,
+            None => {}
+        }
+        self.authority.map_or(Ok(()), |authority| write!(f, "{AUTHORITY}{authority}"))
+    }
+}
+
+impl Fragment {
+    /// As it stands in a link, with a question about the texts.
+    pub fn with_question(&self, question: &str) -> String {
+        let text = self.to_string();
+        format!("{}{QUESTION}{question}", if text.is_empty() { "#" } else { &text })
+    }
+}
+
+/// Without what lets in.
+impl fmt::Debug for Fragment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Fragment").field("authority", &self.authority).finish_non_exhaustive()
+    }
+}
+
+impl Fingerprint {
+    pub fn new(sha256: [u8; 32]) -> Fingerprint {
+        let mut half = [0; 16];
+        half.copy_from_slice(&sha256[..16]);
+        Fingerprint(half)
+    }
+
+    fn from_text(text: &str) -> Option<Fingerprint> {
+        data_encoding::HEXLOWER.decode(text.as_bytes()).ok()?.try_into().ok().map(Fingerprint)
+    }
+}
+
+impl fmt::Display for Fingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&data_encoding::HEXLOWER.encode(&self.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::invitation::Permission;
+    use super::super::minute::Minute;
+    use super::*;
+    use base::ids::RoomName;
+
+    #[test]
+    fn a_fragment_reads_back() {
+        let authority = Some(Fingerprint::new([7; 32]));
+        let until = Minute::from_text("20270131T1800Z");
+        let invitation =
+            Invitation::new(&RoomToken::member("secret"), &RoomName::default(), Permission::View, until);
+        let secret = Pass::Secret("100 % \u{fc}, %41 <&ca=".to_owned());
+        let passes = [None, Some(secret), Some(Pass::Invitation(invitation))];
+        for fragment in passes
+            .into_iter()
+            .flat_map(|pass| [None, authority].map(|authority| Fragment { pass: pass.clone(), authority }))
+        {
+            let text = fragment.to_string();
+            assert_eq!(Fragment::parse(text.trim_start_matches('#')), fragment, "{text}");
+            assert!(!text.contains([' ', '<']), "{text}");
+            let question = "word=sea%3F&rules=words";
+            let asks = fragment.with_question(question);
+            let asks = asks.strip_prefix('#').unwrap();
+            assert_eq!((Fragment::parse(asks), split_question(asks).1), (fragment, Some(question)), "{asks}");
+        }
+        for typed in ["open sesame 100%", "open%20sesame 100%"] {
+            assert!(Pass::Secret("open sesame 100%".to_owned()) == Fragment::parse(typed).pass.unwrap());
+        }
+    }
+}

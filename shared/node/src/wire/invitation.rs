@@ -1,0 +1,271 @@
+//! Links that give less than the room's secret does: to view, to contribute, or to manage, for good or until a time.
+//!
+//! An invitation is what it allows, and a tag over it that only those can make who know the secret. A relay checks it without having
+//! kept anything, and nobody gets from it to the secret, to another room, to more permissions or to a later end.
+
+use super::identity::{RoomToken, is_same};
+use super::minute::Minute;
+use base::ids::RoomName;
+use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
+use std::fmt;
+
+/// What somebody may do in a room. As frames number them: [`Permission::ALL`] has them in order, each with what the one before allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub enum Permission {
+    /// Results and figures, and nothing from which a text could be put together.
+    View,
+    /// Everything.
+    Manage,
+    /// Texts, counts and questions. What one has added, one can delete.
+    Contribute,
+}
+
+const TAG_BYTES: usize = 12;
+
+/// So many bytes behind the tag say that this is an invitation: a secret that somebody chose does not end in them.
+const CHECK_BYTES: usize = 3;
+
+/// As text `watch.KEY`, `contribute.KEY`, `join.KEY`, or with an end `watch.20270131T1800Z.KEY`.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Invitation {
+    permission: Permission,
+    /// `None`: until the room has another secret.
+    until: Option<Minute>,
+    tag: [u8; TAG_BYTES],
+}
+
+/// What somebody shows to be let in. The room's secret itself never travels.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Credential {
+    Member(RoomToken),
+    Invitation(Invitation),
+}
+
+/// Why a credential gives no permission at all.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Denial {
+    Wrong,
+    Expired(Minute),
+}
+
+impl Permission {
+    pub const ALL: [Permission; 3] = [Permission::View, Permission::Contribute, Permission::Manage];
+
+    /// As it stands in a link. Those who joined before there were contributors may do everything.
+    const fn word(self) -> &'static str {
+        match self {
+            Permission::View => "watch",
+            Permission::Contribute => "contribute",
+            Permission::Manage => "join",
+        }
+    }
+}
+
+impl Ord for Permission {
+    fn cmp(&self, other: &Permission) -> Ordering {
+        let place = |wanted: &Permission| Permission::ALL.iter().position(|permission| permission == wanted);
+        place(self).cmp(&place(other))
+    }
+}
+
+impl PartialOrd for Permission {
+    fn partial_cmp(&self, other: &Permission) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Invitation {
+    /// `token`: that of the room's members.
+    pub fn new(
+        token: &RoomToken,
+        room: &RoomName,
+        permission: Permission,
+        until: Option<Minute>,
+    ) -> Invitation {
+        Invitation { permission, until, tag: tag(token, room, permission, until) }
+    }
+
+    pub fn permission(&self) -> Permission {
+        self.permission
+    }
+
+    pub fn until(&self) -> Option<Minute> {
+        self.until
+    }
+
+    pub fn from_text(text: &str) -> Option<Invitation> {
+        let (allowed, key) = text.rsplit_once('.')?;
+        let (word, until) = match allowed.split_once('.') {
+            Some((word, until)) => (word, Some(Minute::from_text(until)?)),
+            None => (allowed, None),
+        };
+        let permission = Permission::ALL.into_iter().find(|permission| permission.word() == word)?;
+        let key = data_encoding::BASE32_NOPAD.decode(key.to_ascii_uppercase().as_bytes()).ok()?;
+        let (tag, check) = key.split_at_checked(TAG_BYTES)?;
+        let invitation = Invitation { permission, until, tag: tag.try_into().ok()? };
+        (check == invitation.check()).then_some(invitation)
+    }
+
+    fn check(&self) -> [u8; CHECK_BYTES] {
+        let text = [allowed(self.permission, self.until).as_bytes(), &self.tag].concat();
+        let hash = blake3::hash(&text);
+        [0, 1, 2].map(|index| hash.as_bytes()[index])
+    }
+}
+
+fn allowed(permission: Permission, until: Option<Minute>) -> String {
+    let end = until.map_or(String::new(), |until| format!(".{until}"));
+    format!("{}{end}", permission.word())
+}
+
+fn tag(token: &RoomToken, room: &RoomName, permission: Permission, until: Option<Minute>) -> [u8; TAG_BYTES] {
+    let key = blake3::derive_key("wordraft 2026 room token: invitations", token.to_text().as_bytes());
+    let hash = blake3::keyed_hash(&key, format!("{room}/{}", allowed(permission, until)).as_bytes());
+    let mut tag = [0; TAG_BYTES];
+    tag.copy_from_slice(&hash.as_bytes()[..TAG_BYTES]);
+    tag
+}
+
+/// As it stands in a link, and in `Authorization: Bearer`.
+impl fmt::Display for Invitation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let key = data_encoding::BASE32_NOPAD.encode(&[&self.tag[..], &self.check()].concat());
+        write!(f, "{}.{}", allowed(self.permission, self.until), key.to_ascii_lowercase())
+    }
+}
+
+/// Without the tag.
+impl fmt::Debug for Invitation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Invitation({})", allowed(self.permission, self.until))
+    }
+}
+
+impl Credential {
+    /// What it allows, if it is genuine.
+    pub fn permission(&self) -> Permission {
+        match self {
+            Credential::Member(_) => Permission::Manage,
+            Credential::Invitation(invitation) => invitation.permission,
+        }
+    }
+
+    /// As it stands in `Authorization: Bearer`.
+    pub fn to_text(&self) -> String {
+        match self {
+            Credential::Member(token) => token.to_text(),
+            Credential::Invitation(invitation) => invitation.to_string(),
+        }
+    }
+
+    pub fn from_text(text: &str) -> Option<Credential> {
+        let invitation = || Invitation::from_text(text).map(Credential::Invitation);
+        RoomToken::from_text(text).map(Credential::Member).or_else(invitation)
+    }
+}
+
+impl RoomToken {
+    /// What somebody may do in this token's room at the time `now`.
+    pub fn permission_of(
+        &self,
+        shown: &Credential,
+        room: &RoomName,
+        now: Time,
+    ) -> Result<Permission, Denial> {
+        match shown {
+            Credential::Member(token) if self.admits(token) => Ok(Permission::Manage),
+            Credential::Member(_) => Err(Denial::Wrong),
+            Credential::Invitation(Invitation { permission, until, tag: theirs }) => {
+                let ours = tag(self, room, *permission, *until);
+                if !is_same(&ours, theirs) {
+                    return Err(Denial::Wrong);
+                }
+                until
+                    .filter(|until| until.time() <= now)
+                    .map_or(Ok(*permission), |until| Err(Denial::Expired(until)))
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: Time = Time::from_millis(1_800_000_000_000);
+
+    fn token() -> RoomToken {
+        RoomToken::member("correct horse")
+    }
+
+    fn all() -> impl Iterator<Item = Invitation> {
+        let ends = [None, Minute::from_text("20270131T1800Z"), Some(Minute::LAST)];
+        let of = move |permission| {
+            ends.map(|until| Invitation::new(&token(), &RoomName::default(), permission, until))
+        };
+        Permission::ALL.into_iter().flat_map(of)
+    }
+
+    fn permission(invitation: Invitation, room: &str, now: Time) -> Result<Permission, Denial> {
+        token().permission_of(&Credential::Invitation(invitation), &room.parse().unwrap(), now)
+    }
+
+    #[test]
+    fn an_invitation_gives_what_it_says_until_its_end() {
+        for invitation in all() {
+            let text = invitation.to_string();
+            assert_eq!(
+                Credential::from_text(&text),
+                Some(Credential::Invitation(invitation.clone())),
+                "{text}"
+            );
+            assert!(text.starts_with(invitation.permission.word()));
+            assert_eq!(permission(invitation.clone(), "lobby", NOW), Ok(invitation.permission), "{text}");
+            let Some(until) = invitation.until else { continue };
+            let just_before = Time::from_micros(until.time().as_micros() - 1);
+            assert_eq!(permission(invitation.clone(), "lobby", just_before), Ok(invitation.permission));
+            assert_eq!(permission(invitation, "lobby", until.time()), Err(Denial::Expired(until)));
+        }
+    }
+
+    #[test]
+    fn nothing_in_it_can_be_changed() {
+        for one in all() {
+            assert_eq!(permission(one.clone(), "attic", NOW), Err(Denial::Wrong), "another room");
+            for other in all().filter(|other| *other != one) {
+                let forged = Invitation { tag: one.tag, ..other };
+                assert_eq!(permission(forged, "lobby", NOW), Err(Denial::Wrong));
+            }
+            let other_secret = RoomToken::member("correct horsf");
+            let shown = Credential::Invitation(one);
+            assert_eq!(other_secret.permission_of(&shown, &RoomName::default(), NOW), Err(Denial::Wrong));
+        }
+    }
+
+    #[test]
+    fn what_people_choose_as_a_secret_is_no_invitation() {
+        let whole = Invitation::new(&token(), &RoomName::default(), Permission::View, None).to_string();
+        let (_, key) = whole.split_once('.').unwrap();
+        let other = if key.starts_with('a') { "b" } else { "a" };
+        let mistyped = format!("watch.{other}{}", &key[1..]);
+        for secret in [
+            "watch",
+            "watch.",
+            "join.me.at.the.pub",
+            "watch.correcthorsebatterystaple",
+            "watch.aaaaaaaaaaaaaaaaaaaaaaaa",
+            &mistyped,
+            &whole[..whole.len() - 1],
+            &format!("Watch.{key}"),
+            &format!("join.{key}"),
+            &format!("watch..{key}"),
+            key,
+        ] {
+            assert_eq!(Invitation::from_text(secret), None, "{secret}");
+        }
+    }
+}

@@ -1,0 +1,416 @@
+//! Frames between members. The relay carries them and never looks inside.
+
+use super::PEER_VERSION;
+use super::session::Frame;
+use crate::block::BlockName;
+use crate::compute::{Function, TaskOutput};
+#[cfg(doc)]
+use crate::program::Level;
+use crate::state_machine::{Command, Outcome};
+use base::codec::{DecodeError, decode_in_place, encode};
+use base::ids::{DocumentId, Hash, JobId, NodeId};
+use base::limits;
+use base::time::Time;
+use bytes::Bytes;
+use serde::de::{Deserializer, Error as _, SeqAccess, Visitor};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::marker::PhantomData;
+
+/// Pairs an answer with its question, chosen by whoever asks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Ticket(pub u64);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum PeerMessage {
+    Raft(raft::Message),
+    Proposal(Proposal),
+    Block(BlockMessage),
+    Task(TaskMessage),
+    Gossip(Gossip),
+}
+
+/// A follower's way to the leader.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Proposal {
+    /// Each is answered by itself, with others or alone.
+    Ask(#[serde(deserialize_with = "batch")] Vec<(Ticket, Ask)>),
+    Answer(#[serde(deserialize_with = "batch")] Vec<(Ticket, Verdict)>),
+    Transfer {
+        to: NodeId,
+    },
+    RemoveMember {
+        node: NodeId,
+    },
+    /// The sender is about to stop, and does so when it hears [`Proposal::MayLeave`]. Both only for members that speak
+    /// [`Level::RETENTION`](crate::program::Level::RETENTION).
+    Leave,
+    /// From the leader: the cluster works without this member's vote.
+    MayLeave,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Ask {
+    /// This command is to be in the log.
+    Apply(Command),
+    /// From which index on is a read linearizable (dissertation §6.4)?
+    ReadIndex,
+}
+
+/// What became of a question.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Verdict {
+    /// From `index` on the asker's own state shows the outcome.
+    Applied {
+        index: raft::Index,
+        outcome: Outcome,
+    },
+    ReadAt {
+        index: raft::Index,
+    },
+    Failed(ForwardError),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ForwardError {
+    /// Certainly not proposed: ask the leader named here, or whoever turns up.
+    NotLeader { leader: Option<NodeId> },
+    /// Certainly not proposed: ask again in a moment.
+    Busy,
+    /// Proposed, and its fate is unknown: leadership was lost before it committed.
+    Unknown,
+}
+
+/// Blocks travel as the frame's bulk.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum BlockMessage {
+    /// Bulk: the whole block, to which `manifest` refers or will refer. Answered by `Stored` once it is durable, or by
+    /// `Refused`.
+    Put {
+        ticket: Ticket,
+        hash: Hash,
+        manifest: Manifest,
+    },
+    /// Asks to fetch this content from one of `sources` and to keep it. Answered as a `Put` is.
+    Copy {
+        ticket: Ticket,
+        hash: Hash,
+        manifest: Manifest,
+        sources: Vec<NodeId>,
+    },
+    Stored {
+        ticket: Ticket,
+    },
+    Refused {
+        ticket: Ticket,
+        refusal: BlockRefusal,
+    },
+    /// Asks for `bytes_max` bytes from `offset` on.
+    Get {
+        ticket: Ticket,
+        name: BlockName,
+        offset: u64,
+        bytes_max: u32,
+    },
+    /// Bulk: the part asked for, of a block of `total` bytes.
+    Data {
+        ticket: Ticket,
+        total: u64,
+    },
+    Missing {
+        ticket: Ticket,
+    },
+    /// To the leader: which of each manifest's blocks the sender holds, a bit each, lowest first. Replaces what it
+    /// said about the same manifest before; nothing said means that it holds none. Answered by `Heard`.
+    Holdings {
+        ticket: Ticket,
+        held: Vec<(Manifest, Bytes)>,
+    },
+    Heard {
+        ticket: Ticket,
+    },
+    /// To the leader: what the sender's store lacks, which deleting results may free, and which results clients read there. Since
+    /// [`Level::RETENTION`](crate::program::Level::RETENTION).
+    Results {
+        lacking_bytes: u64,
+        reading: Vec<JobId>,
+    },
+    /// From the leader to everybody: all texts with parts that no connected member has. Since the same level.
+    Incomplete {
+        texts: Vec<IncompleteText>,
+    },
+}
+
+/// A text with parts that no connected member has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IncompleteText {
+    pub document: DocumentId,
+    /// Blocks that no connected member has.
+    pub missing: u32,
+    /// Of these, those that nobody is expected to bring back.
+    pub lost: u32,
+    /// Some who are away and have the others, or may have them.
+    pub members: Vec<NodeId>,
+}
+
+/// Why a member does not take or give a block now.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum BlockRefusal {
+    #[error("too many blocks are on their way already")]
+    Busy,
+    #[error("the storage is full")]
+    Full,
+    #[error("the bytes are not those that the hash names")]
+    Damaged,
+    #[error("no source could give the block")]
+    NoSource,
+    #[error("the storage failed: {0}")]
+    Failed(String),
+}
+
+/// Something replicated that refers to blocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Manifest {
+    Document(DocumentId),
+    Table(JobId),
+    /// The receipts of a running job, in the order of its tasks: who has counted what.
+    Partials(JobId),
+}
+
+impl Manifest {
+    /// Whether it refers to blocks of this kind.
+    pub fn may_name(self, block: BlockName) -> bool {
+        match self {
+            Manifest::Document(_) | Manifest::Table(_) => matches!(block, BlockName::Content(_)),
+            Manifest::Partials(_) => matches!(block, BlockName::Receipt(_)),
+        }
+    }
+}
+
+/// A leader's orders to a worker, and the worker's answers.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum TaskMessage {
+    /// `sources[i]` lists members that hold input `i`, the best first; empty when the worker itself does.
+    Assign {
+        attempt: Attempt,
+        function: Function,
+        inputs: Vec<BlockName>,
+        sources: Vec<Vec<NodeId>>,
+    },
+    Cancel {
+        attempt: Attempt,
+    },
+    Finished {
+        attempt: Attempt,
+        output: TaskOutput,
+    },
+    Failed {
+        attempt: Attempt,
+        failure: TaskFailure,
+    },
+}
+
+/// One try at one task. A new leader starts new attempts; answers to old ones still name their task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Attempt {
+    pub job: JobId,
+    pub task: u32,
+    pub number: u32,
+    pub term: raft::Term,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TaskFailure {
+    /// No source could give this input.
+    InputMissing(BlockName),
+    /// The task itself cannot be done, by nobody: a limit is exceeded.
+    Impossible(String),
+    /// This worker cannot do it now (storage failed, pool gone, work queue full).
+    Unable(String),
+    /// This worker has no room for what it needs, or for what comes out.
+    Full,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Gossip {
+    /// To the leader, a few times a second.
+    Status(NodeStatus),
+    /// From the leader to everybody.
+    Statuses(Vec<(NodeId, NodeStatus)>),
+    /// From the leader to everybody while jobs run.
+    Progress(Vec<JobProgress>),
+    /// To the leader, with each `Status`. This and all below only for members that speak
+    /// [`Level::RETENTION`](crate::program::Level::RETENTION).
+    Machine(MachineStatus),
+    /// From the leader to everybody, with `Statuses`.
+    Machines(Vec<(NodeId, MachineView)>),
+    /// To any member: how do you see the cluster?
+    Ask(Ticket),
+    Answer(Ticket, OwnView),
+    /// From the leader to everybody: members that have lost entries of their logs.
+    LostEntries(Vec<(NodeId, LostEntries)>),
+}
+
+/// The cluster as one member sees it, told to another one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OwnView {
+    pub leader: Option<NodeId>,
+    pub status: NodeStatus,
+    /// Why there is no leader or no progress, in plain words; empty while all is well.
+    pub trouble: String,
+}
+
+/// What a member says about its machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MachineStatus {
+    pub time: Time,
+    pub disk_free: Option<u64>,
+}
+
+/// The same, as the leader tells it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MachineView {
+    /// How far its clock is ahead of most others; negative: behind. 0: by less than a second, or not known.
+    pub clock_ahead_seconds: i64,
+    /// Bytes, rounded down; `None`: not known.
+    pub disk_free: Option<u64>,
+}
+
+/// What a member's disk no longer had, though the member had acknowledged it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LostEntries {
+    /// When the leader noticed, in the cluster's time.
+    pub at: Time,
+    /// The member had acknowledged the log up to this entry.
+    pub acknowledged: u64,
+    /// It still had the log up to this entry.
+    pub kept: u64,
+}
+
+impl LostEntries {
+    pub fn count(&self) -> u64 {
+        self.acknowledged.saturating_sub(self.kept)
+    }
+}
+
+/// How a member is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeStatus {
+    pub term: u64,
+    pub last: u64,
+    pub commit: u64,
+    pub applied: u64,
+    /// Digest of the replicated state at `applied`.
+    pub digest: u64,
+    pub blocks: u64,
+    pub bytes: u64,
+    /// Counting speed over the last tasks, bytes per second of one thread; 0 before the first.
+    pub speed: u64,
+    pub threads: u16,
+    pub busy: u16,
+    pub hidden: bool,
+    pub store: StoreStatus,
+}
+
+/// How a member's store of blocks is, since the member started.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreStatus {
+    /// Blocks that were read only to see that they are whole.
+    pub scrubbed: u64,
+    /// When all blocks had been read, last.
+    pub scrubbed_at: Option<Time>,
+    /// Blocks that were found damaged, by that or by any other read.
+    pub damaged: u64,
+    /// Of these, how many are here again, whole.
+    pub repaired: u64,
+    /// Bytes that it takes yet; `None`: it knows of no bound.
+    pub room: Option<u64>,
+}
+
+impl StoreStatus {
+    /// Whether there is no room for a chunk.
+    pub fn is_full(&self) -> bool {
+        self.room.is_some_and(|room| room < limits::CHUNK_BYTES_MAX as u64)
+    }
+}
+
+/// How far a running job is, as its leader sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobProgress {
+    pub job: JobId,
+    pub stage: Stage,
+    pub tasks: u32,
+    pub tasks_done: u32,
+    pub bytes: u64,
+    pub bytes_done: u64,
+    /// What all workers came to since the first of them began; 0 before any is done.
+    pub bytes_per_second: u64,
+    /// Until all is counted, at this rate.
+    pub seconds_left: Option<u32>,
+    /// Tasks taken back from members that went away.
+    pub reassigned: u32,
+    /// Members that are missing so that enough can agree on what each part comes to.
+    pub lacking: u32,
+    pub workers: Vec<WorkerProgress>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub enum Stage {
+    Waiting,
+    Counting,
+    Reducing,
+    Committing,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkerProgress {
+    pub node: NodeId,
+    pub running: u32,
+    pub tasks_done: u32,
+    pub bytes_done: u64,
+    pub bytes_per_second: u64,
+}
+
+/// A list of no more than [`limits::FORWARD_BATCH_MAX`]: in memory, its items are much larger than on the wire.
+fn batch<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Vec<T>, D::Error> {
+    struct Batch<T>(PhantomData<T>);
+
+    impl<'de, T: Deserialize<'de>> Visitor<'de> for Batch<T> {
+        type Value = Vec<T>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            write!(f, "at most {} items", limits::FORWARD_BATCH_MAX)
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<T>, A::Error> {
+            let mut batch = Vec::new();
+            while let Some(item) = items.next_element()? {
+                if batch.len() == limits::FORWARD_BATCH_MAX {
+                    return Err(A::Error::invalid_length(batch.len() + 1, &self));
+                }
+                batch.push(item);
+            }
+            Ok(batch)
+        }
+    }
+
+    deserializer.deserialize_seq(Batch(PhantomData))
+}
+
+impl PeerMessage {
+    pub fn to_frame(&self, bulk: Bytes) -> Frame {
+        Frame { head: encode(PEER_VERSION, self).into(), bulk }
+    }
+
+    pub fn from_frame(frame: &Frame) -> Result<PeerMessage, DecodeError> {
+        if frame.bulk.len() > limits::FRAME_BULK_BYTES_MAX {
+            return Err(DecodeError::TooLarge {
+                bytes: frame.bulk.len(),
+                bytes_max: limits::FRAME_BULK_BYTES_MAX,
+            });
+        }
+        decode_in_place(PEER_VERSION, frame.head.clone(), limits::FRAME_HEAD_BYTES_MAX)
+    }
+}
