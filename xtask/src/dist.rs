@@ -78,7 +78,7 @@ fn fill(workspace: &Workspace, program: &Path, directory: &Path) -> anyhow::Resu
     check(workspace.command(&copied).args(["man", "--dir"]).arg(directory.join("man")))
 }
 
-/// cargo-deb takes its files from `directory`, as `relay/Cargo.toml` says.
+/// cargo-deb takes its files from `directory`, as `relay/wordraft/Cargo.toml` says.
 fn debian_package(
     workspace: &Workspace,
     host: &str,

@@ -9,7 +9,7 @@ use anyhow::{Context, bail};
 pub fn install(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     page::build(workspace)?;
     let step = Step::begin("Install", "the program, with the page inside");
-    check(workspace.cargo(&["install", "--locked", "--path", "relay"]).args(arguments))?;
+    check(workspace.cargo(&["install", "--locked", "--path", "relay/wordraft"]).args(arguments))?;
     step.done();
     Ok(())
 }

@@ -40,7 +40,7 @@ pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result
     let step =
         Step::begin("Stores", "texts, counts and keys, as servers and a tab of this release store them");
     for (kind, test) in [("servers", "servers"), ("tabs", "browser")] {
-        let store = workspace.root().join(format!("relay/tests/stores/{kind}/{commit}.tar.xz"));
+        let store = workspace.root().join(format!("relay/wordraft/tests/stores/{kind}/{commit}.tar.xz"));
         let mut command = workspace.cargo(&["test", "--locked", "--package", "wordraft", "--test", test]);
         command
             .args(["--", "--ignored", "stores::a_store_is_made"])

@@ -1,0 +1,383 @@
+//! The relay as a running thing: the broker behind a lock, a mailbox per connection, and the record of who owns which room.
+
+mod claims;
+mod duplicates;
+
+use crate::broker::faults::{Chaos, Fate};
+use crate::broker::mailbox::{Mailbox, lock};
+use crate::broker::rooms::RoomRecords;
+use crate::broker::{
+    Admitted, Broker, ConnectionId, Gate, Link, Offered, TakeoverCandidate, Traffic, Unreserved,
+};
+use base::ids::{ClusterId, NodeId, RoomName};
+use base::limits;
+use claims::Claims;
+use duplicates::Doubts;
+use node::wire::cutter::Cutter;
+use node::wire::session::{Class, ClientFrame, Frame, Kind, Refusal, RelayFrame};
+use std::pin::pin;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+use tokio::sync::{Notify, Semaphore};
+use tokio::time::Instant;
+
+const LOG: &str = "relay::broker::hub";
+
+/// So long does a cluster that no disk has wait for members that may be asleep.
+const SLEEP_MAX: Duration = Duration::from_secs(5 * 60);
+
+/// So long does a relay that was started again wait for them all: a page is back within seconds, a browser that saves power may
+/// wake it once a minute.
+const RETURN_MAX: Duration = Duration::from_secs(60);
+
+/// So long does a relay without any record reserve no room: should it have taken the place of one that is lost, all members of before
+/// have asked it by then.
+const FORGOTTEN_MEMBERS_RETURN_WITHIN: Duration =
+    limits::RECONNECT_PAUSE_MAX.saturating_add(Duration::from_millis(500));
+
+/// So long after the first have all asked who could found a lost cluster anew: each does every 5 s.
+const CANDIDATES_WAIT: Duration = Duration::from_secs(6);
+
+/// One relay: shared by its sockets and its hosted nodes.
+#[derive(Debug)]
+pub struct Hub {
+    broker: Mutex<Broker<Mailbox<RelayFrame>>>,
+    records: Mutex<RoomRecords>,
+    gate: Gate,
+    chaos: Option<Arc<Chaos>>,
+    /// Room for frames that a slow link keeps, in KiB.
+    late: Arc<Semaphore>,
+    /// Told when a room may have been founded.
+    founded: Notify,
+    doubts: Doubts,
+    claims: Claims,
+    reserves_from: Instant,
+}
+
+/// One node's place in a room, from admission to the end of its connection.
+#[derive(Debug)]
+pub struct Attachment {
+    hub: Arc<Hub>,
+    room: RoomName,
+    node: NodeId,
+    /// As it called itself when it came.
+    name: String,
+    connection: ConnectionId,
+    mailbox: Mailbox<RelayFrame>,
+}
+
+impl Link for Mailbox<RelayFrame> {
+    fn offer(&self, class: Class, frame: RelayFrame) -> Offered {
+        let bytes = match &frame {
+            RelayFrame::Deliver { frame, .. } => frame.bytes(),
+            _ => 0,
+        };
+        self.put(class, bytes, frame)
+    }
+
+    fn cut(&self, reason: Refusal) {
+        Mailbox::cut(self, reason);
+    }
+}
+
+impl Hub {
+    /// `is_known`: members that this relay has no record of may know its address.
+    pub fn new(mut records: RoomRecords, gate: Gate, chaos: Option<Arc<Chaos>>, is_known: bool) -> Arc<Hub> {
+        let wait =
+            if is_known && records.are_empty() { FORGOTTEN_MEMBERS_RETURN_WITHIN } else { Duration::ZERO };
+        let in_memory = records.take_in_memory();
+        let is_awaited = !in_memory.is_empty();
+        let mut broker = Broker::new(records.all(), in_memory);
+        broker.remember_unused(records.take_unused());
+        let broker = Mutex::new(broker);
+        let late = Arc::new(Semaphore::new(limits::LATE_KIBIBYTES_MAX));
+        let records = Mutex::new(records);
+        let (founded, reserves_from) = (Notify::new(), Instant::now() + wait);
+        let (doubts, claims) = (Doubts::default(), Claims::default());
+        let hub =
+            Arc::new(Hub { broker, records, gate, chaos, late, founded, doubts, claims, reserves_from });
+        if is_awaited {
+            let hub = hub.clone();
+            tokio::spawn(async move {
+                tokio::time::sleep(RETURN_MAX).await;
+                hub.broker().stop_waiting();
+                hub.remember();
+            });
+        }
+        hub
+    }
+
+    pub fn gate(&self) -> &Gate {
+        &self.gate
+    }
+
+    /// Lets a node in whose identity has been proven, or which this process hosts.
+    pub fn attach(self: &Arc<Hub>, room: &RoomName, admitted: Admitted) -> Result<Attachment, Refusal> {
+        let mailbox = Mailbox::default();
+        let Admitted { node, claim, profile } = admitted;
+        let (name, kind) = (profile.name.clone(), profile.kind);
+        let settles = || self.broker().settles(room, node, &claim, &profile);
+        // Whoever settles whose a room is holds the records meanwhile, so that they say what the broker does.
+        let mut records = settles().map(|_| lock(&self.records));
+        if let (Some(records), Some(cluster)) = (&mut records, settles()) {
+            record(records, room.clone(), cluster)?;
+        }
+        let takes_over = self.broker().takes_over(room, node, &claim, &profile);
+        let admitted = self.broker().admit(room, node, claim, profile, mailbox.clone());
+        if matches!(admitted, Err(Refusal::Outnumbered { .. })) && kind == Kind::Server {
+            self.claims.ask(room);
+        }
+        let connection = admitted?;
+        drop(records);
+        if let Some(cluster) = takes_over {
+            tracing::warn!(target: LOG, %room, %cluster, "members of a cluster that was here before have the room again: the new one had stored nothing");
+        }
+        self.remember();
+        self.founded.notify_waiters();
+        tracing::info!(target: LOG, %room, %node, name, %kind, "connected");
+        let attachment =
+            Attachment { hub: self.clone(), room: room.clone(), node, name, connection, mailbox };
+        attachment.reserve_for_earlier_program()?;
+        Ok(attachment)
+    }
+
+    /// Keeps the room for the cluster of this connection, from before anything is stored there.
+    fn reserve(&self, room: &RoomName, connection: ConnectionId) -> Result<(), Refusal> {
+        let mut records = lock(&self.records);
+        let Some(unreserved) = self.broker().unreserved(connection) else { return Ok(()) };
+        let Unreserved { cluster, is_on_disk } = unreserved;
+        if is_on_disk {
+            record(&mut records, room.clone(), cluster)?;
+        }
+        let unused: Vec<ClusterId> = self.broker().unused().filter(|unused| *unused != cluster).collect();
+        records.write_unused(&unused).map_err(|error| not_recorded(room, &error))?;
+        self.broker().reserve(connection, unreserved);
+        drop(records);
+        self.remember();
+        Ok(())
+    }
+
+    pub fn traffic(&self) -> Traffic {
+        self.broker().traffic()
+    }
+
+    pub fn cluster_of(&self, room: &RoomName) -> Option<ClusterId> {
+        self.broker().cluster_of(room)
+    }
+
+    pub fn is_founded(&self, room: &RoomName) -> bool {
+        self.broker().is_founded(room)
+    }
+
+    /// Whether servers of an earlier cluster wait for the room, so that nothing can be stored there yet.
+    pub fn is_claimed(&self, room: &RoomName) -> bool {
+        self.claims.is_claimed(room)
+    }
+
+    /// Returns when the room has a cluster.
+    pub async fn until_founded(&self, room: &RoomName) {
+        loop {
+            let mut founded = pin!(self.founded.notified());
+            founded.as_mut().enable();
+            if self.is_founded(room) {
+                return;
+            }
+            founded.await;
+        }
+    }
+
+    /// Ends every connection.
+    pub fn shut_down(&self) {
+        self.broker().shut_down();
+    }
+
+    /// Whose the rooms are that no disk has: their members may outlive this process.
+    fn remember(&self) {
+        // Most who come and go change nothing of it, and need not wait for the disk.
+        if self.broker().is_recorded() {
+            return;
+        }
+        let records = lock(&self.records);
+        let Some(in_memory) = self.broker().in_memory() else { return };
+        if let Err(error) = records.write_in_memory(&in_memory) {
+            self.broker().not_recorded();
+            tracing::warn!(target: LOG, %error, "should the relay stop, it forgets the rooms whose members have no disk");
+        }
+    }
+
+    /// Gives a room whose cluster is lost to the member that knows most of it.
+    fn decide_takeover(&self, room: &RoomName) {
+        let Some((cluster, by)) = self.broker().decide_takeover(room) else { return };
+        self.remember();
+        self.broker().announce_takeover(room, cluster, by);
+        tracing::warn!(target: LOG, %room, %by, %cluster, "most voters are gone for good: this member founds the cluster anew");
+    }
+
+    fn broker(&self) -> MutexGuard<'_, Broker<Mailbox<RelayFrame>>> {
+        lock(&self.broker)
+    }
+}
+
+impl Attachment {
+    /// What the node says to its relay.
+    pub fn handle(&self, frame: ClientFrame) -> Result<(), Refusal> {
+        match frame {
+            ClientFrame::Hello(_) => {
+                return Err(Refusal::Protocol { reason: "a second Hello on one connection".to_owned() });
+            }
+            ClientFrame::Send { to, class, frame } => {
+                tracing::trace!(target: LOG, room = %self.room, from = %self.node, %to, ?class, bytes = frame.bytes(), "frame");
+                let chaos = self.hub.chaos.as_ref();
+                match chaos.map_or(Fate::Delivered, |chaos| chaos.fate(&self.room, self.node, to)) {
+                    Fate::Delivered => self.hub.broker().route(self.connection, to, class, frame),
+                    Fate::Late(delay) => self.route_late(delay, to, class, frame),
+                    Fate::Lost => {}
+                }
+            }
+            ClientFrame::Founded => {
+                let mut records = lock(&self.hub.records);
+                let founds = self.hub.broker().founds(self.connection);
+                if let Some(cluster) = founds {
+                    if self.hub.broker().is_recorded_at_once(self.connection) {
+                        record(&mut records, self.room.clone(), cluster)?;
+                    }
+                    self.hub.broker().founded(self.connection);
+                    let unused: Vec<ClusterId> = self.hub.broker().unused().collect();
+                    if let Err(error) = records.write_unused(&unused) {
+                        tracing::warn!(target: LOG, %error, "should the relay stop, it forgets that a cluster has stored nothing");
+                    }
+                    drop(records);
+                    self.hub.remember();
+                    self.hub.founded.notify_waiters();
+                }
+            }
+            ClientFrame::Profile(profile) => {
+                let vouches = || self.hub.broker().vouches(self.connection, &profile);
+                if vouches().is_some() {
+                    let mut records = lock(&self.hub.records);
+                    if let Some(cluster) = vouches() {
+                        record(&mut records, self.room.clone(), cluster)?;
+                        self.hub.broker().keep(self.connection);
+                    }
+                    drop(records);
+                    self.hub.remember();
+                }
+                self.hub.broker().profile(self.connection, profile);
+                self.reserve_for_earlier_program()?;
+            }
+            // Until then the node asks again.
+            ClientFrame::Reserve
+                if Instant::now() < self.hub.reserves_from || self.hub.is_claimed(&self.room) => {}
+            ClientFrame::Reserve => self.hub.reserve(&self.room, self.connection)?,
+            ClientFrame::Block(nodes) => self.hub.broker().block(self.connection, nodes),
+            ClientFrame::Succeed { former, cluster, voters, last } => {
+                let candidate = TakeoverCandidate { last, cluster, voters };
+                if self.hub.broker().request_takeover(self.connection, former, candidate) {
+                    let (hub, room) = (self.hub.clone(), self.room.clone());
+                    tokio::spawn(async move {
+                        tokio::time::sleep(CANDIDATES_WAIT).await;
+                        hub.decide_takeover(&room);
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn reserve_for_earlier_program(&self) -> Result<(), Refusal> {
+        let is_wanted = self.hub.broker().may_store_unasked(self.connection);
+        if is_wanted { self.hub.reserve(&self.room, self.connection) } else { Ok(()) }
+    }
+
+    /// What a slow link has no room for is lost.
+    fn route_late(&self, delay: Duration, to: NodeId, class: Class, frame: Frame) {
+        let kibibytes = frame.bytes().div_ceil(1024).max(1);
+        let place = self.hub.late.clone().try_acquire_many_owned(kibibytes.try_into().unwrap_or(u32::MAX));
+        let Ok(place) = place else { return };
+        let (hub, connection) = (self.hub.clone(), self.connection);
+        tokio::spawn(async move {
+            tokio::time::sleep(delay).await;
+            hub.broker().route(connection, to, class, frame);
+            drop(place);
+        });
+    }
+
+    /// Not even a sign of life has come for long: the connection is about to end.
+    pub fn silent(&self) {
+        let Attachment { room, node, name, .. } = self;
+        tracing::info!(target: LOG, %room, %node, name, "a member is silent: its machine may be asleep, or cut off");
+        if self.hub.broker().fell_silent(self.connection) {
+            let (hub, room, connection) = (self.hub.clone(), room.clone(), self.connection);
+            tokio::spawn(async move {
+                tokio::time::sleep(SLEEP_MAX).await;
+                hub.broker().give_up(&room, connection);
+                hub.remember();
+            });
+        }
+    }
+
+    /// A message came, or the answer to a ping.
+    pub fn heard(&self) {
+        self.hub.doubts.heard(self.connection);
+    }
+
+    pub fn frozen(&self, frozen: bool) {
+        self.hub.broker().frozen(self.connection, frozen);
+    }
+
+    /// What the relay says to the node; or why it says no more.
+    pub async fn next(&self) -> Result<RelayFrame, Refusal> {
+        let next = self.mailbox.next().await;
+        self.tell_losses();
+        next
+    }
+
+    /// The same, as a message for a socket.
+    pub async fn next_message(&self, cutter: &mut Cutter) -> Result<Vec<u8>, Refusal> {
+        let next = self.mailbox.next_message(cutter).await;
+        self.tell_losses();
+        next
+    }
+
+    fn tell_losses(&self) {
+        let frames = self.mailbox.take_dropped();
+        if frames > 0 {
+            let Attachment { room, node, name, .. } = self;
+            tracing::warn!(target: LOG, %room, %node, name, frames, "a member reads slowly: parts of texts on their way to it were dropped");
+        }
+    }
+
+    /// Nothing waits to be said.
+    pub fn is_silent(&self) -> bool {
+        self.mailbox.is_empty()
+    }
+
+    /// Waits until the broker cuts this connection.
+    pub async fn until_cut(&self) -> Refusal {
+        self.mailbox.until_cut().await
+    }
+}
+
+impl Drop for Attachment {
+    fn drop(&mut self) {
+        self.hub.broker().leave(self.connection);
+        self.hub.doubts.ended(self.connection);
+        self.hub.remember();
+        tracing::info!(target: LOG, room = %self.room, node = %self.node, name = self.name, "disconnected");
+    }
+}
+
+/// A room that is not recorded would be another's after a restart, and what its cluster acknowledged lost.
+fn record(records: &mut RoomRecords, room: RoomName, cluster: ClusterId) -> Result<(), Refusal> {
+    records.insert(room.clone(), cluster).map_err(|error| not_recorded(&room, &error))?;
+    tracing::info!(target: LOG, %room, %cluster, "room founded");
+    Ok(())
+}
+
+fn not_recorded(room: &RoomName, error: &std::io::Error) -> Refusal {
+    tracing::error!(target: LOG, %room, %error, "whose the room is could not be recorded");
+    Refusal::NotRecorded
+}
+
+#[cfg(test)]
+mod tests;

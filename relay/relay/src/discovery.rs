@@ -1,0 +1,197 @@
+//! Relays that are found in the local network, without being told a link: DNS-SD over multicast DNS (RFC 6763, RFC 6762).
+//!
+//! A relay announces its name, its address, its room, whether the room has a secret, and how to verify its certificate; never the
+//! secret.
+
+use crate::entrance::{PublicUrl, leads_to};
+use crate::os;
+use base::ids::RoomName;
+use data_encoding::HEXLOWER;
+use futures_util::future::join_all;
+use mdns_sd::{IfKind, IfPredicate, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
+use node::wire::fragment::{Fingerprint, Fragment};
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout, timeout_at};
+
+const SERVICE: &str = "_wordraft._tcp.local.";
+
+/// The property of a relay that has TLS.
+const CERTIFICATE: &str = "tls";
+
+/// The question is asked at once, after a second and after three: one of them gets through.
+const FIRST_ANSWER_TIME_MAX: Duration = Duration::from_secs(4);
+
+/// After the first answer: the question is asked once more meanwhile.
+const OTHER_ANSWERS_TIME: Duration = Duration::from_millis(1500);
+
+/// An address that does not take a connection within this time is on the far side of something.
+const CONNECT_TIME_MAX: Duration = Duration::from_secs(1);
+
+/// A farewell is one packet for each interface.
+const FAREWELL_TIME_MAX: Duration = Duration::from_millis(500);
+
+#[derive(Debug, thiserror::Error)]
+#[error("multicast DNS does not work on this machine: {0}")]
+pub struct DiscoveryError(#[from] mdns_sd::Error);
+
+/// A relay that answers whoever looks for one, until [`Announcement::withdraw`].
+pub struct Announcement {
+    daemon: ServiceDaemon,
+    /// How it is called in lists; if another relay has the name already, a number is put behind it.
+    pub name: String,
+}
+
+/// How to verify a relay's certificate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Certificate {
+    /// The relay's own authority signed it.
+    Authority(Fingerprint),
+    /// It is valid for this URL, and signed by a public authority.
+    Url(PublicUrl),
+}
+
+/// A relay of the local network.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundRelay {
+    pub name: String,
+    pub room: RoomName,
+    /// Of its addresses one that takes connections from here, if any does.
+    pub address: SocketAddr,
+    pub needs_secret: bool,
+    /// `None`: the relay has no TLS.
+    pub certificate: Option<Certificate>,
+}
+
+/// `listen`: where the relay listens; it is announced with the addresses of this machine that lead there.
+pub fn announce(
+    listen: SocketAddr,
+    room: &RoomName,
+    needs_secret: bool,
+    certificate: Option<&Certificate>,
+) -> Result<Announcement, DiscoveryError> {
+    let name = format!("{}:{}", os::host_name(), listen.port());
+    // Not the machine's own, which others may speak for, such as Avahi.
+    let host = format!("wordraft-{}.local.", HEXLOWER.encode(&os::random_bytes::<8>()));
+    let mut properties = vec![
+        ("path", format!("/r/{room}")),
+        ("room", room.to_string()),
+        ("secret", if needs_secret { "yes" } else { "no" }.to_owned()),
+    ];
+    properties.extend(certificate.map(|certificate| (CERTIFICATE, certificate.to_text())));
+    let service = ServiceInfo::new(SERVICE, &name, &host, (), listen.port(), &properties[..])?;
+    // Addresses come and go: the library looks every few seconds.
+    let mut service = service.enable_addr_auto();
+    let reaches = IfPredicate::new(move |interface| leads_to(listen.ip(), interface.ip()));
+    service.set_interfaces(vec![IfKind::Predicate(reaches)]);
+    let daemon = ServiceDaemon::new()?;
+    daemon.register(service)?;
+    Ok(Announcement { daemon, name })
+}
+
+impl Certificate {
+    /// As it stands in a link: `&ca=FINGERPRINT`, or what is in front of the room.
+    fn to_text(&self) -> String {
+        match self {
+            Certificate::Authority(authority) => {
+                Fragment { pass: None, authority: Some(*authority) }.to_string().replace('#', "")
+            }
+            Certificate::Url(url) => url.as_str().to_owned(),
+        }
+    }
+
+    fn from_text(text: &str) -> Option<Certificate> {
+        let authority = Fragment::parse(text).authority.map(Certificate::Authority);
+        authority.or_else(|| text.parse().ok().map(Certificate::Url))
+    }
+}
+
+impl Announcement {
+    /// Says farewell, so that nobody is sent to a relay that is gone.
+    pub async fn withdraw(self) {
+        if let Ok(ended) = self.daemon.shutdown() {
+            let _late = timeout(FAREWELL_TIME_MAX, ended.recv_async()).await;
+        }
+    }
+}
+
+/// Looks for relays for some seconds. They come in the order of their names.
+pub async fn find() -> Result<Vec<FoundRelay>, DiscoveryError> {
+    let daemon = ServiceDaemon::new()?;
+    daemon.disable_interface(vec![IfKind::LoopbackV4, IfKind::LoopbackV6])?;
+    let events = daemon.browse(SERVICE)?;
+    let mut services = BTreeMap::new();
+    let mut until = Instant::now() + FIRST_ANSWER_TIME_MAX;
+    while let Ok(Ok(event)) = timeout_at(until, events.recv_async()).await {
+        match event {
+            ServiceEvent::ServiceResolved(service) => {
+                if services.is_empty() {
+                    until = Instant::now() + OTHER_ANSWERS_TIME;
+                }
+                // What comes later of the same relay knows more of its addresses.
+                services.insert(service.fullname.clone(), service);
+            }
+            ServiceEvent::ServiceRemoved(_, name) => drop(services.remove(&name)),
+            _ => {}
+        }
+    }
+    let _nobody_waits = daemon.shutdown();
+    let mut found: Vec<FoundRelay> =
+        join_all(services.values().map(|service| relay_of(service))).await.into_iter().flatten().collect();
+    found.sort_by(|one, other| {
+        (&one.name, &one.room, one.address).cmp(&(&other.name, &other.room, other.address))
+    });
+    Ok(found)
+}
+
+/// `None`: what it says of itself is no relay's, or there is no way to it that a link could name.
+async fn relay_of(service: &ResolvedService) -> Option<FoundRelay> {
+    let room = service.get_property_val_str("room")?.parse().ok()?;
+    let needs_secret = service.get_property_val_str("secret") != Some("no");
+    let addresses = service.addresses.iter().map(|address| address.to_ip_addr());
+    let address = best_of(addresses.collect(), service.port).await?;
+    let name = mdns_sd::instance_name_unescaped(&service.fullname);
+    let certificate = service.get_property_val_str(CERTIFICATE).and_then(Certificate::from_text);
+    Some(FoundRelay { name, room, address, needs_secret, certificate })
+}
+
+/// The first that takes a connection, of IPv4 before IPv6. One that leads nowhere is better than none: it can be told.
+async fn best_of(mut addresses: Vec<IpAddr>, port: u16) -> Option<SocketAddr> {
+    // A link-local address needs the name of an interface, for which a link has no place.
+    addresses.retain(|address| !matches!(address, IpAddr::V6(address) if address.is_unicast_link_local()));
+    addresses.sort();
+    let addresses: Vec<SocketAddr> =
+        addresses.into_iter().map(|address| SocketAddr::new(address, port)).collect();
+    for address in &addresses {
+        if let Ok(Ok(_)) = timeout(CONNECT_TIME_MAX, TcpStream::connect(address)).await {
+            return Some(*address);
+        }
+    }
+    addresses.first().copied()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_announced_certificate_reads_back() {
+        let url = Certificate::Url("https://words.example:8443".parse().unwrap());
+        for certificate in [Certificate::Authority(Fingerprint::new([7; 32])), url] {
+            assert_eq!(Certificate::from_text(&certificate.to_text()), Some(certificate));
+        }
+        assert_eq!(Certificate::from_text("another way"), None);
+    }
+
+    #[test]
+    fn a_relay_is_announced_where_others_reach_it() {
+        let leads = |listen: &str, own: &str| leads_to(listen.parse().unwrap(), own.parse().unwrap());
+        assert!(
+            leads("0.0.0.0", "10.0.0.5") && !leads("0.0.0.0", "fd00::5") && !leads("0.0.0.0", "127.0.0.1")
+        );
+        assert!(leads("::", "10.0.0.5") && leads("::", "fd00::5") && !leads("::", "::1"));
+        assert!(leads("10.0.0.5", "10.0.0.5") && !leads("10.0.0.5", "10.0.0.6"));
+    }
+}

@@ -1,0 +1,164 @@
+//! Where others get in: the addresses that lead to what listens here, and the links with them.
+
+use crate::tls::is_local;
+use base::ids::RoomName;
+use node::wire::fragment::{Fingerprint, Fragment, Pass};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::str::FromStr;
+use url::{Host, Url};
+
+/// Where others reach a server, if it cannot know that itself: `https://HOST`, as browsers write it in `Origin`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PublicUrl(String);
+
+impl PublicUrl {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub fn host(&self) -> Option<Host<String>> {
+        Url::parse(&self.0).ok()?.host().map(|host| host.to_owned())
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}; expected https://HOST or https://HOST:PORT")]
+pub struct ParsePublicUrlError(&'static str);
+
+impl FromStr for PublicUrl {
+    type Err = ParsePublicUrlError;
+
+    fn from_str(text: &str) -> Result<PublicUrl, ParsePublicUrlError> {
+        let url = Url::parse(text).map_err(|_| ParsePublicUrlError("this is no address"))?;
+        if !matches!(url.scheme(), "https" | "http") {
+            return Err(ParsePublicUrlError("it begins neither with https:// nor with http://"));
+        }
+        if !url.username().is_empty() || url.password().is_some() {
+            return Err(ParsePublicUrlError("a name or password has no place in it"));
+        }
+        if url.path() != "/" || url.query().is_some() || url.fragment().is_some() {
+            return Err(ParsePublicUrlError("the page has to be at / there, so nothing may follow the host"));
+        }
+        Ok(PublicUrl(url.origin().ascii_serialization()))
+    }
+}
+
+/// The way into a room. Its links are made when they are asked for: machines get other addresses.
+#[derive(Clone, Debug)]
+pub struct Entrance {
+    pub place: Place,
+    pub room: RoomName,
+    /// Whose certificate to expect; `None`: one that machines trust already, or none.
+    pub authority: Option<Fingerprint>,
+}
+
+#[derive(Clone, Debug)]
+pub enum Place {
+    /// `http://HOST:PORT`, without a path.
+    Known(String),
+    Here {
+        scheme: &'static str,
+        listen: SocketAddr,
+    },
+}
+
+impl Entrance {
+    /// One for each address, the best first; there is always one.
+    pub fn links(&self, pass: Option<&Pass>) -> Vec<String> {
+        let origins = match &self.place {
+            Place::Known(origin) => vec![origin.clone()],
+            Place::Here { scheme, listen } => origins(scheme, *listen),
+        };
+        let fragment = Fragment { pass: pass.cloned(), authority: self.authority };
+        origins.iter().map(|origin| format!("{origin}/r/{}{fragment}", self.room)).collect()
+    }
+}
+
+/// Where others best reach what listens on `listen`, even if that is every address.
+pub fn origin(scheme: &str, listen: SocketAddr) -> String {
+    origins(scheme, listen).swap_remove(0)
+}
+
+fn origins(scheme: &str, listen: SocketAddr) -> Vec<String> {
+    let own = || if_addrs::get_if_addrs().unwrap_or_default().iter().map(if_addrs::Interface::ip).collect();
+    let addresses = match listen.ip().is_unspecified() {
+        true => reachable(listen.ip(), own(), outward()),
+        false => vec![listen.ip()],
+    };
+    // Of the other addresses, the relay's own authority certifies only local ones.
+    let is_certified = |(number, ip): &(usize, &IpAddr)| scheme == "http" || *number == 0 || is_local(**ip);
+    let addresses = addresses.iter().enumerate().filter(is_certified).map(|(_, ip)| ip);
+    addresses.map(|ip| format!("{scheme}://{}", SocketAddr::new(*ip, listen.port()))).collect()
+}
+
+/// Of a machine's `own` addresses those at which others reach what listens on `listen`. The one from which it speaks to the world
+/// is the best: others may belong to containers and tunnels.
+fn reachable(listen: IpAddr, mut own: Vec<IpAddr>, outward: Option<IpAddr>) -> Vec<IpAddr> {
+    // A link-local address needs the name of an interface, for which a link has no place.
+    let is_local = |ip: &IpAddr| matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local());
+    own.extend(outward);
+    own.retain(|ip| leads_to(listen, *ip) && !is_local(ip));
+    own.sort_unstable_by_key(|ip| (Some(*ip) != outward, *ip));
+    own.dedup();
+    if own.is_empty() { vec![Ipv4Addr::LOCALHOST.into()] } else { own }
+}
+
+/// Whether others reach what listens on `listen` at this machine's address `own`.
+pub fn leads_to(listen: IpAddr, own: IpAddr) -> bool {
+    let everywhere = listen.is_unspecified() && (listen.is_ipv6() || own.is_ipv4());
+    !own.is_loopback() && (everywhere || listen == own)
+}
+
+/// The address from which this machine would speak to the world. Nothing is sent to find out.
+pub fn outward() -> Option<IpAddr> {
+    let route = || {
+        let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
+        socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9))?;
+        Ok::<IpAddr, io::Error>(socket.local_addr()?.ip())
+    };
+    route().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_origin_can_be_reached() {
+        let origin_of = |addr: &str| origin("http", addr.parse().unwrap());
+        assert_eq!(origin_of("127.0.0.1:3000"), "http://127.0.0.1:3000");
+        assert_eq!(origin_of("[::1]:80"), "http://[::1]:80");
+        let everywhere = origin_of("0.0.0.0:80");
+        assert!(!everywhere.contains("0.0.0.0"), "{everywhere}");
+    }
+
+    #[test]
+    fn the_best_address_comes_first_and_this_machines_own_only_alone() {
+        let ips = |texts: &[&str]| texts.iter().map(|text| text.parse().unwrap()).collect::<Vec<IpAddr>>();
+        let own = ["127.0.0.1", "::1", "172.17.0.1", "192.168.1.20", "fe80::1", "fd00::5", "10.8.0.2"];
+        let check = |listen: &str, own: &[&str], outward: Option<&str>, expected: &[&str]| {
+            let outward = outward.map(|ip| ip.parse().unwrap());
+            assert_eq!(reachable(listen.parse().unwrap(), ips(own), outward), ips(expected), "{listen}");
+        };
+        check("0.0.0.0", &own, Some("192.168.1.20"), &["192.168.1.20", "10.8.0.2", "172.17.0.1"]);
+        check("::", &own, Some("192.168.1.20"), &["192.168.1.20", "10.8.0.2", "172.17.0.1", "fd00::5"]);
+        check("0.0.0.0", &own, None, &["10.8.0.2", "172.17.0.1", "192.168.1.20"]);
+        check("0.0.0.0", &["127.0.0.1"], Some("127.0.0.1"), &["127.0.0.1"]);
+        check("0.0.0.0", &[], None, &["127.0.0.1"]);
+    }
+
+    #[test]
+    fn a_link_has_all_that_lets_in() {
+        let place = Place::Known("https://relay.example".to_owned());
+        let entrance =
+            Entrance { place, room: RoomName::default(), authority: Some(Fingerprint::new([7; 32])) };
+        let secret = Pass::Secret("secret".to_owned());
+        let authority = "&ca=07070707070707070707070707070707";
+        assert_eq!(
+            entrance.links(Some(&secret)),
+            [format!("https://relay.example/r/lobby#secret{authority}")]
+        );
+        assert_eq!(entrance.links(None), [format!("https://relay.example/r/lobby#{authority}")]);
+    }
+}

@@ -1,0 +1,214 @@
+//! A certificate for a public name, which is renewed in time: when to ask an authority, and what is kept of its answers.
+
+mod order;
+
+use super::certificates::TlsError;
+use super::provider;
+use super::shown::Shown;
+use crate::os;
+use order::{Customer, OrderError};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::CertifiedKey;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+const LOG: &str = "relay::tls::acme";
+
+const FILE_NAME: &str = "acme-certificate.pem";
+
+/// Clocks are set, and machines sleep.
+const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+
+/// After a failure, and twice as long after each further one. Let's Encrypt takes five that it could not verify an hour.
+const PAUSE_MIN: Duration = Duration::from_secs(5 * 60);
+const PAUSE_MAX: Duration = Duration::from_secs(12 * 60 * 60);
+
+/// Nobody counts attempts that do not arrive.
+const PAUSE_MAX_UNREACHABLE: Duration = Duration::from_secs(15 * 60);
+
+/// What is wanted, and from whom.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AcmeOptions {
+    pub name: String,
+    /// The URL at which the authority describes itself.
+    pub directory: String,
+    /// Where the authority can write to.
+    pub email: Option<String>,
+    /// Who certifies the authority's own server, in PEM. `None`: those whom this machine trusts.
+    pub root: Option<PathBuf>,
+}
+
+pub struct Acme {
+    customer: Customer,
+    directory: PathBuf,
+    /// In a row.
+    failures: u32,
+}
+
+impl Acme {
+    /// `directory` keeps the certificate, and the account with the authority.
+    pub fn open(options: AcmeOptions, directory: &Path) -> Result<Acme, TlsError> {
+        let customer = Customer::new(options, directory)?;
+        Ok(Acme { customer, directory: directory.to_owned(), failures: 0 })
+    }
+
+    /// The certificate of before, if it is for this name and by this authority.
+    pub fn kept(&self) -> Option<Arc<CertifiedKey>> {
+        let text = fs::read_to_string(self.directory.join(FILE_NAME)).ok()?;
+        let pem = text.strip_prefix(&self.title())?;
+        certified(pem).ok().map(Arc::new)
+    }
+
+    /// The first line of the file. Others write texts around PEM too.
+    fn title(&self) -> String {
+        let AcmeOptions { name, directory, .. } = self.customer.options();
+        format!("{name} by {directory}\n")
+    }
+
+    /// Asks for a certificate if it is time. Returns how long to wait before the next look.
+    pub async fn renew(&mut self, shown: &Shown) -> Duration {
+        if let Some(left) = time_left(shown) {
+            return left.min(LOOK_INTERVAL);
+        }
+        let AcmeOptions { name, directory, .. } = self.customer.options();
+        tracing::info!(target: LOG, name, authority = directory, "asking for a certificate");
+        let obtained = self.obtain(shown).await;
+        shown.prove(None);
+        match obtained {
+            Ok(()) => {
+                tracing::info!(target: LOG, name, "the certificate is there");
+                self.failures = 0;
+                Duration::ZERO
+            }
+            Err(error) => {
+                let mut pause = pause(self.failures);
+                self.failures += 1;
+                if matches!(error, OrderError::Unreachable(_)) {
+                    pause = pause.min(PAUSE_MAX_UNREACHABLE);
+                }
+                let minutes = pause.as_secs() / 60;
+                tracing::warn!(target: LOG, name, next_attempt_in_minutes = minutes, "no new certificate: {error}");
+                pause
+            }
+        }
+    }
+
+    async fn obtain(&self, shown: &Shown) -> Result<(), OrderError> {
+        let obtained = self.order(shown).await;
+        // If the authority could not be reached, the next attempt resumes the order, also after a restart.
+        if !matches!(obtained, Err(OrderError::Unreachable(_))) {
+            self.customer.forget_order();
+        }
+        obtained
+    }
+
+    async fn order(&self, shown: &Shown) -> Result<(), OrderError> {
+        let pem = self.customer.order(shown).await?;
+        shown.show(certified(&pem)?.into());
+        self.keep(&pem);
+        // Else it would be asked for again and again.
+        time_left(shown).map(|_| ()).ok_or(OrderError::Clock)
+    }
+
+    fn keep(&self, pem: &str) {
+        let text = self.title() + pem;
+        if let Err(error) = os::replace_file(&self.directory, FILE_NAME, text.as_bytes()) {
+            let directory = self.directory.display();
+            tracing::warn!(target: LOG, %directory, %error, "the certificate cannot be kept: the next start asks for another");
+        }
+    }
+}
+
+fn pause(failures: u32) -> Duration {
+    PAUSE_MIN.saturating_mul(1 << failures.min(16)).min(PAUSE_MAX)
+}
+
+/// Certificates and key.
+fn certified(pem: &str) -> Result<CertifiedKey, OrderError> {
+    let chain = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>()?;
+    let key = PrivateKeyDer::from_pem_slice(pem.as_bytes())?;
+    Ok(CertifiedKey::from_der(chain, key, &provider())?)
+}
+
+/// Until another certificate is needed; `None`: now.
+fn time_left(shown: &Shown) -> Option<Duration> {
+    let certificate = shown.certificate()?;
+    let renewal = renewal(certificate.cert.first()?)?;
+    renewal.duration_since(SystemTime::now()).ok().filter(|left| !left.is_zero())
+}
+
+/// When a third of its time is left.
+fn renewal(certificate: &CertificateDer<'_>) -> Option<SystemTime> {
+    let (_, certificate) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    let validity = certificate.validity();
+    let [begin, end] = [validity.not_before, validity.not_after]
+        .map(|time| Duration::from_secs(time.timestamp().try_into().unwrap_or_default()));
+    Some(UNIX_EPOCH + end - end.saturating_sub(begin) / 3)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rcgen::{CertificateParams, KeyPair, date_time_ymd};
+
+    const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+
+    fn made(name: &str, days: std::ops::Range<i64>) -> String {
+        let mut parameters = CertificateParams::new([name.to_owned()]).unwrap();
+        let today = date_time_ymd(1970, 1, 1) + SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+        let at = |days: i64| if days < 0 { today - DAY * (-days) as u32 } else { today + DAY * days as u32 };
+        (parameters.not_before, parameters.not_after) = (at(days.start), at(days.end));
+        let key = KeyPair::generate().unwrap();
+        parameters.self_signed(&key).unwrap().pem() + &key.serialize_pem()
+    }
+
+    #[test]
+    fn a_certificate_is_renewed_when_a_third_of_its_time_is_left() {
+        let days_left = |days| {
+            let shown = Shown::default();
+            shown.show(certified(&made("words.example", days)).unwrap().into());
+            time_left(&shown).map(|left| (left.as_secs_f64() / DAY.as_secs_f64()).round())
+        };
+        assert_eq!(days_left(0..90), Some(60.0));
+        assert_eq!(days_left(-59..31), Some(1.0));
+        assert_eq!(days_left(-61..29), None);
+        assert_eq!(days_left(-90..-1), None);
+        assert_eq!(days_left(-2..4), Some(2.0), "the short ones too");
+        assert_eq!(time_left(&Shown::default()), None);
+    }
+
+    #[test]
+    fn a_kept_certificate_is_used_for_its_name_and_authority_alone() {
+        let directory = tempfile::tempdir().unwrap();
+        let acme = |name: &str, authority: &str| {
+            let options = AcmeOptions {
+                name: name.to_owned(),
+                directory: authority.to_owned(),
+                email: None,
+                root: None,
+            };
+            Acme::open(options, directory.path()).unwrap()
+        };
+        let staging = "https://staging.example/directory";
+        assert!(acme("words.example", staging).kept().is_none());
+        acme("words.example", staging).keep(&made("words.example", 0..90));
+        assert!(acme("words.example", staging).kept().is_some());
+        assert!(acme("words.example", "https://authority.example/directory").kept().is_none());
+        assert!(acme("other.example", staging).kept().is_none());
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::PermissionsExt as _;
+            let mode = fs::metadata(directory.path().join(FILE_NAME)).unwrap().permissions().mode();
+            assert_eq!(mode & 0o077, 0, "nobody else reads the key");
+        }
+    }
+
+    #[test]
+    fn after_failures_the_authority_is_left_alone_for_longer_and_longer() {
+        let minutes: Vec<u64> = [0, 1, 2, 3, 100].map(|failures| pause(failures).as_secs() / 60).into();
+        assert_eq!(minutes, [5, 10, 20, 40, 720]);
+    }
+}

@@ -1,0 +1,261 @@
+//! An authority that certifies this machine's names, for people who install it once on their devices.
+
+use super::addresses::{self, LOCAL};
+use super::certificates::TlsError;
+use crate::{entrance, os};
+use node::wire::fragment::Fingerprint;
+use rcgen::{
+    BasicConstraints, CertificateParams, CidrSubnet, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
+    Issuer, KeyPair, KeyUsagePurpose, NameConstraints,
+};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use sha2::{Digest as _, Sha256};
+use std::fs;
+use std::io;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use url::Host;
+use x509_parser::extensions::GeneralName;
+
+const LOG: &str = "relay::tls::authority";
+
+const FILE_NAME: &str = "authority.pem";
+const CERTIFICATE_FILE_NAME: &str = "certificate.pem";
+
+/// Before the names of a certificate, in the first line of its file.
+const NAMES: &str = "for ";
+
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+const AUTHORITY_LASTS: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
+
+/// Apple's systems take no certificate that lasts longer than 825 days, not even from an authority that a person trusts.
+const CERTIFICATE_LASTS: Duration = Duration::from_secs(397 * 24 * 60 * 60);
+
+/// It can certify names below these, addresses of local networks, and the relay's public address. Trusting it gives it no power over
+/// other sites.
+const ZONES: [&str; 2] = ["local", "localhost"];
+
+pub struct Authority {
+    directory: PathBuf,
+    issuer: Issuer<'static, KeyPair>,
+    certificate: CertificateDer<'static>,
+}
+
+impl Authority {
+    /// The one in `directory`, created on first use. `host`: the address in `--public-url`. If the authority may not certify it, a new
+    /// authority replaces it.
+    pub fn open(directory: &Path, host: Option<IpAddr>) -> Result<Authority, TlsError> {
+        let path = directory.join(FILE_NAME);
+        if !path.exists() {
+            Authority::renew(directory, host)?;
+        }
+        let authority = Authority::read_from(directory)?;
+        if host.is_none_or(|host| authority.may_certify(host)) {
+            return Ok(authority);
+        }
+        tracing::warn!(
+            target: LOG,
+            ?host,
+            "new certificate authority for a new public address: use the new link, and trust it in browsers again"
+        );
+        Authority::renew(directory, host)?;
+        Authority::read_from(directory)
+    }
+
+    fn renew(directory: &Path, host: Option<IpAddr>) -> Result<(), TlsError> {
+        let spoilt = |reason: String| TlsError::Authority { path: directory.join(FILE_NAME), reason };
+        let made = make(host.or_else(entrance::outward)).map_err(|error| spoilt(error.to_string()))?;
+        // The previous authority signed it.
+        let _removed = fs::remove_file(directory.join(CERTIFICATE_FILE_NAME));
+        os::replace_file(directory, FILE_NAME, made.as_bytes()).map_err(|error| spoilt(error.to_string()))
+    }
+
+    fn read_from(directory: &Path) -> Result<Authority, TlsError> {
+        let path = directory.join(FILE_NAME);
+        let spoilt = |reason: String| TlsError::Authority { path: path.clone(), reason };
+        let pem = fs::read_to_string(&path).map_err(|error| spoilt(error.to_string()))?;
+        let key = KeyPair::from_pem(&pem).map_err(|error| spoilt(error.to_string()))?;
+        let certificate = CertificateDer::from_pem_slice(pem.as_bytes());
+        let certificate = certificate.map_err(|error| spoilt(error.to_string()))?;
+        let issuer = Issuer::new(parameters(&key), key);
+        Ok(Authority { directory: directory.to_owned(), issuer, certificate })
+    }
+
+    pub fn fingerprint(&self) -> Fingerprint {
+        Fingerprint::new(Sha256::digest(&self.certificate).into())
+    }
+
+    pub fn certificate(&self) -> &CertificateDer<'static> {
+        &self.certificate
+    }
+
+    /// Whether its constraints allow this address. Authorities of earlier releases have none for addresses.
+    pub fn may_certify(&self, ip: IpAddr) -> bool {
+        let Ok((_, certificate)) = x509_parser::parse_x509_certificate(&self.certificate) else {
+            return false;
+        };
+        let constraints = certificate.name_constraints().ok().flatten();
+        let permitted = constraints.and_then(|constraints| constraints.value.permitted_subtrees.as_ref());
+        let networks = permitted.into_iter().flatten().filter_map(|subtree| match subtree.base {
+            GeneralName::IPAddress(network) => Some(network),
+            _ => None,
+        });
+        let mut networks = networks.peekable();
+        networks.peek().is_none() || networks.any(|network| is_in(ip, network))
+    }
+
+    /// Names and addresses of this machine that it may certify.
+    pub fn names(&self) -> Vec<String> {
+        let addresses = addresses::lasting().into_iter().filter(|ip| self.may_certify(*ip));
+        let names = [os::local_name(), "localhost".to_owned()];
+        names.into_iter().chain(addresses.map(|ip| ip.to_string())).collect()
+    }
+
+    /// The certificate of before, if it has these names and is good for long yet; otherwise a new one. A browser that was told to go
+    /// on in spite of its warning remembers the very certificate.
+    pub fn certify(&self, names: &[String]) -> Result<Certified, TlsError> {
+        let path = self.directory.join(CERTIFICATE_FILE_NAME);
+        if let Some(known) = self.read(&path).filter(|known| known.holds_for(names)) {
+            return Ok(known);
+        }
+        let made = self.make(names)?;
+        let spoilt = |error: io::Error| TlsError::File { path: path.clone(), reason: error.to_string() };
+        os::replace_file(&self.directory, CERTIFICATE_FILE_NAME, made.as_bytes()).map_err(spoilt)?;
+        self.read(&path).ok_or_else(|| spoilt(io::ErrorKind::InvalidData.into()))
+    }
+
+    fn read(&self, path: &Path) -> Option<Certified> {
+        let text = fs::read_to_string(path).ok()?;
+        let names = text.lines().next()?.strip_prefix(NAMES)?.split(' ').map(str::to_owned).collect();
+        let certificate = CertificateDer::from_pem_slice(text.as_bytes()).ok()?;
+        let key = PrivateKeyDer::from_pem_slice(text.as_bytes()).ok()?;
+        let since = path.metadata().ok()?.modified().ok()?;
+        // The authority's comes along, so that programs can know it by its fingerprint.
+        Some(Certified { names, since, chain: vec![certificate, self.certificate.clone()], key })
+    }
+
+    /// Names, certificate and key.
+    fn make(&self, names: &[String]) -> Result<String, rcgen::Error> {
+        let mut parameters = CertificateParams::new(names)?;
+        parameters.distinguished_name.push(DnType::CommonName, names.first().cloned().unwrap_or_default());
+        parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        parameters.use_authority_key_identifier_extension = true;
+        last(&mut parameters, CERTIFICATE_LASTS);
+        let key = KeyPair::generate()?;
+        let certificate = parameters.signed_by(&key, &self.issuer)?;
+        Ok(format!("{NAMES}{}\n{}{}", names.join(" "), certificate.pem(), key.serialize_pem()))
+    }
+}
+
+/// A certificate by the authority, and its key.
+pub struct Certified {
+    names: Vec<String>,
+    since: SystemTime,
+    pub chain: Vec<CertificateDer<'static>>,
+    pub key: PrivateKeyDer<'static>,
+}
+
+impl Certified {
+    fn holds_for(&self, names: &[String]) -> bool {
+        let age = self.since.elapsed().unwrap_or_default();
+        age < CERTIFICATE_LASTS / 2 && names.iter().all(|name| self.names.contains(name))
+    }
+}
+
+/// Whether an address is in a network, as certificates write it: its address and its mask.
+fn is_in(ip: IpAddr, network: &[u8]) -> bool {
+    let ip = match ip {
+        IpAddr::V4(ip) => ip.octets().to_vec(),
+        IpAddr::V6(ip) => ip.octets().to_vec(),
+    };
+    let (address, mask) = network.split_at(network.len() / 2);
+    let is_same = |((ip, address), mask): ((&u8, &u8), &u8)| ip & mask == address & mask;
+    ip.len() == address.len() && ip.iter().zip(address).zip(mask).all(is_same)
+}
+
+/// Key and certificate. `host`: the relay's address, which may be a public one.
+fn make(host: Option<IpAddr>) -> Result<String, rcgen::Error> {
+    let key = KeyPair::generate()?;
+    let mut parameters = parameters(&key);
+    let host = host.map(|host| (host, if host.is_ipv4() { 32 } else { 128 }));
+    let networks = LOCAL.into_iter().chain(host);
+    let networks =
+        networks.map(|(ip, bits)| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(ip, bits)));
+    let names = ZONES.map(|zone| GeneralSubtree::DnsName(zone.to_owned()));
+    parameters.name_constraints = Some(NameConstraints {
+        permitted_subtrees: names.into_iter().chain(networks).collect(),
+        excluded_subtrees: Vec::new(),
+    });
+    last(&mut parameters, AUTHORITY_LASTS);
+    Ok(key.serialize_pem() + &parameters.self_signed(&key)?.pem())
+}
+
+/// The same for the same key: certificates name their issuer by them.
+fn parameters(key: &KeyPair) -> CertificateParams {
+    let mut parameters = CertificateParams::default();
+    let number = data_encoding::HEXLOWER.encode(&Sha256::digest(key.public_key_raw())[..4]);
+    parameters.distinguished_name.push(DnType::CommonName, format!("wordraft relay {number}"));
+    parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    parameters
+}
+
+fn last(parameters: &mut CertificateParams, time: Duration) {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let beginning = rcgen::date_time_ymd(1970, 1, 1) + now;
+    // Clocks of other machines may be behind.
+    parameters.not_before = beginning - DAY;
+    parameters.not_after = beginning + time;
+}
+
+/// Whether such an authority can certify this at all, if others reach the relay there.
+pub fn covers(host: &Host<String>) -> bool {
+    match host {
+        Host::Domain(name) => name.rsplit('.').next().is_some_and(|zone| ZONES.contains(&zone)),
+        Host::Ipv4(_) | Host::Ipv6(_) => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_kept_as_long_as_it_has_all_names() {
+        let directory = tempfile::tempdir().unwrap();
+        let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
+        let certify = |wanted: &[&str]| {
+            let authority = Authority::open(directory.path(), None).unwrap();
+            authority.certify(&names(wanted)).unwrap().chain
+        };
+        let first = certify(&["a.local", "192.168.1.5"]);
+        assert!(certify(&["192.168.1.5"]) == first);
+        let second = certify(&["a.local", "10.0.0.1"]);
+        assert!(second != first && certify(&["a.local", "10.0.0.1"]) == second);
+    }
+
+    #[test]
+    fn it_certifies_local_addresses_and_where_the_relay_is_and_nothing_else() {
+        let directory = tempfile::tempdir().unwrap();
+        let ip = |text: &str| text.parse::<IpAddr>().unwrap();
+        let open = |host: Option<&str>| Authority::open(directory.path(), host.map(ip)).unwrap();
+        let public = open(Some("203.0.113.7"));
+        for (address, expected) in [
+            ("192.168.1.5", true),
+            ("fd00::5", true),
+            ("203.0.113.7", true),
+            ("203.0.113.8", false),
+            ("1.1.1.1", false),
+            ("2001:db8::7", false),
+        ] {
+            assert_eq!(public.may_certify(ip(address)), expected, "{address}");
+        }
+        assert!(open(None).certificate() == public.certificate(), "it is kept");
+        assert!(open(Some("10.0.0.7")).certificate() == public.certificate());
+        let moved = open(Some("203.0.113.8"));
+        assert!(moved.may_certify(ip("203.0.113.8")) && !moved.may_certify(ip("203.0.113.7")));
+    }
+}

@@ -1,0 +1,269 @@
+//! Where the relay's certificate comes from. It changes while the relay runs: files are renewed, and machines get other
+//! addresses.
+
+use super::acme::{Acme, AcmeOptions};
+use super::authority::{self, Authority, Certified};
+use super::provider;
+use super::shown::{PROOF_PROTOCOL, Shown};
+use bytes::Bytes;
+use node::wire::fragment::Fingerprint;
+use rustls::ServerConfig;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::CertifiedKey;
+use std::fmt;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use url::Host;
+
+const LOG: &str = "relay::tls::certificates";
+
+/// How often it is looked whether there should be another.
+const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Where certificates come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// An authority of the relay's own.
+    Own,
+    /// Files of somebody else's, such as certbot's.
+    Files { certificate: PathBuf, key: PathBuf },
+    /// An authority that certifies public names.
+    Acme(AcmeOptions),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum TlsError {
+    #[error("the authority in {} cannot be used: {reason}. If you remove the file, a new one is made, and everybody has to trust that one anew", path.display())]
+    Authority { path: PathBuf, reason: String },
+    #[error(
+        "the relay's own authority certifies addresses, and names that end with .local: take one of them, --acme {0} if others know that name too, or --tls-cert with a certificate for it"
+    )]
+    PublicName(String),
+    #[error("no certificate can be made: {0}")]
+    NotMade(#[from] rcgen::Error),
+    #[error("the certificate that the relay made cannot be used: {0}")]
+    Own(String),
+    #[error("{} cannot be used: {reason}", path.display())]
+    File { path: PathBuf, reason: String },
+    #[error("{} and {} do not belong together, or cannot be used: {source}", certificate.display(), key.display())]
+    Pair { certificate: PathBuf, key: PathBuf, source: rustls::Error },
+    #[error(
+        "no authority can be asked, because this machine trusts none: {0}. Install the package ca-certificates, or name a file with --acme-root"
+    )]
+    NoRoots(String),
+}
+
+pub struct Certificates {
+    maker: Maker,
+    shown: Arc<Shown>,
+}
+
+enum Maker {
+    /// `host`: an address or name of which the machine itself does not know.
+    Own {
+        authority: Box<Authority>,
+        host: Option<String>,
+    },
+    Files {
+        certificate: PathBuf,
+        key: PathBuf,
+    },
+    Acme(Box<Acme>),
+}
+
+impl Certificates {
+    /// `host`: by which others reach the relay, if that has been said. `directory` keeps what is made.
+    pub fn open(
+        source: Source,
+        host: Option<Host<String>>,
+        directory: &Path,
+    ) -> Result<Certificates, TlsError> {
+        let maker = match source {
+            Source::Own => {
+                if let Some(host) = host.as_ref().filter(|host| !authority::covers(host)) {
+                    return Err(TlsError::PublicName(host.to_string()));
+                }
+                let address = host.as_ref().and_then(|host| match host {
+                    Host::Domain(_) => None,
+                    Host::Ipv4(ip) => Some(IpAddr::V4(*ip)),
+                    Host::Ipv6(ip) => Some(IpAddr::V6(*ip)),
+                });
+                let authority = Authority::open(directory, address)?.into();
+                Maker::Own { authority, host: host.map(plain) }
+            }
+            Source::Files { certificate, key } => Maker::Files { certificate, key },
+            Source::Acme(options) => Maker::Acme(Acme::open(options, directory)?.into()),
+        };
+        let shown = Arc::new(Shown::default());
+        maker.make()?.into_iter().for_each(|made| shown.show(made));
+        Ok(Certificates { maker, shown })
+    }
+
+    /// Shows another certificate whenever that is due. The relay has to listen by now: an authority wants to see it.
+    pub fn keep_up(mut self) {
+        let shown = Arc::downgrade(&self.shown);
+        drop(self.shown);
+        tokio::spawn(async move {
+            while let Some(shown) = shown.upgrade() {
+                let pause = self.maker.renew(&shown).await;
+                drop(shown);
+                tokio::time::sleep(pause).await;
+            }
+        });
+    }
+
+    /// For connections of HTTP.
+    pub fn server_config(&self) -> Arc<ServerConfig> {
+        let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+        let builder = builder.expect("the provider has ciphers for these versions");
+        let mut config = builder.with_no_client_auth().with_cert_resolver(self.shown.clone());
+        config.alpn_protocols = vec![b"http/1.1".to_vec()];
+        if matches!(self.maker, Maker::Acme(_)) {
+            config.alpn_protocols.push(PROOF_PROTOCOL.to_vec());
+        }
+        config.into()
+    }
+
+    /// By which programs know the relay's own authority.
+    pub fn fingerprint(&self) -> Option<Fingerprint> {
+        self.authority().map(Authority::fingerprint)
+    }
+
+    /// What people install to trust the relay's own authority, in DER.
+    pub fn authority_certificate(&self) -> Option<Bytes> {
+        self.authority().map(|authority| Bytes::copy_from_slice(authority.certificate()))
+    }
+
+    fn authority(&self) -> Option<&Authority> {
+        match &self.maker {
+            Maker::Own { authority, .. } => Some(authority),
+            Maker::Files { .. } | Maker::Acme(_) => None,
+        }
+    }
+}
+
+/// As certificates have it: addresses without brackets.
+fn plain(host: Host<String>) -> String {
+    match host {
+        Host::Domain(name) => name,
+        Host::Ipv4(ip) => ip.to_string(),
+        Host::Ipv6(ip) => ip.to_string(),
+    }
+}
+
+impl Maker {
+    /// Shows another certificate if there should be one. Returns how long to wait before the next look.
+    async fn renew(&mut self, shown: &Shown) -> Duration {
+        if let Maker::Acme(acme) = self {
+            return acme.renew(shown).await;
+        }
+        self.look(shown);
+        LOOK_INTERVAL
+    }
+
+    fn look(&self, shown: &Shown) {
+        match self.make() {
+            Ok(Some(made)) if shown.certificate().is_none_or(|known| known.cert != made.cert) => {
+                tracing::info!(target: LOG, "another certificate is shown");
+                shown.show(made);
+            }
+            Ok(_) => {}
+            // Files may be changed one after the other.
+            Err(error) => tracing::warn!(target: LOG, %error, "the certificate stays as it was"),
+        }
+    }
+
+    /// `None`: an authority has to be asked first.
+    fn make(&self) -> Result<Option<Arc<CertifiedKey>>, TlsError> {
+        match self {
+            Maker::Own { authority, host } => {
+                let mut names = authority.names();
+                if let Some(host) = host.as_ref().filter(|host| !names.contains(host)) {
+                    names.push(host.clone());
+                }
+                let Certified { chain, key, .. } = authority.certify(&names)?;
+                let pair = CertifiedKey::from_der(chain, key, &provider());
+                Ok(Some(pair.map_err(|error| TlsError::Own(error.to_string()))?.into()))
+            }
+            Maker::Acme(acme) => Ok(acme.kept()),
+            Maker::Files { certificate, key } => {
+                let unusable = |path: &Path, reason: &dyn fmt::Display| TlsError::File {
+                    path: path.to_owned(),
+                    reason: reason.to_string(),
+                };
+                let chain: Vec<CertificateDer<'static>> = CertificateDer::pem_file_iter(certificate)
+                    .and_then(Iterator::collect)
+                    .map_err(|error| unusable(certificate, &error))?;
+                if chain.is_empty() {
+                    return Err(unusable(certificate, &"it has no certificate in PEM"));
+                }
+                let private = PrivateKeyDer::from_pem_file(key).map_err(|error| unusable(key, &error))?;
+                let pair = CertifiedKey::from_der(chain, private, &provider()).map_err(|source| {
+                    TlsError::Pair { certificate: certificate.clone(), key: key.clone(), source }
+                })?;
+                Ok(Some(pair.into()))
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustls::client::verify_server_name;
+    use rustls::server::ParsedCertificate;
+
+    #[test]
+    fn files_that_were_renewed_are_shown_once_they_fit_together() {
+        let directory = tempfile::tempdir().unwrap();
+        let [certificate, key] = ["certificate", "key"].map(|name| directory.path().join(name));
+        let write = |path: &Path, text: String| std::fs::write(path, text).unwrap();
+        let [old, new] =
+            [(); 2].map(|()| rcgen::generate_simple_self_signed(["a.example".to_owned()]).unwrap());
+        write(&certificate, old.cert.pem());
+        write(&key, old.signing_key.serialize_pem());
+        let source = Source::Files { certificate: certificate.clone(), key: key.clone() };
+        let certificates = Certificates::open(source, None, directory.path()).unwrap();
+        let is_shown = |of: &rcgen::Certificate| {
+            certificates.maker.look(&certificates.shown);
+            certificates.shown.certificate().unwrap().cert == [of.der().clone()]
+        };
+        assert!(is_shown(&old.cert));
+        write(&certificate, new.cert.pem());
+        assert!(is_shown(&old.cert), "the new key is still to come");
+        write(&key, new.signing_key.serialize_pem());
+        assert!(is_shown(&new.cert));
+    }
+
+    #[test]
+    fn what_cannot_be_used_is_named() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = |name: &str| directory.path().join(name);
+        std::fs::write(file("empty"), "").unwrap();
+        for (certificate, key) in [("none", "empty"), ("empty", "none")] {
+            let files = Maker::Files { certificate: file(certificate), key: file(key) };
+            let error = files.make().map(|_| ()).expect_err("there is no certificate").to_string();
+            assert!(error.contains(certificate), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_own_authority_certifies_what_it_is_trusted_with() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = |host: &str| Certificates::open(Source::Own, Host::parse(host).ok(), directory.path());
+        for host in ["203.0.113.7", "[2001:db8::7]", "words.local", "words.localhost"] {
+            let certificates = open(host).unwrap();
+            let shown = certificates.shown.certificate().unwrap();
+            let name = host.trim_matches(['[', ']']).to_owned().try_into().unwrap();
+            let certificate = ParsedCertificate::try_from(&shown.cert[0]).unwrap();
+            assert_eq!(verify_server_name(&certificate, &name), Ok(()), "{host}");
+        }
+        for host in ["words.example", "local.example"] {
+            let error = open(host).map(|_| ()).unwrap_err().to_string();
+            assert!(error.contains(&format!("--acme {host}")) && error.contains("--tls-cert"), "{error}");
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! The pool of counting threads, shared by the nodes of a process.
+
+use super::clock::Clock;
+use super::runner::Completion;
+use super::storage::BlockAccess;
+use base::time::Time;
+use bytes::Bytes;
+use node::compute::{self, Blocks, Function, TaskOutput};
+use node::{BlockError, BlockName, ComputeError, ComputeTask, Input, Ticket};
+use std::collections::BTreeMap;
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
+use std::thread;
+use tokio::sync::mpsc::UnboundedSender;
+
+const LOG: &str = "relay::driver::compute";
+
+/// Below the threads that run Raft and answer clients: heartbeats stay on time while every core counts.
+#[cfg(target_os = "linux")]
+const NICE_STEPS: i32 = 10;
+
+/// What does a task. It is [`compute::run`] everywhere but in tests of members that count wrong.
+pub type RunTask =
+    fn(&Function, &[BlockName], &mut dyn Blocks, &dyn Fn() -> Time) -> Result<TaskOutput, ComputeError>;
+
+/// Threads that run tasks in the order in which they come. They end with the pool.
+///
+/// There is one more than may count: while a task waits for the disk, which is its last step, the next one has begun.
+#[derive(Debug)]
+pub struct ComputePool {
+    tasks: Sender<Job>,
+    threads: usize,
+}
+
+/// How many tasks may count besides those that do.
+#[derive(Debug)]
+struct Turns {
+    free: Mutex<usize>,
+    given_back: Condvar,
+}
+
+/// The right to count, until it is dropped.
+struct Turn<'a>(&'a Turns);
+
+impl Turns {
+    fn next(&self) -> Turn<'_> {
+        let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
+        let free = self.given_back.wait_while(free, |free| *free == 0);
+        *free.unwrap_or_else(PoisonError::into_inner) -= 1;
+        Turn(self)
+    }
+}
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        *self.0.free.lock().unwrap_or_else(PoisonError::into_inner) += 1;
+        self.0.given_back.notify_one();
+    }
+}
+
+struct Job {
+    task: ComputeTask,
+    blocks: BlockAccess,
+    completions: UnboundedSender<Completion>,
+    switch: Switch,
+}
+
+/// On as long as somebody wants the task that has it.
+type Switch = Arc<AtomicBool>;
+
+/// Those of a node's tasks that the pool has.
+#[derive(Debug, Default)]
+pub(super) struct Switches(BTreeMap<Ticket, Weak<AtomicBool>>);
+
+impl Switches {
+    pub fn add(&mut self, task: Ticket) -> Switch {
+        self.0.retain(|_, switch| switch.strong_count() > 0);
+        let switch = Arc::new(AtomicBool::new(true));
+        self.0.insert(task, Arc::downgrade(&switch));
+        switch
+    }
+
+    pub fn turn_off(&mut self, task: Ticket) {
+        if let Some(switch) = self.0.remove(&task).and_then(|switch| switch.upgrade()) {
+            switch.store(false, Ordering::Relaxed);
+        }
+    }
+}
+
+impl ComputePool {
+    pub fn new(threads: usize) -> io::Result<ComputePool> {
+        ComputePool::with(threads, compute::run)
+    }
+
+    pub fn with(threads: usize, run_task: RunTask) -> io::Result<ComputePool> {
+        let (tasks, queue) = channel();
+        let queue = Arc::new(Mutex::new(queue));
+        let turns = Arc::new(Turns { free: Mutex::new(threads), given_back: Condvar::new() });
+        let waiting_for_the_disk = usize::from(threads > 0);
+        for number in 1..=threads + waiting_for_the_disk {
+            let (queue, turns) = (queue.clone(), turns.clone());
+            let thread = thread::Builder::new().name(format!("count {number}"));
+            thread.spawn(move || work(&queue, &turns, run_task))?;
+        }
+        Ok(ComputePool { tasks, threads })
+    }
+
+    pub fn threads(&self) -> usize {
+        self.threads
+    }
+
+    pub(super) fn submit(
+        &self,
+        task: ComputeTask,
+        blocks: BlockAccess,
+        completions: UnboundedSender<Completion>,
+        switch: Switch,
+    ) {
+        let job = Job { task, blocks, completions, switch };
+        if let Err(unsent) = self.tasks.send(job) {
+            let Job { task, completions, .. } = unsent.0;
+            let failure = ComputeError::Unable("the counting threads are gone".to_owned());
+            let _ = completions
+                .send(Completion::Input(Input::Computed { ticket: task.ticket, result: Err(failure) }));
+        }
+    }
+}
+
+fn work(queue: &Mutex<Receiver<Job>>, turns: &Turns, run_task: RunTask) {
+    #[cfg(target_os = "linux")]
+    if let Err(error) = rustix::process::nice(NICE_STEPS) {
+        tracing::debug!(target: LOG, %error, "counting threads keep the usual priority");
+    }
+    loop {
+        let turn = turns.next();
+        let job = queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
+        match job {
+            // A node that has stopped wants no answers.
+            Ok(job) if job.completions.is_closed() => {}
+            Ok(job) => run(job, turn, run_task),
+            Err(_) => return,
+        }
+    }
+}
+
+fn run(Job { task, blocks, completions, switch }: Job, turn: Turn<'_>, run_task: RunTask) {
+    let mut blocks = Wanted { blocks, switch, turn: Some(turn) };
+    let clock = Clock::start();
+    let outcome = catch_unwind(AssertUnwindSafe(|| {
+        run_task(&task.function, &task.inputs, &mut blocks, &|| clock.now())
+    }));
+    let result = outcome.unwrap_or_else(|_| Err(ComputeError::Unable("the task panicked".to_owned())));
+    let _ = completions.send(Completion::Input(Input::Computed { ticket: task.ticket, result }));
+}
+
+/// Blocks for a task that ends at the next of them when nobody wants it any more.
+struct Wanted<'a> {
+    blocks: BlockAccess,
+    switch: Switch,
+    turn: Option<Turn<'a>>,
+}
+
+impl Wanted<'_> {
+    fn blocks(&mut self) -> Result<&mut BlockAccess, ComputeError> {
+        match self.switch.load(Ordering::Relaxed) {
+            true => Ok(&mut self.blocks),
+            false => Err(ComputeError::Unable("the task was called off".to_owned())),
+        }
+    }
+}
+
+impl Blocks for Wanted<'_> {
+    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
+        self.blocks()?.read(name)
+    }
+
+    fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
+        self.blocks()?.stream(name, take)
+    }
+
+    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
+        self.blocks()?.read_part(name, offset, bytes_max)
+    }
+
+    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
+        self.blocks()?.write(name, bytes)
+    }
+
+    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
+        self.turn = None;
+        self.blocks()?.write_last(blocks)
+    }
+}
+
+impl Blocks for BlockAccess {
+    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
+        self.get(name, 0, u32::MAX).map(|(bytes, _)| bytes).map_err(|error| unread(name, &error))
+    }
+
+    fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
+        BlockAccess::stream(self, name, take).map_err(|error| unread(name, &error))
+    }
+
+    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
+        self.get_part(name, offset, bytes_max).map_err(|error| unread(name, &error))
+    }
+
+    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
+        self.write_last(vec![(name, bytes)])
+    }
+
+    /// What is put before the first answer is waited for shares a sync.
+    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
+        let mut answers = Vec::with_capacity(blocks.len());
+        for (name, bytes) in blocks {
+            let (answer, stored) = channel();
+            self.put(name, bytes, move |result| {
+                let _ = answer.send(result);
+            });
+            answers.push(stored);
+        }
+        for stored in answers {
+            match stored.recv() {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => return Err(error.into()),
+                Err(_) => return Err(ComputeError::Unable("the node is stopping".to_owned())),
+            }
+        }
+        Ok(())
+    }
+}
+
+fn unread(name: BlockName, error: &BlockError) -> ComputeError {
+    match error {
+        BlockError::Missing | BlockError::Damaged => ComputeError::InputMissing(name),
+        error => error.clone().into(),
+    }
+}

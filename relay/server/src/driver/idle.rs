@@ -1,0 +1,145 @@
+//! A node's directory while the node does not run: what it knows, and how a new cluster begins with that.
+
+use super::data_directory::{DataDirectory, DataError};
+use super::storage::{open_blocks, open_log};
+use base::ids::{ClusterId, NodeId};
+use node::BlockName;
+use node::founding::{Knowledge, UnknownState, founder};
+use node::state_machine::StateMachine;
+use node::storage::{BlockStore, LogStore};
+use raft::Position;
+use relay::os::{hand_over, random_bytes, replace_file, sync_folder};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, OpenOptions};
+use std::io;
+use std::path::{Path, PathBuf};
+
+const SUCCESSION_FILE: &str = "succession.json";
+
+/// A cluster has taken the place of another. A relay that still knows the former one learns it from the node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Succession {
+    pub cluster: ClusterId,
+    pub former: ClusterId,
+    /// Of the former one.
+    pub voters: BTreeSet<NodeId>,
+}
+
+/// A directory with what its node knew.
+#[derive(Debug)]
+pub struct IdleNode {
+    directory: DataDirectory,
+    log: LogStore,
+    pub node: NodeId,
+    pub cluster: ClusterId,
+    pub known: Knowledge,
+}
+
+/// Why a directory is no beginning.
+#[derive(Debug, thiserror::Error)]
+pub enum IdleError {
+    #[error(transparent)]
+    Data(#[from] DataError),
+    #[error("{} has no data of a cluster", path.display())]
+    Nothing { path: PathBuf },
+    #[error("what {} has cannot be followed: {source}", path.display())]
+    Unknown { path: PathBuf, source: UnknownState },
+}
+
+impl IdleNode {
+    /// Opens what is there, and makes nothing.
+    pub fn open(path: &Path) -> Result<IdleNode, IdleError> {
+        let idle = IdleNode::open_member(path)?;
+        if idle.is_empty() { Err(IdleError::Nothing { path: path.to_owned() }) } else { Ok(idle) }
+    }
+
+    /// The same, also of a node that has joined a cluster and received nothing of its log.
+    pub fn open_member(path: &Path) -> Result<IdleNode, IdleError> {
+        let nothing = || IdleError::Nothing { path: path.to_owned() };
+        if !DataDirectory::has_log(path) {
+            return Err(nothing());
+        }
+        let directory = DataDirectory::open(path)?;
+        let node = directory.identity()?.id();
+        let (log, cluster, raft) = open_log(&directory)?;
+        let known =
+            Knowledge::read(&raft).map_err(|source| IdleError::Unknown { path: path.to_owned(), source })?;
+        let cluster = cluster.ok_or_else(nothing)?;
+        Ok(IdleNode { directory, log, node, cluster, known })
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.known.last == Position::default()
+    }
+
+    pub fn path(&self) -> &Path {
+        self.directory.path()
+    }
+
+    /// What is here of texts and results.
+    pub fn blocks(&self) -> Result<BTreeMap<BlockName, u64>, DataError> {
+        open_blocks(&self.directory.blocks_path()).map(|(_, inventory)| inventory)
+    }
+
+    /// From now on it is the only member of a new cluster, which goes on with the state. The log as it was stays beside it.
+    pub fn succeed(mut self, cluster: ClusterId) -> Result<(), DataError> {
+        let voters = self.known.membership.all_voters();
+        let succession = Succession { cluster, former: self.cluster, voters };
+        let note = || -> io::Result<()> {
+            let copy = self.path_of_copy();
+            fs::copy(self.directory.log_path(), &copy)?;
+            OpenOptions::new().write(true).open(&copy)?.sync_all()?;
+            hand_over(&copy, self.path());
+            replace_file(self.path(), SUCCESSION_FILE, &serde_json::to_vec_pretty(&succession)?)
+        };
+        let path = self.path().to_owned();
+        note().map_err(|source| DataError::Unwritable { path: path.clone(), source })?;
+        let Knowledge { machine, last, .. } = self.known;
+        let beginning = founder(self.node, cluster, machine, last);
+        self.log.apply(&beginning).map_err(|source| DataError::Storage { path, source })
+    }
+
+    /// The node joins anew when it is started. Its blocks stay, and so does the log, beside them.
+    pub fn step_back(self) -> Result<(), DataError> {
+        let copy = self.path_of_copy();
+        let IdleNode { directory, log, .. } = self;
+        drop(log);
+        fs::rename(directory.log_path(), copy)
+            .and_then(|()| sync_folder(directory.path()))
+            .map_err(|source| DataError::Unwritable { path: directory.path().to_owned(), source })
+    }
+
+    /// One for each cluster that it was of.
+    fn path_of_copy(&self) -> PathBuf {
+        self.path().join(format!("log-{}.journal", self.cluster))
+    }
+}
+
+/// Makes a directory that is not there yet the first member of a new cluster. `fill` brings its blocks.
+pub fn found<E: From<DataError>>(
+    path: &Path,
+    machine: StateMachine,
+    last: Position,
+    fill: impl FnOnce(&BlockStore) -> Result<(), E>,
+) -> Result<ClusterId, E> {
+    let directory = DataDirectory::open(path)?;
+    let me = directory.identity()?.id();
+    let cluster = ClusterId::from_bytes(random_bytes());
+    fill(&open_blocks(&directory.blocks_path())?.0)?;
+    let (mut log, ..) = open_log(&directory)?;
+    let beginning = founder(me, cluster, machine, last);
+    log.apply(&beginning).map_err(|source| DataError::Storage { path: path.to_owned(), source })?;
+    Ok(cluster)
+}
+
+/// What [`IdleNode::succeed`] has noted.
+pub(super) fn succession(directory: &DataDirectory) -> Result<Option<Succession>, DataError> {
+    let path = directory.path().join(SUCCESSION_FILE);
+    let read = match fs::read(&path) {
+        Ok(text) => serde_json::from_slice(&text).map(Some).map_err(io::Error::from),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    };
+    read.map_err(|source| DataError::Unwritable { path, source })
+}

@@ -1,0 +1,184 @@
+//! The native driver: carries out what a [`Node`](node::Node) asks for, with files, threads, timers and a relay.
+//!
+//! It decides nothing. Its parts mirror those of the worker in a tab and of the simulator: [`transport`], `storage`,
+//! `clock`, `compute`.
+
+mod clock;
+mod compute;
+mod data_directory;
+mod disk;
+mod handle;
+pub mod idle;
+mod recording;
+mod runner;
+mod storage;
+mod transport;
+
+pub use compute::{ComputePool, RunTask};
+pub use data_directory::{DataDirectory, DataError, earlier_folders, has_data_here, user_directory};
+pub use handle::{Connection, Measured, NodeEnd, NodeHandle};
+pub use recording::{RecordingError, RecordingOptions};
+pub use transport::{RelayAddress, Way};
+
+use base::ids::NodeId;
+use base::limits;
+use clock::Clock;
+use node::program::Program;
+use node::recording::Start;
+use node::wire::session::{Kind, Profile};
+use node::{NodeConfig, NodeError};
+use recording::Recording;
+use relay::os::{host_name, random_bytes};
+use runner::Runner;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// What a node that joins a relay over the network needs.
+#[derive(Clone, Debug)]
+pub struct NodeOptions {
+    pub relay: RelayAddress,
+    /// `None`: the first free slot for this room in the user's data directory.
+    pub data: Option<PathBuf>,
+    /// `None`: the machine's.
+    pub name: Option<String>,
+    /// Where others find this node's HTTP interface.
+    pub http: Option<String>,
+    /// Members with the same number are lost together: see [`crate::machine::domain`]. `None`: this one alone.
+    pub domain: Option<u64>,
+    /// Counting threads; `None`: as many as the machine has cores.
+    pub threads: Option<usize>,
+    /// Everything that the node is told goes into a file.
+    pub record: Option<RecordingOptions>,
+    /// It may vote as soon as it is up to date, however long it has been here.
+    pub voter: bool,
+    pub config: NodeConfig,
+}
+
+/// A node of any kind, hosted or remote, about to start.
+#[derive(Debug)]
+pub struct Launch {
+    pub directory: DataDirectory,
+    pub way: Way,
+    pub name: Option<String>,
+    pub http: Option<String>,
+    /// Members with the same number are lost together. `None`: this one alone.
+    pub domain: Option<u64>,
+    /// This node's share of the pool.
+    pub threads: usize,
+    pub pool: Arc<ComputePool>,
+    pub record: Option<RecordingOptions>,
+    /// An operator wants it to vote.
+    pub voter: bool,
+    pub config: NodeConfig,
+    /// It only answers clients.
+    pub observer: bool,
+}
+
+/// Why a node does not start.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    #[error(transparent)]
+    Data(#[from] DataError),
+    #[error("the node's data cannot be used: {0}")]
+    Node(#[from] NodeError),
+    #[error("the name has more than {} bytes: choose a shorter one", limits::MEMBER_NAME_BYTES_MAX)]
+    NameTooLong,
+    #[error("the name has control characters in it: choose one without")]
+    NameUnprintable,
+    #[error(transparent)]
+    Recording(#[from] RecordingError),
+    #[error("a thread cannot be started: {0}")]
+    Thread(#[from] std::io::Error),
+}
+
+/// Starts a node that joins a relay over the network. It connects in the background: see [`NodeHandle::connection`].
+pub async fn start_node(options: NodeOptions) -> Result<NodeHandle, StartError> {
+    let NodeOptions { relay, data, name, http, domain, threads, record, voter, config } = options;
+    let directory = match data {
+        Some(path) => DataDirectory::open(&path)?,
+        None => DataDirectory::open_free_slot(&relay)?,
+    };
+    let threads = threads.unwrap_or_else(cores).max(1);
+    let pool = Arc::new(ComputePool::new(threads)?);
+    let way = Way::Remote(relay);
+    launch(Launch {
+        directory,
+        way,
+        name,
+        http,
+        domain,
+        threads,
+        pool,
+        record,
+        voter,
+        config,
+        observer: false,
+    })
+    .await
+}
+
+/// Opens a node's stores and starts it.
+pub async fn launch(launch: Launch) -> Result<NodeHandle, StartError> {
+    if launch.name.as_ref().is_some_and(|name| name.len() > limits::MEMBER_NAME_BYTES_MAX) {
+        return Err(StartError::NameTooLong);
+    }
+    if launch.name.as_ref().is_some_and(|name| name.chars().any(char::is_control)) {
+        return Err(StartError::NameUnprintable);
+    }
+    // Opening reads and checks whole files.
+    tokio::task::spawn_blocking(move || open(launch)).await.map_err(std::io::Error::other)?
+}
+
+fn open(launch: Launch) -> Result<NodeHandle, StartError> {
+    let Launch { directory, way, name, http, domain, threads, pool, record, voter, config, observer } =
+        launch;
+    let (completions, completed) = tokio::sync::mpsc::unbounded_channel();
+    let succession = idle::succession(&directory)?;
+    let (identity, stored, storage) = storage::open(directory, observer, completions.clone())?;
+    let me = identity.id();
+    let profile = Profile {
+        http,
+        threads: u16::try_from(threads).unwrap_or(u16::MAX),
+        domain: domain.unwrap_or_else(|| domain_of(me)),
+        observer,
+        program: Program::up_to(config.level_max),
+        host: host_name(),
+        reserves: true,
+        permission: way.permission(),
+        eligibility: way.eligibility(voter),
+        ..Profile::new(name.unwrap_or_else(host_name), Kind::Server)
+    };
+    let clock = Clock::start();
+    let claim = transport::claim(stored.cluster, succession);
+    let (seed, at) = (random_bytes(), clock.now());
+    let start = Start { me, profile, config, stored, seed, at };
+    let recording = record.map(|options| Recording::begin(options, &start)).transpose()?;
+    let node = start.node()?;
+    tokio::spawn(disk::tell_free(storage.meter().clone(), completions.clone()));
+    let profile = node.introduction().clone();
+    let transport = transport::start(way, identity, profile.clone(), claim);
+    Ok(Runner::start(runner::Parts {
+        me,
+        profile,
+        node,
+        recording,
+        clock,
+        storage,
+        transport,
+        pool,
+        completions,
+        completed,
+    }))
+}
+
+/// A domain of its own.
+fn domain_of(node: NodeId) -> u64 {
+    let mut bytes = [0; 8];
+    bytes.copy_from_slice(&node.as_bytes()[..8]);
+    u64::from_le_bytes(bytes)
+}
+
+/// Counting threads that make sense here.
+pub fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
+}

@@ -1,0 +1,346 @@
+//! The two stores on files, each behind a thread that groups writes into one sync.
+
+use super::data_directory::{DataDirectory, DataError};
+use super::disk::DiskMeter;
+use super::runner::Completion;
+use base::ids::ClusterId;
+use base::limits;
+use bytes::Bytes;
+use node::storage::{BlockStore, CopyOnWrite, IndexFile, LogStore, StorageError};
+use node::wire::identity::Identity;
+use node::{BlockError, BlockName, BlockOp, BlockOutcome, Input, Persist, Stored};
+use redb::StorageBackend;
+use redb::backends::{FileBackend, InMemoryBackend};
+use relay::os::{folder_of, free_bytes, random_bytes, replace_file, sync_folder};
+use std::collections::BTreeMap;
+use std::fs::OpenOptions;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::thread::{self, JoinHandle};
+use std::time::Instant;
+use tokio::sync::Semaphore;
+use tokio::sync::mpsc::UnboundedSender;
+
+const LOG: &str = "relay::driver::storage";
+
+/// Persists that share one sync.
+const LOG_GROUP_MAX: usize = 256;
+
+/// Bytes of blocks that share one sync.
+const BLOCK_GROUP_BYTES_MAX: usize = 8 << 20;
+
+/// Blocks of one node that are read at a time: what they take in memory is bounded.
+const READS_MAX: usize = 4;
+
+/// Everything of a node on disk. Dropped, it finishes what was asked for, then lets go of the directory.
+#[derive(Debug)]
+pub(super) struct Storage {
+    log: Option<Sender<Persist>>,
+    blocks: Option<BlockAccess>,
+    reads: Arc<Semaphore>,
+    meter: Arc<DiskMeter>,
+    completions: UnboundedSender<Completion>,
+    threads: Vec<JoinHandle<()>>,
+    _directory: DataDirectory,
+}
+
+/// A node's blocks, for threads that may wait for the disk.
+#[derive(Clone, Debug)]
+pub(super) struct BlockAccess {
+    file: Arc<BlockFile>,
+    writes: Sender<BlockWrite>,
+}
+
+#[derive(Debug)]
+struct BlockFile {
+    path: PathBuf,
+    store: BlockStore,
+}
+
+/// The path of a store's index.
+#[derive(Debug)]
+struct IndexPath(PathBuf);
+
+impl IndexFile for IndexPath {
+    fn open(&self) -> Result<Box<dyn StorageBackend>, StorageError> {
+        Ok(Box::new(file_backend(&self.0)?))
+    }
+
+    fn replace(&self, content: &[u8]) -> Result<(), StorageError> {
+        let name = self.0.file_name().unwrap_or_default().to_string_lossy();
+        Ok(replace_file(folder_of(&self.0), &name, content)?)
+    }
+}
+
+type Answer = Box<dyn FnOnce(Result<(), BlockError>) + Send>;
+
+enum BlockWrite {
+    Put { name: BlockName, bytes: Bytes, answer: Answer },
+    Delete { names: Vec<BlockName> },
+}
+
+/// Opens a node's directory: who it is, what it knew, and where it goes on writing. One that keeps nothing begins anew each time, in
+/// memory: it works beside a disk that is full.
+pub(super) fn open(
+    directory: DataDirectory,
+    keeps_nothing: bool,
+    completions: UnboundedSender<Completion>,
+) -> Result<(Identity, Stored, Storage), DataError> {
+    let (identity, (mut log, cluster, raft)) = if keeps_nothing {
+        let log = LogStore::open(InMemoryBackend::new());
+        let log = log.map_err(|source| DataError::Storage { path: directory.log_path(), source })?;
+        (Identity::from_seed(random_bytes()), log)
+    } else {
+        (directory.identity()?, open_log(&directory)?)
+    };
+    let path = directory.blocks_path();
+    let (store, inventory) = if keeps_nothing {
+        BlockStore::open(CopyOnWrite::default(), InMemoryBackend::new())
+            .map_err(|source| DataError::Storage { path: path.clone(), source })?
+    } else {
+        open_blocks(&path)?
+    };
+    let file = BlockFile { path, store };
+
+    let meter = Arc::new(DiskMeter::new(directory.blocks_path()));
+    let log_meter = meter.clone();
+    let (log_sender, log_queue) = channel();
+    let (block_sender, block_queue) = channel();
+    let file = Arc::new(file);
+    let writer = file.clone();
+    let log_completions = completions.clone();
+    let unstarted = |source| DataError::Unwritable { path: directory.path().to_owned(), source };
+    let threads = vec![
+        thread::Builder::new()
+            .name("log".to_owned())
+            .spawn(move || write_log(&mut log, &log_queue, &log_meter, &log_completions))
+            .map_err(unstarted)?,
+        thread::Builder::new()
+            .name("blocks".to_owned())
+            .spawn(move || write_blocks(&writer, &block_queue))
+            .map_err(unstarted)?,
+    ];
+    let storage = Storage {
+        log: Some(log_sender),
+        blocks: Some(BlockAccess { file, writes: block_sender }),
+        reads: Arc::new(Semaphore::new(READS_MAX)),
+        meter,
+        completions,
+        threads,
+        _directory: directory,
+    };
+    Ok((identity, Stored { cluster, raft, blocks: inventory }, storage))
+}
+
+fn file_backend(path: &Path) -> Result<FileBackend, StorageError> {
+    let file = OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
+    // After a power failure, a new file without a durable name is lost, whatever was synced in it.
+    sync_folder(folder_of(path))?;
+    Ok(FileBackend::new(file)?)
+}
+
+pub(super) fn open_log(
+    directory: &DataDirectory,
+) -> Result<(LogStore, Option<ClusterId>, raft::Stored), DataError> {
+    let path = directory.log_path();
+    file_backend(&path)
+        .and_then(LogStore::open)
+        .map_err(|error| data_error(path, error, |path, source| DataError::DamagedLog { path, source }))
+}
+
+/// The bytes lie beside the database, in `blocks.data`.
+pub(super) fn open_blocks(path: &Path) -> Result<(BlockStore, BTreeMap<BlockName, u64>), DataError> {
+    let open = || BlockStore::open(IndexPath(path.to_owned()), file_backend(&path.with_extension("data"))?);
+    open().map_err(|error| {
+        data_error(path.to_owned(), error, |path, source| DataError::DamagedBlocks { path, source })
+    })
+}
+
+/// Damage is told apart, because what to do about it depends on the store.
+fn data_error(
+    path: PathBuf,
+    source: StorageError,
+    damaged: impl FnOnce(PathBuf, StorageError) -> DataError,
+) -> DataError {
+    match source {
+        StorageError::Damaged(_) => damaged(path, source),
+        StorageError::Locked => DataError::InUse { path },
+        _ => DataError::Storage { path, source },
+    }
+}
+
+impl Storage {
+    /// Answered with [`Completion::Persisted`] or [`Completion::StorageFailed`].
+    pub fn persist(&self, persist: Persist) {
+        // The thread ends only after it has told of a failure.
+        let _ = self.log.as_ref().map(|log| log.send(persist));
+    }
+
+    pub fn blocks(&self) -> Option<&BlockAccess> {
+        self.blocks.as_ref()
+    }
+
+    pub fn meter(&self) -> &Arc<DiskMeter> {
+        &self.meter
+    }
+
+    /// Answered with [`Input::Block`], except for deletions.
+    pub fn block(&self, operation: BlockOp) {
+        let Some(blocks) = &self.blocks else { return };
+        match operation {
+            BlockOp::Put { ticket, name, bytes } => {
+                let completions = self.completions.clone();
+                blocks.put(name, bytes, move |result| {
+                    let result = result.map(|()| BlockOutcome::Stored);
+                    let _ = completions.send(Completion::Input(Input::Block { ticket, result }));
+                });
+            }
+            BlockOp::Get { ticket, name, offset, bytes_max } => {
+                let (blocks, completions) = (blocks.clone(), self.completions.clone());
+                let reads = self.reads.clone();
+                tokio::spawn(async move {
+                    let _permit = reads.acquire_owned().await;
+                    let read = tokio::task::spawn_blocking(move || blocks.get(name, offset, bytes_max)).await;
+                    let result = read
+                        .unwrap_or_else(|error| Err(BlockError::Failed(error.to_string())))
+                        .map(|(bytes, total)| BlockOutcome::Data { bytes, total });
+                    let _ = completions.send(Completion::Input(Input::Block { ticket, result }));
+                });
+            }
+            BlockOp::Delete { names } => {
+                let _ = blocks.writes.send(BlockWrite::Delete { names });
+            }
+        }
+    }
+}
+
+impl Drop for Storage {
+    fn drop(&mut self) {
+        self.log = None;
+        self.blocks = None;
+        for thread in self.threads.drain(..) {
+            if thread.join().is_err() {
+                tracing::error!(target: LOG, "a storage thread panicked");
+            }
+        }
+    }
+}
+
+impl BlockAccess {
+    /// Blocks the calling thread.
+    pub fn get(&self, name: BlockName, offset: u64, bytes_max: u32) -> Result<(Bytes, u64), BlockError> {
+        self.file.with(|store| store.get(name, offset, bytes_max))
+    }
+
+    /// The same, piece by piece: see [`BlockStore::stream`].
+    pub fn stream(&self, name: BlockName, mut take: impl FnMut(&[u8])) -> Result<(), BlockError> {
+        self.file.with(|store| store.stream(name, |piece, _| take(piece)))
+    }
+
+    /// The same, unverified: see [`BlockStore::get_part`].
+    pub fn get_part(&self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, BlockError> {
+        self.file.with(|store| store.get_part(name, offset, bytes_max))
+    }
+
+    /// `answer` is called when the block is durable, on the thread that wrote it.
+    pub fn put(
+        &self,
+        name: BlockName,
+        bytes: Bytes,
+        answer: impl FnOnce(Result<(), BlockError>) + Send + 'static,
+    ) {
+        let write = BlockWrite::Put { name, bytes, answer: Box::new(answer) };
+        if let Err(unsent) = self.writes.send(write)
+            && let BlockWrite::Put { answer, .. } = unsent.0
+        {
+            answer(Err(BlockError::Failed("the node is stopping".to_owned())));
+        }
+    }
+}
+
+impl BlockFile {
+    fn with<T>(&self, work: impl FnOnce(&BlockStore) -> Result<T, BlockError>) -> Result<T, BlockError> {
+        work(&self.store).inspect_err(|error| {
+            if let BlockError::Full | BlockError::Failed(_) = error {
+                tracing::warn!(target: LOG, path = %self.path.display(), %error, "the disk refuses to read or write blocks");
+            }
+        })
+    }
+}
+
+/// Writes whatever has gathered while the last sync was under way with the next one.
+fn write_log(
+    log: &mut LogStore,
+    queue: &Receiver<Persist>,
+    meter: &DiskMeter,
+    completions: &UnboundedSender<Completion>,
+) {
+    while let Ok(first) = queue.recv() {
+        let group: Vec<Persist> =
+            std::iter::once(first).chain(queue.try_iter().take(LOG_GROUP_MAX - 1)).collect();
+        let Some(last) = group.last().map(|persist| persist.sequence) else { continue };
+        let begun = Instant::now();
+        if let Err(error) = log.apply(group.iter().flat_map(|persist| &persist.operations)) {
+            let _ = completions.send(Completion::StorageFailed(error));
+            return;
+        }
+        meter.synced(begun.elapsed());
+        let _ = completions.send(Completion::Persisted(last));
+    }
+}
+
+fn write_blocks(file: &BlockFile, queue: &Receiver<BlockWrite>) {
+    let mut group: Vec<(BlockName, Bytes, Answer)> = Vec::new();
+    let mut group_bytes = 0;
+    loop {
+        // Whoever waits for a group is answered before this thread waits for more.
+        let next = match queue.try_recv() {
+            Ok(next) => Some(next),
+            Err(_) => {
+                put_group(file, &mut group);
+                group_bytes = 0;
+                queue.recv().ok()
+            }
+        };
+        match next {
+            Some(BlockWrite::Put { name, bytes, answer }) => {
+                group_bytes += bytes.len();
+                group.push((name, bytes, answer));
+            }
+            Some(BlockWrite::Delete { names }) => {
+                put_group(file, &mut group);
+                group_bytes = 0;
+                if let Err(error) = file.with(|store| store.delete(names)) {
+                    tracing::warn!(target: LOG, %error, "blocks could not be removed");
+                }
+            }
+            None => return,
+        }
+        if group_bytes >= BLOCK_GROUP_BYTES_MAX {
+            put_group(file, &mut group);
+            group_bytes = 0;
+        }
+    }
+}
+
+fn put_group(file: &BlockFile, group: &mut Vec<(BlockName, Bytes, Answer)>) {
+    if group.is_empty() {
+        return;
+    }
+    let bytes: u64 = group.iter().map(|(_, bytes, _)| bytes.len() as u64).sum();
+    let together = match free_bytes(&file.path) {
+        Some(free) if free < bytes.saturating_add(limits::DISK_SPARE_BYTES) => {
+            return group.drain(..).for_each(|(_, _, answer)| answer(Err(BlockError::Full)));
+        }
+        _ => file.with(|store| store.put_all(group.iter().map(|(name, bytes, _)| (*name, bytes.as_ref())))),
+    };
+    let alone = group.len() == 1;
+    for (name, bytes, answer) in group.drain(..) {
+        match &together {
+            // One that is bad must not take the others with it.
+            Err(_) if !alone => answer(file.with(|store| store.put(name, &bytes))),
+            result => answer(result.clone()),
+        }
+    }
+}

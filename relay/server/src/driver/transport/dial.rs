@@ -1,0 +1,221 @@
+//! The socket to a relay: dialling, the handshake, reading, writing.
+
+use super::{Introduction, RelayAddress, TransportEvent, Trouble, Uplink};
+use base::codec::DecodeError;
+use base::limits;
+use bytes::Bytes;
+use futures_util::stream::{SplitSink, SplitStream};
+use futures_util::{SinkExt as _, StreamExt as _};
+use node::wire::SESSION_VERSION;
+use node::wire::cutter::Cutter;
+use node::wire::host::HOST_HEADER;
+use node::wire::identity::Identity;
+use node::wire::pieces::{Arrived, Joiner};
+use node::wire::session::{ClientFrame, Hello, Refusal, RelayFrame, Welcome};
+use relay::broker::mailbox::pass;
+use relay::os::make_prompt;
+use relay::tls::trust;
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
+use tokio_tungstenite::tungstenite::http::header::HOST;
+use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
+use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
+use tokio_tungstenite::{Connector, MaybeTlsStream, WebSocketStream, connect_async_tls_with_config};
+
+type Raw = WebSocketStream<MaybeTlsStream<TcpStream>>;
+
+/// Where frames of the relay come from.
+pub(super) struct Stream {
+    socket: SplitStream<Raw>,
+    joiner: Joiner,
+}
+
+/// Where frames to the relay go, in the version that it reads.
+pub(super) struct Sink {
+    socket: SplitSink<Raw, Message>,
+    version: u8,
+}
+
+pub(super) struct Socket {
+    sink: Sink,
+    stream: Stream,
+}
+
+impl Socket {
+    /// Dials, proves who the node is, and is welcomed.
+    pub async fn connect(
+        address: &RelayAddress,
+        identity: &Identity,
+        introduction: Introduction,
+    ) -> Result<(Socket, Welcome), Trouble> {
+        let attempt = async {
+            let (socket, stream) = dial(address).await?.split();
+            let sink = Sink { socket, version: SESSION_VERSION };
+            let stream = Stream { socket: stream, joiner: Joiner::default() };
+            let mut socket = Socket { sink, stream };
+            match socket.shake_hands(address, identity, introduction).await {
+                Ok(welcome) => Ok((socket, welcome)),
+                Err(trouble) => Err(socket.sink.leave(trouble).await),
+            }
+        };
+        let late = || Trouble::Unreachable("it does not answer in time".to_owned());
+        timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.unwrap_or_else(|_| Err(late()))
+    }
+
+    pub fn halves(&mut self) -> (&mut Sink, &mut Stream) {
+        (&mut self.sink, &mut self.stream)
+    }
+
+    async fn shake_hands(
+        &mut self,
+        address: &RelayAddress,
+        identity: &Identity,
+        introduction: Introduction,
+    ) -> Result<Welcome, Trouble> {
+        let first = next_message(&mut self.stream).await?;
+        self.sink.version = first.first().copied().unwrap_or(SESSION_VERSION);
+        let nonce = match decode(&first)? {
+            RelayFrame::Challenge { nonce } => nonce,
+            RelayFrame::Refused(refusal) => return Err(Trouble::Refused(refusal)),
+            _ => return Err(Trouble::NoRelay("it does not begin with a challenge".to_owned())),
+        };
+        let Introduction { claim, profile } = introduction;
+        let hello = Hello {
+            public_key: identity.public_key(),
+            proof: identity.prove(&address.room, &nonce),
+            token: address.token.clone(),
+            claim,
+            profile,
+        };
+        self.sink.send(&ClientFrame::Hello(hello)).await?;
+        match next(&mut self.stream).await? {
+            RelayFrame::Welcome(welcome) => Ok(welcome),
+            RelayFrame::Refused(refusal) => Err(Trouble::Refused(refusal)),
+            _ => Err(Trouble::NoRelay("it answers a Hello with something else".to_owned())),
+        }
+    }
+}
+
+async fn dial(address: &RelayAddress) -> Result<Raw, Trouble> {
+    let RelayAddress { origin, room, authority, .. } = address;
+    // "http" becomes "ws", and "https" becomes "wss".
+    let url = match origin.strip_prefix("http") {
+        Some(rest) => format!("ws{rest}/ws/{room}?session={SESSION_VERSION}"),
+        None => return Err(Trouble::Unreachable(format!("{origin} is no address of a relay"))),
+    };
+    let mut request =
+        url.into_client_request().map_err(|error| Trouble::Unreachable(format!("{origin}: {error}")))?;
+    if let Some(host) = request.headers().get(HOST).cloned() {
+        request.headers_mut().insert(HOST_HEADER, host);
+    }
+    let config = WebSocketConfig::default()
+        .read_buffer_size(limits::SOCKET_READ_BUFFER_BYTES)
+        .max_message_size(Some(limits::SOCKET_MESSAGE_BYTES_MAX))
+        .max_frame_size(Some(limits::SOCKET_MESSAGE_BYTES_MAX));
+    let without_delay = true;
+    let connector = authority.map(|authority| Connector::Rustls(trust::client_config(authority).into()));
+    match connect_async_tls_with_config(request, Some(config), without_delay, connector).await {
+        Ok((socket, _)) => {
+            match socket.get_ref() {
+                MaybeTlsStream::Plain(stream) => make_prompt(stream),
+                MaybeTlsStream::Rustls(stream) => make_prompt(stream.get_ref().0),
+                _ => {}
+            }
+            Ok(socket)
+        }
+        Err(SocketError::Http(response)) => {
+            Err(Trouble::NoRelay(format!("{origin} answers with {}", response.status())))
+        }
+        Err(error) => Err(Trouble::Unreachable(format!("{origin}: {error}"))),
+    }
+}
+
+/// Passes on what the relay says. `Ok`: the runner is gone.
+pub(super) async fn read(stream: &mut Stream, events: &mpsc::Sender<TransportEvent>) -> Result<(), Trouble> {
+    loop {
+        let said = match next(stream).await? {
+            RelayFrame::Refused(refusal) => return Err(Trouble::Refused(refusal)),
+            frame => TransportEvent::Said(frame),
+        };
+        if events.send(said).await.is_err() {
+            return Ok(());
+        }
+    }
+}
+
+/// Sends what the node says; when it says nothing, its profile again, as a sign of life.
+pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> Trouble {
+    let mut cutter = Cutter::new(sink.version);
+    loop {
+        let next = timeout(limits::SIGN_OF_LIFE_INTERVAL, link.outbox.next_message(&mut cutter)).await;
+        let message = match next {
+            Ok(Ok(message)) => message,
+            Ok(Err(refusal)) => return Trouble::Refused(refusal),
+            Err(_) => ClientFrame::Profile(link.introduction().profile.clone()).encode_as(sink.version),
+        };
+        let is_last = link.outbox.is_empty();
+        if pass(&mut sink.socket, message, Message::Binary, &mut cutter, is_last).await.is_err() {
+            return Trouble::Broken;
+        }
+    }
+}
+
+async fn next(stream: &mut Stream) -> Result<RelayFrame, Trouble> {
+    loop {
+        let message = next_message(stream).await?;
+        match stream.joiner.take(message).map_err(|error| Trouble::NoRelay(error.to_string()))? {
+            Arrived::Nothing => {}
+            Arrived::Whole(frame) => return decode(&frame),
+            Arrived::Joined(joined) => return checked(RelayFrame::join(joined)),
+        }
+    }
+}
+
+/// The relay's pings are answered by the socket itself, and count as signs of life.
+async fn next_message(stream: &mut Stream) -> Result<Bytes, Trouble> {
+    loop {
+        match timeout(limits::SILENCE_MAX, stream.socket.next()).await {
+            Err(_) => return Err(Trouble::Silent),
+            Ok(None | Some(Err(_))) => return Err(Trouble::Broken),
+            Ok(Some(Ok(Message::Binary(bytes)))) => return Ok(bytes),
+            Ok(Some(Ok(Message::Close(close)))) => {
+                return Err(match close {
+                    Some(close) if !close.reason.is_empty() => Trouble::Closed(close.reason.to_string()),
+                    _ => Trouble::Closed("it does not say why".to_owned()),
+                });
+            }
+            Ok(Some(Ok(Message::Text(_)))) => return Err(Trouble::NoRelay("it sends text".to_owned())),
+            Ok(Some(Ok(_))) => {}
+        }
+    }
+}
+
+fn decode(bytes: &Bytes) -> Result<RelayFrame, Trouble> {
+    checked(RelayFrame::decode(bytes))
+}
+
+fn checked(decoded: Result<RelayFrame, DecodeError>) -> Result<RelayFrame, Trouble> {
+    decoded.map_err(|error| match error {
+        DecodeError::Version { ours, theirs } => {
+            Trouble::Refused(Refusal::Version { relay: theirs, node: ours })
+        }
+        other => Trouble::NoRelay(other.to_string()),
+    })
+}
+
+impl Sink {
+    /// Answers the relay's Close frame (RFC 6455, 5.5.1): the socket has queued the answer.
+    pub async fn leave(&mut self, trouble: Trouble) -> Trouble {
+        if matches!(trouble, Trouble::Closed(_)) {
+            let _lost = timeout(limits::FAREWELL_TIME_MAX, self.socket.flush()).await;
+        }
+        trouble
+    }
+
+    async fn send(&mut self, frame: &ClientFrame) -> Result<(), Trouble> {
+        let message = Message::Binary(frame.encode_as(self.version).into());
+        self.socket.send(message).await.map_err(|_| Trouble::Broken)
+    }
+}

@@ -1,0 +1,228 @@
+//! Logs what happens in a node's cluster, for its operators: elections, changes of membership, full disks. The names of texts and
+//! keys are private, and are not logged.
+//!
+//! Log processors may select these messages by this module's path, which is their `target`: keep it.
+
+use crate::driver::NodeHandle;
+use base::ids::{NodeId, RoomName};
+use base::time::Time;
+use node::api::{ClusterView, Event, Happening, ProblemCode, What};
+use node::state_machine::MemberPolicy;
+use relay::os;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::sync::broadcast::Receiver;
+use tokio::sync::broadcast::error::RecvError;
+use tokio::time::{Instant, sleep_until};
+
+const LOG: &str = "relay::server::chronicle";
+
+/// Logs the events of one node until it ends.
+struct Chronicle {
+    node: NodeHandle,
+    /// Events from before are not logged. Taken once, so that a change of the clock makes no difference.
+    started_at: Time,
+    events: Receiver<Event>,
+    /// Nodes of the same process that started earlier. The first one that still runs logs what all of them see.
+    before: Vec<NodeHandle>,
+    /// The relay of this process logs who connects.
+    hosted: bool,
+    /// Whether its store was reported as full, and when it may be reported as available again.
+    full: bool,
+    room_told_at: Option<Instant>,
+    /// Online members whose clocks were reported as wrong.
+    clocks: BTreeSet<NodeId>,
+}
+
+/// A node replays its log when it starts, and entries from before are not logged again. The members' clocks may differ by this.
+const CLOCKS_DIFFER_MAX: Duration = Duration::from_secs(60);
+
+/// A full store accepts a write now and then, to test the disk. It is reported as available when it has accepted writes for so long.
+const ROOM_LASTS: Duration = Duration::from_secs(10);
+
+/// Logs the events of a node in a process of its own.
+pub(super) fn keep(node: &NodeHandle) {
+    tokio::spawn(Chronicle::new(node, &[], false).run());
+}
+
+/// The same for a node that a relay hosts, with those that it hosts already.
+pub(super) fn keep_hosted(node: &NodeHandle, before: &[NodeHandle]) {
+    tokio::spawn(Chronicle::new(node, before, true).run());
+}
+
+impl Chronicle {
+    fn new(node: &NodeHandle, before: &[NodeHandle], hosted: bool) -> Chronicle {
+        let events = node.events_from_start();
+        Chronicle {
+            node: node.clone(),
+            started_at: os::now(),
+            events,
+            before: before.to_vec(),
+            hosted,
+            full: false,
+            room_told_at: None,
+            clocks: BTreeSet::new(),
+        }
+    }
+
+    async fn run(mut self) {
+        loop {
+            let event = tokio::select! {
+                biased;
+                event = self.events.recv() => event,
+                _ = self.node.ended() => return,
+                () = sleep_until(self.room_told_at.unwrap_or_else(Instant::now)), if self.room_told_at.is_some() => {
+                    self.room_told_at = None;
+                    self.full = false;
+                    tracing::info!(target: LOG, node = %self.node.id(), name = self.node.profile().name, "store has room again");
+                    continue;
+                }
+            };
+            match event {
+                Ok(Event::Cluster(view)) => {
+                    self.look_at_disk(&view);
+                    self.look_at_clocks(&view);
+                }
+                Ok(Event::Happened(happening)) => self.tell(&happening),
+                Ok(_) => {}
+                Err(RecvError::Lagged(events)) => {
+                    tracing::warn!(target: LOG, events, "more happened than could be told")
+                }
+                Err(RecvError::Closed) => return,
+            }
+        }
+    }
+
+    fn look_at_disk(&mut self, view: &ClusterView) {
+        let Some(me) = view.members.iter().find(|member| member.node == self.node.id()) else { return };
+        if !me.is_full() {
+            if self.full && self.room_told_at.is_none() {
+                self.room_told_at = Some(Instant::now() + ROOM_LASTS);
+            }
+            return;
+        }
+        self.room_told_at = None;
+        if !std::mem::replace(&mut self.full, true) {
+            let why = "store full: no more texts until its disk, or --store-max, has room";
+            tracing::warn!(target: LOG, node = %me.node, name = me.name, "{why}");
+        }
+    }
+
+    fn look_at_clocks(&mut self, view: &ClusterView) {
+        self.clocks.retain(|node| view.members.iter().any(|member| member.node == *node && member.online));
+        for problem in view.problems.iter().filter(|problem| problem.code == ProblemCode::ClockDiffers) {
+            let member = view.members.iter().find(|member| Some(member.node) == problem.member);
+            let is_new = member.is_some_and(|member| member.online && self.clocks.insert(member.node));
+            if is_new && self.tells_for_all() {
+                tracing::warn!(target: LOG, room = %self.node.room(), "{}", problem.message);
+            }
+        }
+    }
+
+    fn tells_for_all(&self) -> bool {
+        self.before.iter().all(NodeHandle::has_ended)
+    }
+
+    fn tell(&self, Happening { at, what }: &Happening) {
+        if is_news(self.started_at, *at) && self.tells_for_all() {
+            tell(what, self.node.room(), self.hosted);
+        }
+    }
+}
+
+fn is_news(started_at: Time, at: Time) -> bool {
+    started_at.since(at) < CLOCKS_DIFFER_MAX
+}
+
+fn tell(what: &What, room: &RoomName, hosted: bool) {
+    match what {
+        What::MemberJoined { .. } | What::MemberLeft { .. } if hosted => {}
+        What::MemberJoined { node, name, kind } => {
+            tracing::info!(target: LOG, %room, %node, name, %kind, "member joined")
+        }
+        What::MemberLeft { node, name } => tracing::info!(target: LOG, %room, %node, name, "member left"),
+        What::MemberPromoted { node, name } => {
+            tracing::info!(target: LOG, %room, %node, name, "member votes")
+        }
+        What::MemberDemoted { node, name } => {
+            tracing::info!(target: LOG, %room, %node, name, "member votes no more")
+        }
+        What::MemberRemoved { node, name } => {
+            tracing::info!(target: LOG, %room, %node, name, "member removed")
+        }
+        What::MemberQuarantined { node, name, job } => {
+            tracing::warn!(target: LOG, %room, %node, name, %job, "member counted wrong, and gets no more to count");
+        }
+        What::EntriesLost { node, name, entries } => {
+            tracing::warn!(target: LOG, %room, %node, name, entries, "member lost log entries that it had acknowledged, and is sent them again: its disk may be failing, or its data folder is an old copy");
+        }
+        What::PolicyChanged { node, name, policy, by } => {
+            let by = by.as_deref().unwrap_or_default();
+            let policy = policy.map_or("automatic", MemberPolicy::name);
+            tracing::info!(target: LOG, %room, %node, name, policy, by, "member policy changed");
+        }
+        What::LeadershipTransferred { node, name, by } => {
+            tracing::info!(target: LOG, %room, %node, name, by, "leadership handed over on request");
+        }
+        What::FaultsSet { faults, by } => {
+            tracing::debug!(target: LOG, %room, faults, by, "the relay's faults were set")
+        }
+        What::KeysChanged { put, deleted, by } => {
+            tracing::info!(target: LOG, %room, put, deleted, by, "keys changed")
+        }
+        What::MemberPardoned { node, name } => {
+            tracing::info!(target: LOG, %room, %node, name, "member counts again")
+        }
+        What::LeaderLost { node, name, term } => {
+            tracing::warn!(target: LOG, %room, %node, name, term, "leader lost")
+        }
+        What::LeaderElected { node, name, term, after_micros } => {
+            tracing::info!(target: LOG, %room, %node, name, term, after_ms = after_micros / 1000, "new leader");
+        }
+        What::QuorumLost => {
+            tracing::error!(target: LOG, %room, "majority lost: nothing changes until enough voters are back")
+        }
+        What::QuorumRestored => tracing::info!(target: LOG, %room, "majority back"),
+        What::BlocksDamaged { node, name, blocks } => {
+            tracing::warn!(target: LOG, %room, %node, name, blocks, "damaged blocks found: the disk may be dying");
+        }
+        What::BlocksRepaired { node, name, blocks } => {
+            tracing::info!(target: LOG, %room, %node, name, blocks, "damaged blocks replaced by copies");
+        }
+        What::FoundedAnew { node, name } => {
+            tracing::warn!(target: LOG, %room, %node, name, "most voters are gone for good: this member founds the cluster anew");
+        }
+        What::LevelRaised { level } => {
+            tracing::info!(target: LOG, %room, level = level.get(), "the cluster is at a new level")
+        }
+        What::JobFailed { job, .. } => tracing::warn!(target: LOG, %room, %job, "count failed"),
+        What::JobSubmitted { job, by } => tracing::debug!(target: LOG, %room, %job, by, "count begun"),
+        What::JobDone { job, micros, .. } => {
+            tracing::debug!(target: LOG, %room, %job, ms = micros / 1000, "count done")
+        }
+        What::JobCancelled { job, by } => tracing::debug!(target: LOG, %room, %job, by, "count cancelled"),
+        What::TasksReassigned { job, node, tasks } => {
+            tracing::debug!(target: LOG, %room, %job, %node, tasks, "tasks of a lost member given to others");
+        }
+        What::DocumentAdded { document, bytes, by, .. } => {
+            tracing::info!(target: LOG, %room, %document, bytes, by, "text added")
+        }
+        What::DocumentRemoved { document, by } => {
+            tracing::info!(target: LOG, %room, %document, by, "text deleted")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_happened_before_the_start_is_no_news() {
+        let started_at = Time::from_millis(10_000_000);
+        for (at, expected) in [(1, false), (9_940_000, false), (9_940_001, true), (10_000_000, true)] {
+            assert_eq!(is_news(started_at, Time::from_millis(at)), expected, "{at}");
+        }
+        assert!(is_news(started_at, Time::from_millis(u64::from(u32::MAX))), "however long the node runs");
+    }
+}

@@ -1,0 +1,301 @@
+//! Who may ask: the room in the path, and what its links allow. [`super::origin`] has looked at where a request comes from.
+
+use super::client::Client;
+use super::error::{ApiError, ApiResult};
+use super::{AppState, OnDemandNode, Shared, origin, redirect};
+use crate::driver::NodeHandle;
+use axum::extract::{FromRequestParts, RawPathParams};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use base::ids::RoomName;
+use base::time::Time;
+use node::state_machine::{Author, Job, JobState};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Credential, Denial, Permission};
+use node::wire::minute::Minute;
+use relay::os;
+use std::ops::Deref;
+use std::str::FromStr;
+use words::{Mode, Summary};
+
+/// The cluster of a room whose members are all away: a node that starts looks for its data.
+pub const CLUSTER_HEADER: HeaderName = HeaderName::from_static("wordraft-cluster");
+
+const WHOLE_LINK: &str = "use the whole link, with the part after #";
+
+/// What a route works with, and the permission that it needs.
+pub struct Scope {
+    pub state: AppState,
+    pub asks: Permission,
+}
+
+impl Deref for Scope {
+    type Target = AppState;
+
+    fn deref(&self) -> &AppState {
+        &self.state
+    }
+}
+
+/// A request that may be carried out, with the node that does so.
+pub struct Access {
+    pub node: NodeHandle,
+    /// `/api/v1/rooms/ROOM`
+    pub base: String,
+    pub permission: Permission,
+    /// Who it is, if it says so.
+    pub client: Option<Client>,
+    /// A proxy waits for the answer, and not for long.
+    pub is_passed_on: bool,
+}
+
+impl FromRequestParts<Shared> for Access {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Access> {
+        let room: RoomName = path_parameter(parts, state, "room").await?;
+        let (node, permission) = admit(state, &room, &parts.headers).await?;
+        // Clients send a token to no other address than the one that they know, and are right: they would be refused there.
+        if state.token.is_none() {
+            redirect::to_leader(&node, parts).await?;
+        }
+        let client = Client::read(&parts.headers, node.id())?;
+        let node = match &client {
+            Some(client) => node.for_client(client.author.clone()),
+            None => node,
+        };
+        Ok(Access {
+            node,
+            base: format!("/api/v1/rooms/{room}"),
+            permission,
+            client,
+            is_passed_on: origin::is_passed_on(parts.version, &parts.headers),
+        })
+    }
+}
+
+impl Access {
+    /// Whether it may have texts counted, and not only read what is there.
+    pub fn may_count(&self) -> bool {
+        self.permission >= Permission::Contribute
+    }
+
+    /// Contributors change and delete only what they have added.
+    pub fn check_own(&self, by: Option<&Author>) -> ApiResult<()> {
+        let me = self.client.as_ref().filter(|client| client.is_proven).map(|client| client.author.id);
+        if self.permission == Permission::Manage || me.is_some() && me == by.map(|by| by.id) {
+            return Ok(());
+        }
+        let message = "this link is for contributing: it changes and deletes only what was added with the same wordraft-client-key";
+        Err(not_permitted(message))
+    }
+
+    /// With phrases, and with sentences that count as a word, somebody could put a text together again.
+    pub fn check_passages(&self, are_shown: bool) -> ApiResult<()> {
+        if !are_shown || self.may_count() {
+            return Ok(());
+        }
+        Err(view_only(
+            "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words",
+        ))
+    }
+
+    /// An option that makes two words the same would show by the other figures where they stand.
+    pub fn check_mode(&self, mode: Mode) -> ApiResult<()> {
+        self.check_passages(!matches!(mode, Mode::Words | Mode::Unicode))
+    }
+
+    pub fn check_table(&self, job: &Job) -> ApiResult<()> {
+        self.check_passages(job.shows_passages())
+    }
+
+    pub fn shown(&self, job: Job) -> Job {
+        if self.may_count() { job } else { without_passages(job) }
+    }
+}
+
+/// With the figures of a count of phrases, and none of them.
+pub fn without_passages(mut job: Job) -> Job {
+    let shows_passages = job.shows_passages();
+    if let JobState::Done(result) = &mut job.state
+        && shows_passages
+    {
+        // The letters that phrases of two, three and four words begin with would spell the end of a text.
+        let totals = std::mem::take(&mut result.summary).totals;
+        result.summary = Summary { totals, ..Summary::default() };
+        result.table.clear();
+        result.ranges.clear();
+    }
+    job
+}
+
+/// A request that may be carried out by the server itself.
+pub struct Permit;
+
+impl FromRequestParts<Shared> for Permit {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Permit> {
+        let room: RoomName = path_parameter(parts, state, "room").await?;
+        check(state, &room, &parts.headers).map(|_| Permit)
+    }
+}
+
+/// A request for metrics, with the room's secret or with the token for metrics alone.
+pub struct MetricsReader;
+
+impl FromRequestParts<Shared> for MetricsReader {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<MetricsReader> {
+        let Some(token) = &state.token else { return Ok(MetricsReader) };
+        let hint = "send the token for metrics that is made from the room's secret";
+        let shown = shown(&parts.headers).map_err(|error| error.hint(hint))?;
+        match &shown {
+            Credential::Member(given) if token.metrics().admits(given) => Ok(MetricsReader),
+            _ => check_permission(token, &shown, state)
+                .map(|_| MetricsReader)
+                .map_err(|error| error.hint(hint)),
+        }
+    }
+}
+
+/// The node that answers for a room, if this request may ask it.
+async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<(NodeHandle, Permission)> {
+    let permission = check(state, room, headers)?;
+    node(state).await.map(|node| (node, permission)).ok_or_else(|| {
+        let message = format!("no member is in room \"{room}\" to answer");
+        let error = ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_node", message)
+            .hint("open its link in a browser, or start `wordraft node --relay LINK`");
+        match state.observer.as_ref().and_then(OnDemandNode::cluster) {
+            Some(cluster) => error.header(CLUSTER_HEADER, cluster),
+            None => error,
+        }
+    })
+}
+
+/// The node that answers for the room here, if there is one.
+async fn node(state: &AppState) -> Option<NodeHandle> {
+    let hosted = state.nodes.iter().find(|node| !node.has_ended()).cloned();
+    match (hosted, &state.observer) {
+        (None, Some(observer)) => observer.node().await,
+        (hosted, _) => hosted,
+    }
+}
+
+fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
+    if *room != state.room {
+        return Err(ApiError::not_found(format!("this address does not serve room \"{room}\""))
+            .hint(format!("check the link; this address serves room \"{}\"", state.room)));
+    }
+    match &state.token {
+        Some(token) => check_permission(token, &shown(headers)?, state),
+        None => Ok(Permission::Manage),
+    }
+}
+
+/// What a request shows to be let in.
+fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
+    let Some(given) = headers.get(header::AUTHORIZATION) else {
+        return Err(ApiError::new(StatusCode::UNAUTHORIZED, "secret_needed", "the room requires its secret")
+            .hint(WHOLE_LINK)
+            .header(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")));
+    };
+    credential(given).ok_or_else(wrong_secret)
+}
+
+fn credential(given: &HeaderValue) -> Option<Credential> {
+    let (scheme, credential) = given.to_str().ok()?.split_once(' ')?;
+    // Schemes are the same in capitals (RFC 9110, 11.1), and one space or several stand behind them.
+    scheme
+        .eq_ignore_ascii_case("Bearer")
+        .then(|| Credential::from_text(credential.trim_start_matches(' ')))?
+}
+
+/// When the link ends with which somebody was let in who showed this.
+pub fn end_of_link(given: &HeaderValue) -> Option<Time> {
+    match credential(given)? {
+        Credential::Member(_) => None,
+        Credential::Invitation(invitation) => invitation.until().map(Minute::time),
+    }
+}
+
+/// The permission that is shown, if it is enough for the route.
+fn check_permission(token: &RoomToken, shown: &Credential, scope: &Scope) -> ApiResult<Permission> {
+    match token.permission_of(shown, &scope.room, os::now()) {
+        Ok(permission) if permission >= scope.asks => Ok(permission),
+        Ok(Permission::View) => Err(view_only("this link is view-only")),
+        Ok(_) => {
+            Err(not_permitted("this link is for contributing: only those who manage the room may do this"))
+        }
+        Err(Denial::Expired(until)) => {
+            let message = format!("this link expired on {}", until.in_words());
+            Err(ApiError::new(StatusCode::FORBIDDEN, "expired", message)
+                .hint("ask the person who sent it for a new one"))
+        }
+        Err(Denial::Wrong) => Err(wrong_secret()),
+    }
+}
+
+fn not_permitted(message: &str) -> ApiError {
+    ApiError::new(StatusCode::FORBIDDEN, "not_permitted", message).hint("ask a person who manages the room")
+}
+
+fn view_only(message: &str) -> ApiError {
+    // The code is older than the name.
+    ApiError::new(StatusCode::FORBIDDEN, "only_watches", message)
+        .hint("ask the person who sent it for a link to contribute")
+}
+
+fn wrong_secret() -> ApiError {
+    ApiError::new(StatusCode::FORBIDDEN, "wrong_secret", "the secret is wrong").hint(WHOLE_LINK)
+}
+
+/// The part of the path that a route calls `name`.
+pub async fn path_text(parts: &mut Parts, state: &Shared, name: &str) -> ApiResult<String> {
+    let parameters = RawPathParams::from_request_parts(parts, state)
+        .await
+        .map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
+    let text = parameters.iter().find(|(key, _)| *key == name).map(|(_, text)| text);
+    Ok(text.unwrap_or_default().to_owned())
+}
+
+async fn path_parameter<T>(parts: &mut Parts, state: &Shared, name: &str) -> ApiResult<T>
+where
+    T: FromStr,
+    T::Err: std::fmt::Display,
+{
+    let text = path_text(parts, state, name).await?;
+    text.parse().map_err(|error| ApiError::not_found(format!("{error}")))
+}
+
+/// Names the path parameter that an identifier is read from.
+pub trait InPath: FromStr {
+    const PARAMETER: &'static str;
+}
+
+impl InPath for base::ids::DocumentId {
+    const PARAMETER: &'static str = "document";
+}
+
+impl InPath for base::ids::JobId {
+    const PARAMETER: &'static str = "job";
+}
+
+impl InPath for base::ids::NodeId {
+    const PARAMETER: &'static str = "node";
+}
+
+/// An identifier in the path. What cannot be one names nothing that exists.
+pub struct Id<T>(pub T);
+
+impl<T: InPath> FromRequestParts<Shared> for Id<T>
+where
+    T::Err: std::fmt::Display,
+{
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Id<T>> {
+        path_parameter(parts, state, T::PARAMETER).await.map(Id)
+    }
+}

@@ -1,0 +1,115 @@
+//! Breaking links on purpose, where the relay was started with `--chaos`.
+
+use super::Shared;
+use super::access::Permit;
+use super::client::Client;
+use super::error::{ApiError, ApiResult};
+use super::query::NoParameters;
+use super::whole::Whole;
+use crate::driver::NodeHandle;
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::extract::rejection::BytesRejection;
+use axum::http::{HeaderMap, StatusCode};
+use base::ids::NodeId;
+use node::state_machine::{Action, Author};
+use relay::broker::faults::{Chaos, Fault};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+use utoipa::ToSchema;
+
+const LOG: &str = "relay::http::faults";
+
+const NO_CHAOS: &str = "`no_chaos`: only a relay with `--chaos` has faults; `wrong_secret`, `only_watches` or `expired`; `wrong_origin`";
+
+/// A healthy cluster needs some milliseconds.
+const REPORTED_WITHIN: Duration = Duration::from_millis(500);
+
+/// The faults in force: the answer of `GET cluster/faults`, and the body of `POST`, which replaces them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FaultList {
+    pub faults: Vec<Fault>,
+}
+
+/// List the faults in force
+#[utoipa::path(
+    get, path = "/cluster/faults", tag = "cluster", operation_id = "show_faults",
+    responses((status = 200, body = FaultList), (status = 403, description = NO_CHAOS)),
+)]
+pub async fn show(
+    _permit: Permit,
+    _: NoParameters,
+    State(state): State<Shared>,
+) -> ApiResult<Json<FaultList>> {
+    Ok(Json(FaultList { faults: chaos(&state)?.of(&state.room) }))
+}
+
+/// Break links between members on purpose
+///
+/// The given faults take the place of those before; an empty list heals.
+#[utoipa::path(
+    post, path = "/cluster/faults", tag = "cluster", operation_id = "set_faults",
+    request_body = FaultList,
+    responses(
+        (status = 200, body = FaultList),
+        (status = 403, description = NO_CHAOS),
+        (status = 413, description = "`too_large`"),
+    ),
+)]
+pub async fn set(
+    _permit: Permit,
+    _: NoParameters,
+    State(state): State<Shared>,
+    headers: HeaderMap,
+    Whole(body): Whole<Bytes, BytesRejection>,
+) -> ApiResult<Json<FaultList>> {
+    let hint = r#"send {"faults":[{"fault":"cut","from":"NODE","to":"NODE"}]}, or an empty list to heal"#;
+    let chaos = chaos(&state)?;
+    let body =
+        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
+    let list: FaultList =
+        serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
+    Chaos::check(&list.faults).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
+    let node = state.nodes.iter().find(|node| !node.has_ended()).cloned();
+    let client = Client::read(&headers, node.as_ref().map_or(NodeId::from_bytes([0; 10]), NodeHandle::id))?;
+    let author = client.map(|client| client.author);
+    let number = list.faults.len() as u32;
+    tracing::info!(target: LOG, by = author.as_ref().map(|author| &author.name), faults = number, "faults set");
+    let report = report(node, author, number);
+    let (chaos, room, faults) = (chaos.clone(), state.room.clone(), list.faults.clone());
+    if faults.is_empty() {
+        chaos.set(&room, faults);
+        tokio::spawn(report);
+        return Ok(Json(list));
+    }
+    // Once links are cut, there may be no majority to record it. The task also ends if the client disconnects.
+    let set = tokio::spawn(async move {
+        let _late = timeout(REPORTED_WITHIN, tokio::spawn(report)).await;
+        chaos.set(&room, faults);
+    });
+    set.await.map_err(|_| ApiError::defect("the faults could not be set"))?;
+    Ok(Json(list))
+}
+
+/// Records in the cluster's log who set the faults.
+async fn report(node: Option<NodeHandle>, author: Option<Author>, faults: u32) {
+    let Some(node) = node else { return };
+    let node = match author {
+        Some(author) => node.for_client(author),
+        None => node,
+    };
+    if let Err(error) = node.report(Action::SetFaults { faults }).await {
+        tracing::debug!(target: LOG, %error, "the cluster's log does not say who set the faults");
+    }
+}
+
+fn chaos(state: &Shared) -> ApiResult<&Arc<Chaos>> {
+    state.chaos.as_ref().ok_or_else(|| {
+        ApiError::new(StatusCode::FORBIDDEN, "no_chaos", "this relay does not allow faults")
+            .hint("start the relay with --chaos, and ask the relay itself")
+    })
+}

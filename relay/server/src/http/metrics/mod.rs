@@ -1,0 +1,133 @@
+//! What Prometheus asks for: the relay and the nodes of this process, in numbers. No name, no room and no key is in it.
+
+mod text;
+
+use super::Shared;
+use super::access::MetricsReader;
+use super::error::ErrorView;
+use super::health::ANSWER_TIMEOUT;
+use super::query::NoParameters;
+use crate::driver::{Measured, NodeHandle};
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse, Response};
+use futures_util::future::join_all;
+use relay::broker::Traffic;
+use serde_json::json;
+use text::{Metric, Value, counter, gauge, histogram};
+use tokio::time::timeout;
+
+const OF_THE_PROGRAM: [Metric<()>; 1] =
+    [gauge("build_info", "1, with the version of the program.", |()| true.into())];
+
+const OF_THE_RELAY: [Metric<Traffic>; 4] = [
+    gauge("relay_rooms", "Rooms that have a cluster or somebody in them.", |of| of.rooms.into()),
+    gauge("relay_connections", "Members that are connected.", |of| of.connections.into()),
+    counter("relay_dropped_frames_total", "Pieces of texts and results whose reader was too slow.", |of| {
+        of.dropped_frames.into()
+    }),
+    counter("relay_slow_readers_total", "Members that were cut off because they read too slowly.", |of| {
+        of.slow_readers.into()
+    }),
+];
+
+const OF_ALL_NODES: [Metric<Option<Measured>>; 1] =
+    [gauge("node_up", "1 while the node runs and answers.", |of| of.is_some().into())];
+
+const OF_A_NODE: [Metric<Measured>; 25] = [
+    gauge("raft_has_leader", "1 while the node knows who leads.", |of| of.node.has_leader.into()),
+    gauge("raft_is_leader", "1 while the node leads.", |of| of.node.is_leader.into()),
+    counter("raft_leader_changes_total", "Leaders that the node has seen come.", |of| {
+        of.node.leader_changes.into()
+    }),
+    counter("raft_proposals_committed_total", "Entries of the log that were decided.", |of| {
+        of.node.committed.into()
+    }),
+    counter("raft_proposals_applied_total", "Decided entries that the node has carried out.", |of| {
+        of.node.applied.into()
+    }),
+    counter("raft_proposals_failed_total", "Changes asked of the node that were given up undecided.", |of| {
+        of.node.failed.into()
+    }),
+    gauge("raft_proposals_pending", "Changes asked of the node that are not decided yet.", |of| {
+        of.node.pending.into()
+    }),
+    histogram("disk_sync_duration_seconds", "How long writes to the log take, with their sync.", |of| {
+        (&of.syncs).into()
+    }),
+    histogram("peer_round_trip_seconds", "How long voters take to answer this node while it leads.", |of| {
+        (&of.node.round_trips).into()
+    }),
+    gauge("voters", "Members that vote.", |of| of.node.quorum.voters.into()),
+    gauge("voters_online", "Voters that are connected.", |of| of.node.quorum.online.into()),
+    gauge("failure_tolerance", "Voters that may still go away without harm.", |of| {
+        of.node.quorum.can_lose.into()
+    }),
+    gauge("machine_failure_tolerance", "Machines that may still be lost without harm.", |of| {
+        of.node.quorum.machines_can_lose.into()
+    }),
+    gauge("servers_offline", "Servers without a vote that were here within the last hour.", |of| {
+        of.node.servers_offline.into()
+    }),
+    gauge("members_quarantined", "Members that counted wrong and get no tasks.", |of| {
+        of.node.quarantined.into()
+    }),
+    gauge("members_lost_entries", "Members that lost log entries within the last day.", |of| {
+        of.node.lost_entries.into()
+    }),
+    gauge("trouble", "1 while the node is in trouble, with the code of it.", |of| {
+        // A text in JSON has the quotes that a label needs.
+        of.node.trouble.map_or(Value::None, |trouble| Value::Labelled(format!("code={}", json!(trouble))))
+    }),
+    gauge("clock_difference_seconds", "How far the clock of some member is from most others.", |of| {
+        of.node.clock_difference.into()
+    }),
+    gauge("store_bytes", "Texts, results and partials that the node stores.", |of| {
+        of.node.store_bytes.into()
+    }),
+    gauge("store_room_bytes", "What the node still takes, by its limit and its disk.", |of| {
+        of.room.map_or(Value::None, Value::from)
+    }),
+    gauge("texts_lost", "Texts of which no member has all parts any more.", |of| of.node.texts_lost.into()),
+    gauge("texts_unavailable", "Texts of which parts are only on members that are away.", |of| {
+        of.node.texts_unavailable.into()
+    }),
+    counter("blocks_damaged_total", "Stored blocks that were found damaged.", |of| {
+        of.node.store.damaged.into()
+    }),
+    counter("blocks_repaired_total", "Damaged blocks that the node has again.", |of| {
+        of.node.store.repaired.into()
+    }),
+    counter("blocks_scrubbed_total", "Blocks that were read only to see that they are whole.", |of| {
+        of.node.store.scrubbed.into()
+    }),
+];
+
+/// How relay and nodes are, for Prometheus
+///
+/// Nodes are numbered as their folders are, from 1. A room with a secret asks for a token: that of its members, or one for
+/// metrics alone.
+#[utoipa::path(
+    get, path = "/metrics", tag = "server", operation_id = "measure",
+    responses(
+        (status = 200, body = String, content_type = "text/plain"),
+        (status = 400, body = ErrorView, description = "`bad_request`: there are no parameters"),
+        (status = 401, body = ErrorView, description = "`secret_needed`"),
+        (status = 403, body = ErrorView, description = "`wrong_secret`"),
+    ),
+)]
+pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters) -> Response {
+    let measure = async |node: &NodeHandle| timeout(ANSWER_TIMEOUT, node.measure()).await.ok().flatten();
+    let measured = join_all(state.nodes.iter().map(measure)).await;
+    let numbers = (1..=measured.len()).map(|number| format!("node=\"{number}\""));
+    let nodes: Vec<(String, Option<Measured>)> = numbers.zip(measured).collect();
+    let mut text = String::new();
+    let version = format!("version=\"{}\"", env!("CARGO_PKG_VERSION"));
+    text::write(&mut text, &OF_THE_PROGRAM, &[(version, ())]);
+    let relay: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.traffic())).collect();
+    text::write(&mut text, &OF_THE_RELAY, &relay);
+    text::write(&mut text, &OF_ALL_NODES, &nodes);
+    let running: Vec<_> = nodes.into_iter().filter_map(|(labels, node)| Some((labels, node?))).collect();
+    text::write(&mut text, &OF_A_NODE, &running);
+    ([(CONTENT_TYPE, text::CONTENT_TYPE)], text).into_response()
+}

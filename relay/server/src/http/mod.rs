@@ -1,0 +1,154 @@
+//! The HTTP interface: the same on the relay and on every `wordraft node --http`.
+//!
+//! Handlers read what was asked, call a node of this process ([`crate::service`]), and answer with the types of [`crate::api`]. Any
+//! node answers for the whole cluster.
+
+pub(crate) mod access;
+mod backup;
+mod client;
+mod cluster;
+mod compare;
+mod count;
+mod description;
+mod docs;
+mod documents;
+mod error;
+mod events;
+mod faults;
+mod files;
+mod first_release;
+mod frequencies;
+mod health;
+mod hiding;
+mod idempotency;
+mod jobs;
+pub(crate) mod keep_alive;
+mod kv;
+pub(crate) mod linger;
+mod links;
+pub(crate) mod live;
+mod metrics;
+mod on_demand;
+pub mod origin;
+mod packed;
+pub(crate) mod page;
+mod query;
+mod reading;
+mod redirect;
+mod search;
+#[cfg(test)]
+mod tests;
+mod text;
+pub(crate) mod tls_onboarding;
+mod uploads;
+mod variety;
+mod whole;
+mod words;
+
+use crate::driver::NodeHandle;
+use axum::Router;
+use base::ids::RoomName;
+use description::Described;
+use node::wire::identity::RoomToken;
+use node::wire::invitation::Permission::{Contribute, Manage, View};
+use relay::broker::faults::Chaos;
+use relay::broker::hub::Hub;
+use relay::entrance::Entrance;
+use std::sync::Arc;
+use utoipa_axum::routes;
+
+pub use crate::api::{
+    DocumentList, DocumentView, JobList, JobView, KeyChanged, KeyEventView, KeyList, KeyRow, LinkList,
+    Options, StateView, Submission, Transfer, Ttl, ValueView, WordList, key_path, url_part,
+};
+pub use access::CLUSTER_HEADER;
+pub use backup::BYTES_HEADER;
+pub use client::{KEY_HEADER, NAME_HEADER};
+pub(crate) use error::ApiResult;
+pub use error::{ApiError, Reason};
+pub use faults::FaultList;
+pub use idempotency::IdempotencyKey;
+pub use kv::{CHANGED_BY_HEADER, TTL_HEADER};
+pub use on_demand::OnDemandNode;
+pub use uploads::OpenUploads;
+
+/// What the routes work with.
+#[derive(Clone, Debug)]
+pub struct AppState {
+    /// Nodes of this process in the room. Any of them answers.
+    pub nodes: Vec<NodeHandle>,
+    /// Answers where `nodes` is empty.
+    pub observer: Option<OnDemandNode>,
+    pub room: RoomName,
+    /// Asked of every request; `None` where the room has no secret.
+    pub token: Option<RoomToken>,
+    /// Links may be broken on purpose, at a relay that was asked to allow it.
+    pub chaos: Option<Arc<Chaos>>,
+    /// What carries messages, if that is done here.
+    pub hub: Option<Arc<Hub>>,
+    /// Where others get in.
+    pub entrance: Entrance,
+    /// Files that come in parts.
+    pub uploads: OpenUploads,
+}
+
+type Shared = Arc<access::Scope>;
+
+/// All routes but the peers' socket. What concerns every request and answer alike stands around the router
+/// ([`crate::host`]): each layer within it would cost every request several allocations.
+pub fn router(state: AppState) -> Router {
+    described(&state).routes.fallback(page::serve).method_not_allowed_fallback(wrong_method)
+}
+
+fn described(state: &AppState) -> Described {
+    Described::new(state)
+        .of_server(routes!(health::live))
+        .of_server(routes!(health::ready))
+        .of_server_with_secret(routes!(metrics::show))
+        .of_server(routes!(docs::description))
+        .of_server(routes!(docs::show))
+        .of_room(Contribute, routes!(count::count))
+        .of_room(View, routes!(documents::list))
+        .of_room(Contribute, routes!(documents::add))
+        .of_room(Contribute, routes!(documents::describe))
+        .of_room(View, routes!(documents::show))
+        .of_room(Contribute, routes!(documents::remove))
+        .of_room(Contribute, routes!(documents::content))
+        .of_room(Contribute, routes!(uploads::show, uploads::put))
+        .of_room(View, routes!(jobs::list))
+        .of_room(Contribute, routes!(jobs::submit))
+        .of_room(View, routes!(jobs::show))
+        .of_room(Contribute, routes!(jobs::cancel))
+        .of_room(View, routes!(words::words))
+        .of_room(View, routes!(events::of_job))
+        .of_room(View, routes!(compare::compare))
+        .of_room(View, routes!(frequencies::words))
+        .of_room(Contribute, routes!(search::find))
+        .of_room(Contribute, routes!(search::collocates))
+        .of_room(View, routes!(search::dispersion))
+        .of_room(View, routes!(variety::variety))
+        .of_room(View, routes!(hiding::stop_words))
+        .of_room(Manage, routes!(backup::take))
+        .of_room(Contribute, routes!(kv::list))
+        .of_room(Contribute, routes!(kv::get))
+        .of_room(Manage, routes!(kv::put, kv::remove))
+        .of_room(View, routes!(cluster::show))
+        .of_room(View, routes!(cluster::members))
+        .of_room(View, routes!(events::of_cluster))
+        .of_room(View, routes!(live::watch))
+        .of_room(Contribute, routes!(links::list))
+        .of_room(Manage, routes!(faults::show, faults::set))
+        .of_room(Manage, routes!(cluster::transfer))
+        .of_room(Manage, routes!(cluster::remove))
+        .of_room(Manage, routes!(cluster::pardon))
+        .of_room(Manage, routes!(cluster::set_policy))
+}
+
+async fn wrong_method(method: axum::http::Method) -> ApiError {
+    ApiError::new(
+        axum::http::StatusCode::METHOD_NOT_ALLOWED,
+        "method_not_allowed",
+        format!("{method} is not possible here"),
+    )
+    .hint("the Allow header names the methods that are")
+}

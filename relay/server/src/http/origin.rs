@@ -1,0 +1,219 @@
+//! Who may come near a server, before anybody is asked for a secret.
+
+use super::error::{ApiError, ApiResult};
+use axum::http::{HeaderMap, HeaderName, Request, StatusCode, Version, header};
+use node::wire::host::{HOST_HEADER, is_loopback};
+pub use relay::entrance::{ParsePublicUrlError, PublicUrl};
+
+/// Asked by supervisors and load balancers, who have no secret and come in any way.
+const HEALTH: [&str; 2] = ["/livez", "/readyz"];
+
+/// What a server knows of those who come.
+#[derive(Clone, Debug, Default)]
+pub struct Admission {
+    /// Whoever has no secret gets nowhere. Without one the server trusts this machine, and nobody else may reach it.
+    pub has_secret: bool,
+    pub public_url: Option<PublicUrl>,
+}
+
+impl Admission {
+    /// Refuses pages of other sites, and where there is no secret everybody who does not come from this machine.
+    pub fn check<B>(&self, request: &Request<B>) -> ApiResult<()> {
+        if HEALTH.contains(&request.uri().path()) {
+            return Ok(());
+        }
+        let headers = request.headers();
+        let is_of_this_machine = text(headers, HeaderName::from_static(HOST_HEADER)).is_none_or(is_loopback);
+        if !self.has_secret && (!is_of_this_machine || is_passed_on(request.version(), headers)) {
+            return Err(behind_proxy());
+        }
+        // Reading is left to the browser's own rules. A socket opens with a GET and can do everything.
+        let changes = !request.method().is_safe() || headers.contains_key(header::UPGRADE);
+        let origin = text(headers, header::ORIGIN).filter(|_| changes);
+        if self.may_connect(origin, text(headers, header::HOST), opened_here(headers)) {
+            return Ok(());
+        }
+        Err(ApiError::wrong_origin())
+    }
+
+    /// Browsers say where a page comes from; other programs say nothing. Without a secret not even a foreign name that points
+    /// here may be used (DNS rebinding). `opened_at`: where a development server on this machine has the relay's page. Other pages cannot
+    /// say so: browsers let them set no such header.
+    fn may_connect(&self, origin: Option<&str>, host: Option<&str>, opened_at: Option<&str>) -> bool {
+        if !self.has_secret && !host.is_none_or(is_loopback) {
+            return false;
+        }
+        let Some(origin) = origin else { return true };
+        if self.public_url.as_ref().is_some_and(|url| url.as_str().eq_ignore_ascii_case(origin)) {
+            return true;
+        }
+        let Some(origin_host) = origin.split_once("://").map(|(_, host)| host) else { return false };
+        host.into_iter().chain(opened_at).any(|host| origin_host.eq_ignore_ascii_case(host))
+    }
+}
+
+/// `trunk serve` names the address of this machine at which the page was opened.
+fn opened_here(headers: &HeaderMap) -> Option<&str> {
+    text(headers, HeaderName::from_static("x-forwarded-host")).filter(|host| is_loopback(host))
+}
+
+fn text(headers: &HeaderMap, name: HeaderName) -> Option<&str> {
+    headers.get(name).and_then(|value| value.to_str().ok())
+}
+
+/// Proxies add headers. nginx by itself adds none, and speaks HTTP/1.0, which no client of today does.
+pub fn is_passed_on(version: Version, headers: &HeaderMap) -> bool {
+    let is_opened_here = opened_here(headers).is_some();
+    version < Version::HTTP_11
+        || headers.keys().any(|name| match name.as_str() {
+            "forwarded" | "via" | "x-real-ip" => true,
+            "x-forwarded-host" | "x-forwarded-proto" => !is_opened_here,
+            name => name.starts_with("x-forwarded-") || name.starts_with("cf-"),
+        })
+}
+
+fn behind_proxy() -> ApiError {
+    let message = "this request came through a proxy, and the server has no secret to protect it";
+    ApiError::new(StatusCode::FORBIDDEN, "behind_proxy", message).hint(
+        "start it with --public-url https://HOST, the address of the proxy, and use the link that it prints",
+    )
+}
+
+/// Whether browsers give a disk to pages from there: to those that come with TLS or from the same computer. Early pages do not
+/// say that they have none.
+pub fn gives_disk(origin: Option<&str>) -> bool {
+    origin.and_then(|origin| origin.strip_prefix("http://")).is_none_or(is_loopback)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with_secret(public_url: Option<&str>) -> Admission {
+        Admission { has_secret: true, public_url: public_url.map(|url| url.parse().unwrap()) }
+    }
+
+    #[track_caller]
+    fn check(admission: &Admission, origin: Option<&str>, host: &str, expected: bool) {
+        assert_eq!(admission.may_connect(origin, Some(host), None), expected, "{origin:?} at {host}");
+    }
+
+    #[test]
+    fn a_page_of_another_server_on_this_machine_may_only_if_that_passes_it_on() {
+        let page = Some("http://127.0.0.1:8080");
+        for (opened_at, expected) in
+            [(None, false), (Some("words.example"), false), (Some("127.0.0.1:8080"), true)]
+        {
+            let headers =
+                opened_at.map(|host| (HeaderName::from_static("x-forwarded-host"), host.parse().unwrap()));
+            let headers = headers.into_iter().collect();
+            let may = Admission::default().may_connect(page, Some("127.0.0.1"), opened_here(&headers));
+            assert_eq!(may, expected, "{opened_at:?}");
+        }
+    }
+
+    #[test]
+    fn the_relays_own_page_and_programs_may() {
+        for admission in [Admission::default(), with_secret(None), with_secret(Some("https://relay.example"))]
+        {
+            check(&admission, None, "127.0.0.1:3000", true);
+            check(&admission, Some("http://127.0.0.1:3000"), "127.0.0.1:3000", true);
+        }
+        check(&with_secret(None), Some("https://relay.example"), "relay.example", true);
+        check(&with_secret(None), None, "relay.example", true);
+    }
+
+    #[test]
+    fn pages_from_elsewhere_may_not() {
+        for admission in [Admission::default(), with_secret(None), with_secret(Some("https://relay.example"))]
+        {
+            check(&admission, Some("https://evil.example"), "127.0.0.1:3000", false);
+            check(&admission, Some("https://evil.example"), "relay.example", false);
+            check(&admission, Some("http://localhost:8080"), "relay.example", false);
+            check(&admission, Some("http://127.0.0.1:8080"), "127.0.0.1:3000", false);
+            check(&admission, Some("null"), "127.0.0.1:3000", false);
+        }
+    }
+
+    #[test]
+    fn without_a_secret_a_foreign_name_that_points_here_does_not_help() {
+        check(&Admission::default(), Some("http://evil.example:3000"), "evil.example:3000", false);
+        check(&Admission::default(), None, "evil.example:3000", false);
+        check(&Admission::default(), Some("http://127.0.0.1.evil.example"), "127.0.0.1:3000", false);
+    }
+
+    #[test]
+    fn the_public_page_may_whatever_name_the_proxy_sends() {
+        let admission = with_secret(Some("https://Relay.example:443/"));
+        for host in ["relay.example", "127.0.0.1:3000", "inner:3000"] {
+            check(&admission, Some("https://relay.example"), host, true);
+        }
+        check(&admission, Some("http://relay.example"), "127.0.0.1:3000", false);
+        check(&admission, Some("https://relay.example:8443"), "127.0.0.1:3000", false);
+    }
+
+    #[test]
+    fn a_public_url_is_an_address_without_a_path() {
+        let read = |text: &str| text.parse::<PublicUrl>().map(|url| url.as_str().to_owned());
+        assert_eq!(read("https://words.example:8443/").as_deref(), Ok("https://words.example:8443"));
+        assert_eq!(read("https://wörter.example").as_deref(), Ok("https://xn--wrter-jua.example"));
+        for wrong in [
+            "words.example",
+            "words.example:443",
+            "wss://words.example",
+            "https://",
+            "https://words.example/words",
+            "https://words.example/?a",
+            "https://words.example/#secret",
+            "https://me:word@words.example",
+        ] {
+            assert!(read(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn without_a_secret_what_a_proxy_passes_on_is_refused() {
+        let answer = |admission: &Admission, version, path: &str, headers: &[(&str, &str)]| {
+            let mut request = Request::get(path).version(version).header("host", "127.0.0.1:3000");
+            for (name, value) in headers {
+                request = request.header(*name, *value);
+            }
+            admission.check(&request.body(()).unwrap()).map_err(|error| error.code())
+        };
+        let refused = Err("behind_proxy");
+        let open = Admission::default();
+        for (name, value) in [
+            ("forwarded", "for=192.0.2.1"),
+            ("x-forwarded-for", "127.0.0.1"),
+            ("x-forwarded-proto", "https"),
+            ("x-forwarded-host", "words.example"),
+            ("x-forwarded-port", "443"),
+            ("x-real-ip", "192.0.2.1"),
+            ("via", "1.1 proxy"),
+            ("cf-connecting-ip", "192.0.2.1"),
+            ("wordraft-host", "words.example"),
+        ] {
+            for path in ["/", "/r/lobby", "/ws/lobby", "/api/v1/rooms/lobby/cluster", "/metrics"] {
+                assert_eq!(answer(&open, Version::HTTP_11, path, &[(name, value)]), refused, "{name} {path}");
+            }
+            assert_eq!(answer(&with_secret(None), Version::HTTP_11, "/", &[(name, value)]), Ok(()));
+            assert_eq!(answer(&open, Version::HTTP_11, "/livez", &[(name, value)]), Ok(()));
+        }
+        assert_eq!(answer(&open, Version::HTTP_10, "/", &[]), refused);
+        assert_eq!(answer(&open, Version::HTTP_10, "/readyz", &[]), Ok(()));
+        assert_eq!(answer(&open, Version::HTTP_11, "/", &[]), Ok(()));
+        assert_eq!(answer(&open, Version::HTTP_11, "/", &[("wordraft-host", "localhost:3000")]), Ok(()));
+        let development = [("x-forwarded-host", "127.0.0.1:8080"), ("x-forwarded-proto", "http")];
+        assert_eq!(answer(&open, Version::HTTP_11, "/", &development), Ok(()));
+    }
+
+    #[test]
+    fn a_page_without_tls_from_another_machine_has_no_disk() {
+        for origin in
+            [None, Some("https://192.168.1.5:3000"), Some("http://localhost:3000"), Some("http://[::1]")]
+        {
+            assert!(gives_disk(origin), "{origin:?}");
+        }
+        assert!(!gives_disk(Some("http://192.168.1.5:3000")) && !gives_disk(Some("http://relay.local")));
+    }
+}

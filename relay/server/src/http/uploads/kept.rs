@@ -1,0 +1,302 @@
+//! What has come of an upload, on disk: a server that was killed and started again goes on where it was.
+//!
+//! `UPLOAD.bytes` has the bytes. `UPLOAD.log` tells of them in lines: what is to be made of them, then how many are durable, each
+//! time that there are more, and in the end what they became.
+
+use crate::api::AddedFile;
+use crate::http::documents::AddParameters;
+use base::limits;
+use relay::os;
+use serde::{Deserialize, Serialize};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Seek as _, SeekFrom, Write as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const LOG: &str = "relay::http::uploads::kept";
+
+/// Length of a file in parts. Texts may have half of it, and some encodings take twice the bytes.
+pub const BYTES_MAX: u64 = 32 << 30;
+
+/// What has come is kept for so long after the last part.
+pub const KEPT_TIME: Duration = Duration::from_secs(10 * 60);
+
+/// What a long part may lose when the power goes.
+const UNSYNCED_BYTES_MAX: u64 = 64 << 20;
+
+/// The two files of an upload, while something may be added to them. Its methods wait for the disk.
+#[derive(Debug)]
+pub struct Kept {
+    path: PathBuf,
+    /// `None`: nothing will be told any more. A server has few files that may be open.
+    log: Option<Growing>,
+    /// `None`: nobody needs them any more.
+    bytes: Option<Growing>,
+    written: u64,
+    durable: u64,
+}
+
+/// What was found of an upload that an earlier process took in.
+#[derive(Debug)]
+pub struct Found {
+    pub kept: Kept,
+    pub parameters: AddParameters,
+    pub stored: Option<AddedFile>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Line {
+    Begun(AddParameters),
+    Received(u64),
+    Stored(Box<AddedFile>),
+}
+
+/// A file with an end of its own: what a write that failed has left behind it is written over.
+#[derive(Debug)]
+struct Growing {
+    file: File,
+    end: u64,
+}
+
+impl Growing {
+    fn add(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.file.seek(SeekFrom::Start(self.end))?;
+        self.file.write_all(bytes)?;
+        self.end += bytes.len() as u64;
+        Ok(())
+    }
+}
+
+impl Kept {
+    /// Where nothing is any more.
+    pub fn begin(path: &Path, parameters: &AddParameters) -> io::Result<Kept> {
+        let folder = folder_of(path);
+        if !folder.exists() {
+            make_folder(folder)?;
+        }
+        let make = |ending| os::make_file(&path.with_extension(ending)).map(|file| Growing { file, end: 0 });
+        let (bytes, log) = (Some(make("bytes")?), Some(make("log")?));
+        let mut kept = Kept { path: path.to_owned(), log, bytes, written: 0, durable: 0 };
+        kept.note(&Line::Begun(parameters.clone()))?;
+        Ok(kept)
+    }
+
+    /// `None`: nothing is there that could be gone on with.
+    pub fn find(path: &Path) -> Option<Found> {
+        let text = fs::read_to_string(path.with_extension("log")).ok()?;
+        let mut end = 0;
+        // One that was cut off has no end.
+        let lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n')).map_while(|line| {
+            let read = serde_json::from_str(line).ok()?;
+            end += line.len() as u64;
+            Some(read)
+        });
+        let (mut begun, mut received, mut stored) = (None, 0, None);
+        for line in lines {
+            match line {
+                Line::Begun(parameters) => begun = Some(parameters),
+                Line::Received(bytes) => received = bytes,
+                Line::Stored(added) => stored = Some(*added),
+            }
+        }
+        let open = |ending, end| {
+            let file = OpenOptions::new().write(true).open(path.with_extension(ending)).ok()?;
+            file.metadata().is_ok_and(|it| it.len() >= end).then_some(Growing { file, end })
+        };
+        let (log, bytes) = match stored {
+            Some(_) => (None, None),
+            None => (Some(open("log", end)?), Some(open("bytes", received)?)),
+        };
+        let kept = Kept { path: path.to_owned(), log, bytes, written: received, durable: received };
+        Some(Found { kept, parameters: begun?, stored })
+    }
+
+    pub fn written(&self) -> u64 {
+        self.written
+    }
+
+    /// Adds what is new of a piece that begins with byte `at`.
+    pub fn add(&mut self, at: u64, piece: &[u8]) -> io::Result<()> {
+        // What came before may have been taken back, because the disk does not have it.
+        if at > self.written {
+            return Err(io::ErrorKind::InvalidInput.into());
+        }
+        let known = self.written.saturating_sub(at).min(piece.len() as u64);
+        let new = &piece[known as usize..];
+        if let Some(bytes) = &mut self.bytes {
+            let wanted = limits::DISK_SPARE_BYTES + new.len() as u64;
+            if os::free_bytes(folder_of(&self.path)).is_some_and(|free| free < wanted) {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
+            bytes.add(new)?;
+        }
+        self.written += new.len() as u64;
+        if self.written - self.durable >= UNSYNCED_BYTES_MAX { self.commit().map(drop) } else { Ok(()) }
+    }
+
+    /// Makes what was written durable. Returns how much that is.
+    pub fn commit(&mut self) -> io::Result<u64> {
+        if self.written == self.durable {
+            return Ok(self.durable);
+        }
+        let committed = self.try_commit();
+        match (&committed, &mut self.bytes) {
+            (Ok(()), _) => self.durable = self.written,
+            // After a sync that failed, a system may take for written what the disk does not have.
+            (Err(_), Some(bytes)) => (self.written, bytes.end) = (self.durable, self.durable),
+            (Err(_), None) => {}
+        }
+        committed.map(|()| self.durable)
+    }
+
+    fn try_commit(&mut self) -> io::Result<()> {
+        if let Some(bytes) = &self.bytes {
+            bytes.file.sync_data()?;
+        }
+        self.note(&Line::Received(self.written))?;
+        self.sync_log()?;
+        if self.durable > 0 {
+            return Ok(());
+        }
+        let folder = folder_of(&self.path);
+        os::sync_folder(folder)?;
+        os::sync_folder(folder_of(folder))
+    }
+
+    /// The bytes have become texts, or never will: then nothing is to be found here any more.
+    pub fn finish(&mut self, added: Option<&AddedFile>) -> io::Result<()> {
+        if let Some(added) = added {
+            self.commit()?;
+            self.note(&Line::Stored(Box::new(added.clone())))?;
+            self.sync_log()?;
+        }
+        self.log = None;
+        self.bytes.take().map_or(Ok(()), |bytes| bytes.file.set_len(0))
+    }
+
+    fn note(&mut self, line: &Line) -> io::Result<()> {
+        let Some(log) = &mut self.log else { return Ok(()) };
+        let mut line = serde_json::to_vec(line)?;
+        line.push(b'\n');
+        log.add(&line)
+    }
+
+    fn sync_log(&self) -> io::Result<()> {
+        self.log.as_ref().map_or(Ok(()), |log| log.file.sync_data())
+    }
+}
+
+/// For whoever reads the bytes while they come.
+pub fn reader(path: &Path) -> io::Result<File> {
+    File::open(path.with_extension("bytes"))
+}
+
+/// Both files. What cannot be removed now is tried again after the next start. The disk has its room back when the file that
+/// this returns is closed: with many bytes that takes long.
+#[must_use = "it is to be closed where that may take long"]
+pub fn remove(path: &Path) -> Option<File> {
+    let bytes = reader(path).ok();
+    for ending in ["log", "bytes"] {
+        match fs::remove_file(path.with_extension(ending)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                tracing::warn!(target: LOG, path = %path.display(), %error, "what is left of an upload cannot be removed");
+            }
+            _ => {}
+        }
+    }
+    bytes
+}
+
+/// All that are in a folder.
+pub fn all(folder: &Path) -> Vec<PathBuf> {
+    let files = fs::read_dir(folder).into_iter().flatten().flatten();
+    files.map(|file| file.path().with_extension("")).collect()
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().unwrap_or(path)
+}
+
+/// One that only its owner looks into.
+fn make_folder(folder: &Path) -> io::Result<()> {
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.create(folder)?;
+    os::hand_over(folder, folder_of(folder));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TEXT: &[u8] = b"one two two";
+
+    fn begun(folder: &Path) -> (PathBuf, Kept) {
+        let path = folder.join("uploads/a");
+        let kept = Kept::begin(&path, &serde_json::from_str("{}").unwrap()).unwrap();
+        (path, kept)
+    }
+
+    #[test]
+    fn only_what_was_committed_is_found_again() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, mut kept) = begun(folder.path());
+        assert_eq!(Kept::find(&path).unwrap().kept.written(), 0);
+        kept.add(0, &TEXT[..3]).unwrap();
+        assert_eq!(kept.commit().unwrap(), 3);
+        kept.add(1, &TEXT[1..7]).unwrap();
+        drop(kept);
+        // The power goes while a line is written.
+        let log = path.with_extension("log");
+        fs::write(&log, [fs::read(&log).unwrap(), b"{\"received\":7".to_vec()].concat()).unwrap();
+
+        let mut kept = Kept::find(&path).unwrap().kept;
+        assert_eq!(kept.written(), 3);
+        assert!(kept.add(4, &TEXT[4..]).is_err(), "a byte is missing before it");
+        kept.add(3, &TEXT[3..]).unwrap();
+        kept.commit().unwrap();
+        assert_eq!(fs::read(path.with_extension("bytes")).unwrap(), TEXT);
+        assert_eq!(Kept::find(&path).unwrap().kept.written(), TEXT.len() as u64);
+    }
+
+    #[test]
+    fn what_has_become_a_text_keeps_no_file_open() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, mut kept) = begun(folder.path());
+        kept.add(0, TEXT).unwrap();
+        let added =
+            r#"{"id":"aaaaaaaaaaaaaaaa","name":"text","bytes":11,"chunks":1,"added_at":1,"expires_at":null}"#;
+        kept.finish(Some(&serde_json::from_str(added).unwrap())).unwrap();
+        let Found { kept: found, stored, .. } = Kept::find(&path).unwrap();
+        assert_eq!((found.written(), stored.is_some()), (TEXT.len() as u64, true));
+        for kept in [kept, found] {
+            assert!(kept.log.is_none() && kept.bytes.is_none());
+        }
+    }
+
+    #[test]
+    fn bytes_that_are_lost_are_not_promised() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, mut kept) = begun(folder.path());
+        kept.add(0, TEXT).unwrap();
+        kept.commit().unwrap();
+        fs::write(path.with_extension("bytes"), &TEXT[1..]).unwrap();
+        assert!(Kept::find(&path).is_none());
+        assert_eq!(all(&folder.path().join("uploads")), [path.clone(), path.clone()]);
+        drop(remove(&path));
+        assert!(Kept::find(&path).is_none() && all(&folder.path().join("uploads")).is_empty());
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn nobody_else_reads_them() {
+        use std::os::unix::fs::PermissionsExt as _;
+        let folder = tempfile::tempdir().unwrap();
+        let (path, _kept) = begun(folder.path());
+        let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
+        assert_eq!((mode(folder_of(&path)), mode(&path.with_extension("bytes"))), (0o700, 0o600));
+    }
+}

@@ -1,0 +1,171 @@
+//! Files of which parts have come.
+
+use super::kept::{self, Found, Kept};
+use super::upload::{File, Upload, lock, may_pass, not_kept};
+use crate::api::AddedFile;
+use crate::http::documents::AddParameters;
+use crate::http::error::{ApiError, ApiResult};
+use axum::http::{HeaderValue, StatusCode, header};
+use base::ids::{Hash, RoomName};
+use base::limits;
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+const LOG: &str = "relay::http::uploads::open";
+
+/// All uploads to one server. Each is on disk, and goes on after the next start of the server.
+#[derive(Clone, Debug)]
+pub struct OpenUploads {
+    folder: Arc<Path>,
+    room: RoomName,
+    /// By their files.
+    all: Arc<Mutex<HashMap<PathBuf, Arc<Upload>>>>,
+}
+
+impl OpenUploads {
+    /// What an earlier process has left in the folder is kept for a while.
+    pub fn open(folder: PathBuf, room: RoomName) -> OpenUploads {
+        let left = kept::all(&folder);
+        let uploads = OpenUploads { folder: folder.into(), room, all: Arc::default() };
+        if !left.is_empty() {
+            let uploads = uploads.clone();
+            tokio::spawn(async move {
+                sleep(kept::KEPT_TIME).await;
+                left.iter().for_each(|path| uploads.forget(path, Upload::is_left_alone));
+            });
+        }
+        uploads
+    }
+
+    /// Names come from clients, and rooms have their own.
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.join(Hash::of(format!("{} {name}", self.room).as_bytes()).to_string())
+    }
+
+    /// How much of an upload is here, for good.
+    pub async fn received(&self, name: &str) -> ApiResult<u64> {
+        let path = self.path(name);
+        let open = lock(&self.all).get(&path).cloned();
+        match open {
+            Some(upload) => upload.received().await,
+            None => find(path).await.map(|found| found.kept.written()).ok_or_else(unknown),
+        }
+    }
+
+    /// In the place of an earlier one of that name: a first part that is sent again begins anew. `store` gets the file.
+    pub fn begin<F>(
+        &self,
+        name: &str,
+        parameters: AddParameters,
+        store: impl FnOnce(AddParameters, File) -> F,
+    ) -> ApiResult<Arc<Upload>>
+    where
+        F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
+    {
+        let (path, mut all) = (self.path(name), lock(&self.all));
+        check_number(&all, &path)?;
+        if let Some(before) = all.get(&path) {
+            before.give_way();
+        }
+        remove(&mut all, &path);
+        let kept = Kept::begin(&path, &parameters).map_err(|error| not_kept(&error))?;
+        let upload = Upload::new(kept, parameters, None);
+        self.store(&path, &upload, store)?;
+        all.insert(path, upload.clone());
+        Ok(upload)
+    }
+
+    /// One of which something is here. Where nobody stores it, because the server was started again or something came between,
+    /// `store` gets all of it once more.
+    pub async fn go_on<F>(
+        &self,
+        name: &str,
+        store: impl FnOnce(AddParameters, File) -> F,
+    ) -> ApiResult<Arc<Upload>>
+    where
+        F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
+    {
+        let path = self.path(name);
+        let is_known = lock(&self.all).contains_key(&path);
+        let found = if is_known { None } else { find(path.clone()).await };
+        let mut all = lock(&self.all);
+        let upload = match all.get(&path) {
+            Some(upload) => upload.clone(),
+            None => {
+                check_number(&all, &path)?;
+                let Found { kept, parameters, stored } = found.ok_or_else(unknown)?;
+                let upload = Upload::new(kept, parameters, stored);
+                all.insert(path.clone(), upload.clone());
+                upload
+            }
+        };
+        if upload.is_interrupted() {
+            self.store(&path, &upload, store)?;
+        }
+        Ok(upload)
+    }
+
+    fn store<F>(
+        &self,
+        path: &Path,
+        upload: &Arc<Upload>,
+        store: impl FnOnce(AddParameters, File) -> F,
+    ) -> ApiResult<()>
+    where
+        F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
+    {
+        let (file, told) = upload.hand_out(path)?;
+        let stored = store(upload.parameters(), file);
+        let (uploads, path, upload) = (self.clone(), path.to_owned(), Arc::downgrade(upload));
+        tokio::spawn(async move {
+            let stored = stored.await;
+            told.send_replace(Some(stored.clone()));
+            if let Some(upload) = upload.upgrade().filter(|_| !may_pass(&stored)) {
+                let finished = upload.on_disk(move |kept| kept.finish(stored.as_ref().ok()));
+                if let Err(error) = finished.await {
+                    tracing::warn!(target: LOG, ?error, "an upload leaves its bytes behind");
+                }
+            }
+            // The answer to the last part may have been lost, or its client may come back.
+            sleep(kept::KEPT_TIME).await;
+            uploads.forget(&path, |upload| upload.is_told_by(&told));
+        });
+        Ok(())
+    }
+
+    /// Unless somebody has gone on with it.
+    fn forget(&self, path: &Path, is_over: impl FnOnce(&Upload) -> bool) {
+        let mut all = lock(&self.all);
+        if all.get(path).is_none_or(|upload| is_over(upload)) {
+            remove(&mut all, path);
+        }
+    }
+}
+
+async fn find(path: PathBuf) -> Option<Found> {
+    spawn_blocking(move || Kept::find(&path)).await.ok().flatten()
+}
+
+/// Nobody waits until the disk has its room back, least of all those who want the lock.
+fn remove(all: &mut HashMap<PathBuf, Arc<Upload>>, path: &Path) {
+    let gone = (all.remove(path), kept::remove(path));
+    spawn_blocking(move || drop(gone));
+}
+
+/// One upload more than there may be waits.
+fn check_number(all: &HashMap<PathBuf, Arc<Upload>>, path: &Path) -> ApiResult<()> {
+    let is_open = |upload: &&Arc<Upload>| upload.is_open();
+    if all.contains_key(path) || all.values().filter(is_open).count() < limits::UPLOADS_MAX {
+        return Ok(());
+    }
+    let error = ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", "too many uploads are open");
+    let wait = HeaderValue::from_static("1");
+    Err(error.hint("finish some of them, or wait").header(header::RETRY_AFTER, wait))
+}
+
+fn unknown() -> ApiError {
+    ApiError::not_found("nothing of this upload is here").hint("send it again from its first byte")
+}

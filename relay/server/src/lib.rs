@@ -1,0 +1,33 @@
+//! The server: it runs nodes on this machine, and serves the HTTP API, the page and memcached's protocol.
+//!
+//! From the bottom up:
+//!
+//! - [`driver`] runs a node: files, threads, timers, and the connection to a relay.
+//! - [`intake`] extracts texts from files.
+//! - [`service`] wraps a node's requests in typed calls, and [`api`] has their JSON.
+//! - [`backup`] and [`recovery`] make a new cluster from a file, or from one server's data.
+//! - [`http`] and [`memcached`] serve clients, and [`socket`] serves members.
+//! - [`host`] runs a relay with its nodes, and [`standalone`] a single node.
+//!
+//! Each module that logs names its target in a constant `LOG`. Operators filter by targets, so they stay when code moves.
+
+pub mod api;
+pub mod backup;
+pub mod driver;
+mod event_log;
+mod fair_share;
+pub mod host;
+pub mod http;
+pub mod intake;
+mod keep_alive;
+mod listener;
+pub mod machine;
+pub mod memcached;
+mod memory;
+mod observer;
+pub mod person;
+pub mod recovery;
+mod secret;
+pub mod service;
+pub mod socket;
+pub mod standalone;

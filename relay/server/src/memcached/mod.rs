@@ -1,0 +1,132 @@
+//! memcached's text protocol: programs that use a cache keep their values in the cluster instead, without a change.
+//!
+//! Every change is one command of the state machine, and every read sees all that was acknowledged before it. The keys are those
+//! that all others see too, under `mc/`.
+
+mod command;
+mod connection;
+
+use crate::driver::NodeHandle;
+use base::limits;
+use connection::Connection;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use tokio::io::{BufReader, BufWriter};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
+use tokio::task::{JoinHandle, JoinSet};
+
+const LOG: &str = "relay::memcached";
+
+/// Accepts clients until it is dropped.
+#[derive(Debug)]
+pub struct Listener {
+    task: JoinHandle<()>,
+}
+
+#[derive(Debug)]
+struct Counters {
+    since: Instant,
+    connections: AtomicU64,
+    total_connections: AtomicU64,
+    hits: AtomicU64,
+    misses: AtomicU64,
+    sets: AtomicU64,
+}
+
+impl Listener {
+    /// Distributes the clients over `nodes`, of which there is at least one.
+    pub fn start(listener: TcpListener, nodes: Vec<NodeHandle>) -> Listener {
+        Listener { task: tokio::spawn(accept(listener, nodes)) }
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
+    let counters = Arc::new(Counters::new());
+    let places = Arc::new(Semaphore::new(limits::CONNECTIONS_MAX as usize));
+    // Their connections end with the listener.
+    let mut clients = JoinSet::new();
+    for node in nodes.iter().cycle() {
+        let Ok(place) = places.clone().acquire_owned().await else { return };
+        let (stream, from) = loop {
+            match listener.accept().await {
+                Ok(accepted) => break accepted,
+                // Without a file for another one, some have to leave first.
+                Err(error) => {
+                    tracing::debug!(target: LOG, %error, "a client of memcached was not taken in");
+                    tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+                }
+            }
+        };
+        while clients.try_join_next().is_some() {}
+        let (node, counters) = (node.clone(), counters.clone());
+        clients.spawn(async move {
+            let _place = place;
+            counters.connections.fetch_add(1, Ordering::Relaxed);
+            counters.total_connections.fetch_add(1, Ordering::Relaxed);
+            if let Err(error) = serve(stream, from.ip(), &node, &counters).await {
+                tracing::debug!(target: LOG, %error, "a client of memcached has left");
+            }
+            counters.connections.fetch_sub(1, Ordering::Relaxed);
+        });
+    }
+}
+
+async fn serve(
+    mut stream: TcpStream,
+    from: IpAddr,
+    node: &NodeHandle,
+    counters: &Counters,
+) -> std::io::Result<()> {
+    stream.set_nodelay(true)?;
+    let (reader, writer) = stream.split();
+    let (reader, writer) = (BufReader::new(reader), BufWriter::new(writer));
+    Connection { node, counters, from, reader, writer }.serve().await
+}
+
+impl Counters {
+    fn new() -> Counters {
+        Counters {
+            since: Instant::now(),
+            connections: AtomicU64::new(0),
+            total_connections: AtomicU64::new(0),
+            hits: AtomicU64::new(0),
+            misses: AtomicU64::new(0),
+            sets: AtomicU64::new(0),
+        }
+    }
+
+    fn reset(&self) {
+        for counter in [&self.total_connections, &self.hits, &self.misses, &self.sets] {
+            counter.store(0, Ordering::Relaxed);
+        }
+    }
+
+    /// By the names that memcached gives them.
+    fn stats(&self) -> String {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs());
+        let of = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
+        let (hits, misses) = (of(&self.hits), of(&self.misses));
+        let numbers = [
+            ("pid", u64::from(std::process::id())),
+            ("uptime", self.since.elapsed().as_secs()),
+            ("time", now),
+            ("curr_connections", of(&self.connections)),
+            ("total_connections", of(&self.total_connections)),
+            ("cmd_get", hits + misses),
+            ("cmd_set", of(&self.sets)),
+            ("get_hits", hits),
+            ("get_misses", misses),
+        ];
+        let numbers = numbers.map(|(name, number)| format!("STAT {name} {number}\r\n")).concat();
+        format!("STAT version {}\r\n{numbers}END", env!("CARGO_PKG_VERSION"))
+    }
+}

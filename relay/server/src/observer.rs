@@ -1,0 +1,137 @@
+//! The node that answers HTTP requests at a relay without nodes of its own: an observer. It joins the room's cluster, but stores no
+//! copies, counts nothing and never votes.
+
+use crate::driver::{
+    self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeEnd, NodeHandle, StartError, Way,
+};
+use crate::http::OnDemandNode;
+use base::ids::RoomName;
+use node::NodeConfig;
+use node::api::TroubleCode;
+use node::wire::session::Refusal;
+use relay::broker::hub::Hub;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, watch};
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+
+const LOG: &str = "relay::server::observer";
+
+/// Between a failure and the next start.
+const RETRY_DELAY: Duration = Duration::from_secs(10);
+
+/// After this time, the observer answers even if it could not join: its answers then say why.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Starts with the first request, and then runs until the relay stops.
+#[derive(Debug)]
+pub(super) struct ObserverNode {
+    pub on_demand: OnDemandNode,
+    task: JoinHandle<()>,
+}
+
+pub(super) struct ObserverConfig {
+    pub hub: Arc<Hub>,
+    pub room: RoomName,
+    pub data: PathBuf,
+    pub config: NodeConfig,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Failed {
+    #[error(transparent)]
+    Start(#[from] StartError),
+    #[error("{0}")]
+    End(NodeEnd),
+}
+
+impl ObserverNode {
+    /// Creates the node's directory at once, since the disk may be full when the first request arrives.
+    pub fn start_on_demand(config: ObserverConfig) -> Result<ObserverNode, DataError> {
+        drop(DataDirectory::open(&config.data)?);
+        let (sender, node) = watch::channel(None);
+        let (hub, room, wanted) = (config.hub.clone(), config.room.clone(), Arc::new(Notify::new()));
+        let on_demand = OnDemandNode { hub, room, wanted: wanted.clone(), node };
+        let task = tokio::spawn(async move {
+            wanted.notified().await;
+            while let Err(error) = config.run(&sender).await {
+                tracing::error!(target: LOG, %error, "the node that answers requests here has stopped; it starts again in 10 seconds");
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
+        });
+        Ok(ObserverNode { on_demand, task })
+    }
+
+    pub async fn shutdown(self) {
+        self.task.abort();
+        let node = self.on_demand.node.borrow().clone();
+        if let Some(node) = node {
+            node.shutdown().await;
+        }
+    }
+}
+
+/// Waits until the node has joined and caught up, or until it can say why not.
+async fn wait_until_joined(node: &NodeHandle) {
+    let known = async {
+        let mut connection = node.connection();
+        let _gone = connection.wait_for(|now| *now == Connection::Connected).await.is_err();
+        while node.cluster().await.is_ok_and(|view| {
+            matches!(
+                view.trouble_code,
+                Some(
+                    TroubleCode::NotConnected
+                        | TroubleCode::NotLetIn
+                        | TroubleCode::CatchingUp
+                        | TroubleCode::Installing
+                )
+            )
+        }) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    let _joined = timeout(JOIN_TIMEOUT, known).await;
+}
+
+impl ObserverConfig {
+    /// Starts a new node whenever the room gets another cluster.
+    async fn run(&self, running: &watch::Sender<Option<NodeHandle>>) -> Result<(), Failed> {
+        loop {
+            self.hub.until_founded(&self.room).await;
+            let node = self.launch().await?;
+            tokio::select! {
+                () = wait_until_joined(&node) => {}
+                _ = node.ended() => {}
+            }
+            running.send_replace(Some(node.clone()));
+            let end = node.ended().await;
+            running.send_replace(None);
+            match end {
+                // The next one joins the room's cluster.
+                NodeEnd::Refused(Refusal::OtherCluster { .. }) => {}
+                NodeEnd::ShutDown => return Ok(()),
+                end => return Err(Failed::End(end)),
+            }
+        }
+    }
+
+    async fn launch(&self) -> Result<NodeHandle, StartError> {
+        let way = Way::Hosted { hub: self.hub.clone(), room: self.room.clone() };
+        driver::launch(Launch {
+            directory: DataDirectory::open(&self.data)?,
+            way,
+            name: Some("relay".to_owned()),
+            http: None,
+            domain: None,
+            threads: 1,
+            pool: Arc::new(ComputePool::new(1)?),
+            record: None,
+            voter: false,
+            config: self.config.clone(),
+            observer: true,
+        })
+        .await
+    }
+}

@@ -1,0 +1,130 @@
+//! A cluster that has lost its majority for good: what is left of it in a data folder, and how a new one goes on from that.
+
+pub use crate::backup::Missing;
+
+use crate::driver::idle::{IdleError, IdleNode};
+use crate::driver::{DataDirectory, DataError};
+use base::ids::{ClusterId, RoomName};
+use node::block::BlockName;
+use relay::broker::rooms::{RoomRecords, RoomRecordsError};
+use relay::os::random_bytes;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Of a relay with its nodes, or of a single node.
+#[derive(Debug)]
+pub struct Remains {
+    /// Who knows most.
+    pub survivor: IdleNode,
+    /// Members of the same cluster beside it.
+    others: Vec<IdleNode>,
+    relay: Option<RelayRemains>,
+}
+
+#[derive(Debug)]
+struct RelayRemains {
+    records: RoomRecords,
+    _directory: DataDirectory,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum RecoveryError {
+    #[error(transparent)]
+    Idle(#[from] IdleError),
+    #[error(transparent)]
+    Data(#[from] DataError),
+    #[error(transparent)]
+    Rooms(#[from] RoomRecordsError),
+    #[error("{here} of {voters} voters are in {}: with them the cluster goes on, and nothing is to be recovered", path.display())]
+    NotLost { path: PathBuf, here: usize, voters: usize },
+    #[error("{} cannot be read: {source}", path.display())]
+    Unreadable { path: PathBuf, source: io::Error },
+    #[error("the relay's record of the room cannot be written: {0}")]
+    Unrecorded(io::Error),
+}
+
+impl Remains {
+    /// Changes nothing. Whatever is there must not run.
+    pub fn open(data: &Path) -> Result<Remains, RecoveryError> {
+        let nothing = || IdleError::Nothing { path: data.to_owned() };
+        if DataDirectory::has_log(data) {
+            let remains = Remains { survivor: IdleNode::open(data)?, others: Vec::new(), relay: None };
+            return remains.without_majority(data);
+        }
+        let relay = data.join("relay");
+        if !relay.is_dir() {
+            return Err(nothing().into());
+        }
+        let directory = DataDirectory::open(&relay)?;
+        let records = RoomRecords::open(&relay)?;
+        let mut nodes = Vec::new();
+        for path in folders(data).map_err(|source| RecoveryError::Unreadable { path: data.into(), source })? {
+            match IdleNode::open(&path) {
+                Ok(node) => nodes.push(node),
+                // One that had not joined yet.
+                Err(IdleError::Nothing { .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        nodes.sort_by_key(|node| (node.known.last.term, node.known.last.index));
+        let survivor = nodes.pop().ok_or_else(nothing)?;
+        nodes.retain(|node| node.cluster == survivor.cluster);
+        let relay = Some(RelayRemains { records, _directory: directory });
+        Remains { survivor, others: nodes, relay }.without_majority(data)
+    }
+
+    fn without_majority(self, data: &Path) -> Result<Remains, RecoveryError> {
+        let voters = self.survivor.known.membership.all_voters();
+        let nodes = self.others.iter().chain([&self.survivor]);
+        let here = nodes.filter(|node| voters.contains(&node.node)).count();
+        if here <= voters.len() / 2 {
+            return Ok(self);
+        }
+        Err(RecoveryError::NotLost { path: data.to_owned(), here, voters: voters.len() })
+    }
+
+    /// Whether a relay is to be started with it, not a node.
+    pub fn is_of_relay(&self) -> bool {
+        self.relay.is_some()
+    }
+
+    /// Texts and results of which the survivor's folder lacks blocks.
+    pub fn missing(&self) -> Result<Missing, DataError> {
+        let held = self.survivor.blocks()?;
+        let state = self.survivor.known.machine.state();
+        Ok(Missing::of(state, |block| held.contains_key(&BlockName::of_ref(block))))
+    }
+
+    /// Founds the new cluster. `room`: the relay's, should it have lost its record.
+    pub fn go_on(self, room: &RoomName) -> Result<ClusterId, RecoveryError> {
+        let Remains { survivor, others, relay } = self;
+        let cluster = ClusterId::from_bytes(random_bytes());
+        // The survivor comes last: whatever interrupts this, it can be done again.
+        others.into_iter().try_for_each(IdleNode::step_back)?;
+        if let Some(RelayRemains { mut records, _directory }) = relay {
+            let all = records.all();
+            let mut rooms: Vec<&RoomName> =
+                all.iter().filter(|(_, owner)| *owner == survivor.cluster).map(|(room, _)| room).collect();
+            if rooms.is_empty() {
+                rooms.push(room);
+            }
+            for room in rooms {
+                records.insert(room.clone(), cluster).map_err(RecoveryError::Unrecorded)?;
+            }
+        }
+        survivor.succeed(cluster)?;
+        Ok(cluster)
+    }
+}
+
+/// Those of a relay's nodes.
+fn folders(data: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut folders = Vec::new();
+    for entry in fs::read_dir(data)? {
+        let path = entry?.path();
+        let is_node = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("node-"));
+        folders.extend(Some(path).filter(|_| is_node));
+    }
+    Ok(folders)
+}

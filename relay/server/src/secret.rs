@@ -1,0 +1,119 @@
+//! The room's secret: asked for wherever others than this machine can connect, by a proxy too.
+
+use data_encoding::BASE32_NOPAD;
+use node::wire::invitation::Invitation;
+use relay::os::random_bytes;
+use relay::os::replace_file;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+const LOG: &str = "relay::server::secret";
+
+const FILE_NAME: &str = "secret";
+
+/// 128 bits: nobody guesses it.
+const SECRET_BYTES: usize = 16;
+
+/// A shorter one could be guessed.
+const SECRET_CHARS_MIN: usize = 8;
+
+/// Whoever has an invitation can try secrets without asking the relay.
+const SECRET_CHARS_SAFE: usize = 16;
+
+#[derive(Debug, thiserror::Error)]
+pub enum SecretError {
+    #[error("the secret in {} cannot be read: {source}", path.display())]
+    Unreadable { path: PathBuf, source: io::Error },
+    #[error("the secret in {} is shorter than {SECRET_CHARS_MIN} characters: choose a longer one", path.display())]
+    TooShort { path: PathBuf },
+    #[error("{} has an invitation, which only relays can make: choose a secret of your own", path.display())]
+    Invitation { path: PathBuf },
+    #[error("the secret cannot be kept in {}: {source}", path.display())]
+    Unwritable { path: PathBuf, source: io::Error },
+}
+
+/// The secret of `file`, or the one kept in `directory`, made on the first start. `None`: only this
+/// machine can connect.
+pub(super) fn of_room(
+    only_here: bool,
+    file: Option<&Path>,
+    directory: &Path,
+) -> Result<Option<String>, SecretError> {
+    match file {
+        Some(path) => read(path).map(Some),
+        None if only_here => Ok(None),
+        None => {
+            let path = file_in(directory);
+            if path.exists() { read(&path).map(Some) } else { make(directory).map(Some) }
+        }
+    }
+}
+
+/// Where a secret is kept that the relay has made.
+pub(super) fn file_in(directory: &Path) -> PathBuf {
+    directory.join(FILE_NAME)
+}
+
+fn read(path: &Path) -> Result<String, SecretError> {
+    let text = fs::read_to_string(path)
+        .map_err(|source| SecretError::Unreadable { path: path.to_owned(), source })?;
+    let secret = text.trim();
+    if secret.chars().count() < SECRET_CHARS_MIN {
+        return Err(SecretError::TooShort { path: path.to_owned() });
+    }
+    if Invitation::from_text(secret).is_some() {
+        return Err(SecretError::Invitation { path: path.to_owned() });
+    }
+    let path = path.display();
+    if secret.chars().count() < SECRET_CHARS_SAFE {
+        tracing::warn!(target: LOG, %path, "whoever has an invitation can find this secret by trying: take {SECRET_CHARS_SAFE} characters or more");
+    }
+    if !secret.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter)) {
+        tracing::warn!(target: LOG, %path, "chats may cut links with this secret short: take letters and digits only");
+    }
+    Ok(secret.to_owned())
+}
+
+/// In the place of one that was there: no link with that lets in any more.
+pub(super) fn make(directory: &Path) -> Result<String, SecretError> {
+    let secret = BASE32_NOPAD.encode(&random_bytes::<SECRET_BYTES>()).to_ascii_lowercase();
+    replace_file(directory, FILE_NAME, secret.as_bytes())
+        .map_err(|source| SecretError::Unwritable { path: directory.join(FILE_NAME), source })?;
+    Ok(secret)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use base::ids::RoomName;
+    use node::wire::identity::RoomToken;
+    use node::wire::invitation::Permission;
+
+    #[test]
+    fn loopback_needs_none_and_others_keep_theirs() {
+        let directory = tempfile::tempdir().unwrap();
+        assert_eq!(of_room(true, None, directory.path()).unwrap(), None);
+        let made = of_room(false, None, directory.path()).unwrap();
+        assert!(made.as_ref().is_some_and(|secret| secret.len() == 26));
+        assert_eq!(of_room(false, None, directory.path()).unwrap(), made);
+        let other = Some(make(directory.path()).unwrap());
+        assert_ne!(other, made);
+        assert_eq!(of_room(false, None, directory.path()).unwrap(), other);
+    }
+
+    #[test]
+    fn a_file_of_ones_own_is_trimmed_and_must_not_be_guessable() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("mine");
+        assert!(matches!(of_room(true, Some(&file), directory.path()), Err(SecretError::Unreadable { .. })));
+        fs::write(&file, "open sesame\n").unwrap();
+        assert_eq!(of_room(true, Some(&file), directory.path()).unwrap().as_deref(), Some("open sesame"));
+        fs::write(&file, "short\n").unwrap();
+        assert!(matches!(of_room(true, Some(&file), directory.path()), Err(SecretError::TooShort { .. })));
+        let token = RoomToken::member("open sesame");
+        let invitation = Invitation::new(&token, &RoomName::default(), Permission::View, None);
+        fs::write(&file, invitation.to_string()).unwrap();
+        assert!(matches!(of_room(true, Some(&file), directory.path()), Err(SecretError::Invitation { .. })));
+    }
+}

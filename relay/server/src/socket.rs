@@ -1,0 +1,325 @@
+//! The peers' socket, `/ws/{room}`: a connection from handshake to farewell.
+
+use crate::fair_share::{FairShare, Share};
+use crate::http::{ApiError, ApiResult, origin};
+use axum::Router;
+use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::ws::rejection::WebSocketUpgradeRejection;
+use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade};
+use axum::extract::{ConnectInfo, Path, Query, State};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::Response;
+use axum::routing::any;
+use base::ids::RoomName;
+use base::limits;
+use bytes::Bytes;
+use futures_util::stream::{SplitSink, SplitStream};
+use futures_util::{SinkExt as _, StreamExt as _};
+use node::program::Level;
+use node::wire::cutter::Cutter;
+use node::wire::pieces::{Arrived, Joiner, SIGN_OF_LIFE};
+use node::wire::session::{ClientFrame, Kind, Refusal, RelayFrame};
+use node::wire::{PIECES_SINCE, SESSION_VERSION, SESSION_VERSION_MIN};
+use relay::broker::hub::{Attachment, Hub};
+use relay::broker::mailbox::pass;
+use relay::broker::{Admitted, checked, decode, protocol};
+use serde::Deserialize;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use tokio::time::{Instant, MissedTickBehavior, interval, timeout, timeout_at};
+
+const LOG: &str = "relay::server::socket";
+
+/// The close code of every refusal. The reason is its text, which any version of the protocol can read.
+pub const CLOSE_REFUSED: u16 = 4000;
+
+/// What a close frame has room for.
+const CLOSE_REASON_BYTES_MAX: usize = 123;
+
+type Stream = SplitStream<WebSocket>;
+
+/// Where frames to the node go, in the version that it reads.
+struct Sink {
+    socket: SplitSink<WebSocket, Message>,
+    version: u8,
+    /// The other side is a server, not a browser.
+    is_server: bool,
+}
+
+/// What a node adds to the socket's address.
+#[derive(Deserialize)]
+struct Offer {
+    /// The newest version of the session's frames that it speaks.
+    session: Option<u8>,
+}
+
+/// How a connection ended.
+enum End {
+    /// The other side went away.
+    Gone,
+    /// It has sent a Close frame, and expects one in return (RFC 6455, 5.5.1).
+    Closed,
+    Refused(Refusal),
+}
+
+/// The routes of the socket, to be merged into the relay's.
+pub fn router(hub: Arc<Hub>) -> Router {
+    let handshakes = Arc::new(FairShare::new(limits::HANDSHAKES_MAX));
+    Router::new().route("/ws/{room}", any(upgrade)).with_state(Sockets { hub, handshakes })
+}
+
+#[derive(Clone)]
+struct Sockets {
+    hub: Arc<Hub>,
+    handshakes: Arc<FairShare>,
+}
+
+async fn upgrade(
+    State(Sockets { hub, handshakes }): State<Sockets>,
+    ConnectInfo(from): ConnectInfo<SocketAddr>,
+    room: Result<Path<String>, PathRejection>,
+    offer: Result<Query<Offer>, QueryRejection>,
+    headers: HeaderMap,
+    upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
+) -> ApiResult<Response> {
+    let Path(room) = room.map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
+    let room: RoomName = room.parse().map_err(|error| ApiError::not_found(format!("{error}")))?;
+    let Query(offer) = offer.map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
+    let newest = offer.session.unwrap_or(SESSION_VERSION_MIN);
+    let version = newest.clamp(SESSION_VERSION_MIN, SESSION_VERSION);
+    let upgrade = upgrade.map_err(|rejection| {
+        ApiError::new(rejection.status(), "bad_request", rejection.body_text())
+            .hint("this is the socket of the cluster's members: open /r/ROOM in a browser, or use /api/v1")
+    })?;
+    let share = handshakes.take(from.ip(), 1).ok_or_else(|| {
+        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "too many nodes are about to connect")
+            .hint("try again in a moment")
+            .header(header::RETRY_AFTER, header::HeaderValue::from_static("1"))
+    })?;
+    let upgrade = upgrade
+        .read_buffer_size(limits::SOCKET_READ_BUFFER_BYTES)
+        .max_message_size(limits::SOCKET_MESSAGE_BYTES_MAX)
+        .max_frame_size(limits::SOCKET_MESSAGE_BYTES_MAX);
+    let origin = headers.get(header::ORIGIN).and_then(|origin| origin.to_str().ok());
+    // Later pages say it by themselves.
+    let has_disk = version > SESSION_VERSION_MIN || origin::gives_disk(origin);
+    Ok(upgrade.on_upgrade(move |socket| serve(hub, room, from, socket, version, has_disk, share)))
+}
+
+async fn serve(
+    hub: Arc<Hub>,
+    room: RoomName,
+    from: SocketAddr,
+    socket: WebSocket,
+    version: u8,
+    has_disk: bool,
+    mut share: Share,
+) {
+    let (socket, mut stream) = socket.split();
+    let mut sink = Sink { socket, version, is_server: false };
+    let shaken =
+        timeout(limits::HANDSHAKE_TIME_MAX, shake_hands(&hub, &room, from, has_disk, &mut sink, &mut stream));
+    let shaken = tokio::select! {
+        shaken = shaken => shaken,
+        () = share.is_needed() => Ok(Err(End::Gone)),
+    };
+    drop(share);
+    let shaken = match shaken {
+        Ok(Ok(admitted)) => Ok(hub.attach_once(&room, admitted).await.map_err(End::Refused)),
+        Ok(Err(end)) => Ok(Err(end)),
+        Err(late) => Err(late),
+    };
+    let end = match shaken {
+        Ok(Ok(attachment)) => carry(&attachment, &mut sink, &mut stream).await,
+        Ok(Err(end)) => end,
+        Err(_) => End::Refused(protocol("no Hello in time")),
+    };
+    // A reader that is too slow does not get it.
+    let _ = timeout(limits::FAREWELL_TIME_MAX, say_farewell(&room, from, &mut sink, end)).await;
+}
+
+/// Sends the last frames of a connection: why it is refused, or the answer to a Close frame.
+async fn say_farewell(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: End) -> Result<(), End> {
+    let reason = match end {
+        End::Gone => return Ok(()),
+        End::Closed => return sink.socket.flush().await.map_err(|_| End::Gone),
+        End::Refused(reason) => reason,
+    };
+    match &reason {
+        // Nobody has to do anything about these: the node comes back by itself.
+        Refusal::ShuttingDown | Refusal::Founding | Refusal::Deserted => {
+            tracing::debug!(target: LOG, %room, %from, %reason, "connection refused")
+        }
+        Refusal::TooSlow => tracing::warn!(target: LOG, %room, %from, %reason, "connection cut"),
+        _ => tracing::info!(target: LOG, %room, %from, %reason, "connection refused"),
+    }
+    let mut text = reason.to_string();
+    while text.len() > CLOSE_REASON_BYTES_MAX {
+        text.pop();
+    }
+    sink.send(&RelayFrame::Refused(sink.understood(reason))).await?;
+    let close = CloseFrame { code: CLOSE_REFUSED, reason: text.into() };
+    sink.socket.send(Message::Close(Some(close))).await.map_err(|_| End::Gone)
+}
+
+async fn shake_hands(
+    hub: &Arc<Hub>,
+    room: &RoomName,
+    from: SocketAddr,
+    has_disk: bool,
+    sink: &mut Sink,
+    stream: &mut Stream,
+) -> Result<Admitted, End> {
+    let nonce = relay::os::random_bytes();
+    sink.send(&RelayFrame::Challenge { nonce }).await?;
+    let hello = loop {
+        match next(stream).await? {
+            Incoming::Frame(bytes) => break bytes,
+            Incoming::SignOfLife => {}
+        }
+    };
+    let mut admitted = hub.gate().check(room, &nonce, &hello).map_err(End::Refused)?;
+    admitted.profile.durable &= has_disk;
+    // Everybody in the room sees it: people's own addresses are nobody else's business.
+    sink.is_server = admitted.profile.kind == Kind::Server;
+    admitted.profile.address = sink.is_server.then(|| from.ip().to_canonical().to_string());
+    Ok(admitted)
+}
+
+/// Reads, writes and watches until one of them ends.
+async fn carry(attachment: &Attachment, sink: &mut Sink, stream: &mut Stream) -> End {
+    tokio::select! {
+        end = read(attachment, stream) => end,
+        end = write(attachment, sink) => end,
+        // A reader that stands still blocks `write` in the middle of a frame.
+        reason = attachment.until_cut() => End::Refused(reason),
+    }
+}
+
+async fn read(attachment: &Attachment, stream: &mut Stream) -> End {
+    let mut joiner = Joiner::default();
+    let mut heard = Instant::now();
+    let mut spoke = Instant::now();
+    let mut frozen = false;
+    loop {
+        let patience = if frozen { heard + limits::SILENCE_MAX } else { spoke + limits::FROZEN_AFTER };
+        match timeout_at(patience.min(heard + limits::SILENCE_MAX), next(stream)).await {
+            Err(_) if heard.elapsed() >= limits::SILENCE_MAX => {
+                attachment.silent();
+                return End::Gone;
+            }
+            Err(_) => {
+                frozen = true;
+                attachment.frozen(true);
+            }
+            Ok(Err(end)) => return end,
+            Ok(Ok(Incoming::SignOfLife)) => {
+                heard = Instant::now();
+                attachment.heard();
+            }
+            Ok(Ok(Incoming::Frame(bytes))) => {
+                heard = Instant::now();
+                spoke = heard;
+                attachment.heard();
+                if std::mem::take(&mut frozen) {
+                    attachment.frozen(false);
+                }
+                let handled = match arrived(&mut joiner, bytes) {
+                    Ok(Some(frame)) => attachment.handle(frame),
+                    Ok(None) => Ok(()),
+                    Err(refusal) => Err(refusal),
+                };
+                if let Err(refusal) = handled {
+                    return End::Refused(refusal);
+                }
+            }
+        }
+    }
+}
+
+/// Any message is a sign of life; what is said is there when the last piece of it has come.
+fn arrived(joiner: &mut Joiner, message: Bytes) -> Result<Option<ClientFrame>, Refusal> {
+    let arrived = joiner.take(message).map_err(|error| protocol(&error.to_string()))?;
+    match arrived {
+        Arrived::Nothing => Ok(None),
+        Arrived::Whole(frame) => decode(&frame).map(Some),
+        Arrived::Joined(joined) => checked(ClientFrame::join(joined)).map(Some),
+    }
+}
+
+async fn write(attachment: &Attachment, sink: &mut Sink) -> End {
+    let mut cutter = Cutter::new(sink.version);
+    let mut alive = interval(limits::SIGN_OF_LIFE_INTERVAL);
+    alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        let sent = tokio::select! {
+            _ = alive.tick() => sink.show_life().await,
+            message = attachment.next_message(&mut cutter) => match message {
+                Ok(message) => pass(&mut sink.socket, message, Message::Binary, &mut cutter, attachment.is_silent())
+                    .await
+                    .map_err(|_| End::Gone),
+                Err(reason) => Err(End::Refused(reason)),
+            },
+        };
+        if let Err(end) = sent {
+            return end;
+        }
+    }
+}
+
+enum Incoming {
+    Frame(Bytes),
+    SignOfLife,
+}
+
+async fn next(stream: &mut Stream) -> Result<Incoming, End> {
+    match stream.next().await {
+        Some(Ok(Message::Binary(bytes))) => Ok(Incoming::Frame(bytes)),
+        Some(Ok(Message::Ping(_) | Message::Pong(_))) => Ok(Incoming::SignOfLife),
+        Some(Ok(Message::Text(_))) => Err(End::Refused(protocol("a text message: this protocol is binary"))),
+        Some(Ok(Message::Close(_))) => Err(End::Closed),
+        None => Err(End::Gone),
+        Some(Err(error)) => Err(refusal_of(&error)),
+    }
+}
+
+/// Tells a message that breaks the rules from a connection that broke.
+fn refusal_of(error: &axum::Error) -> End {
+    use tokio_tungstenite::tungstenite::Error as SocketError;
+    let mut source: Option<&(dyn std::error::Error + 'static)> = Some(error);
+    while let Some(error) = source {
+        match error.downcast_ref::<SocketError>() {
+            Some(SocketError::Capacity(_)) => return End::Refused(protocol("a message over the size limit")),
+            Some(_) => return End::Gone,
+            None => source = error.source(),
+        }
+    }
+    End::Gone
+}
+
+impl Sink {
+    async fn send(&mut self, frame: &RelayFrame) -> Result<(), End> {
+        let message = Message::Binary(frame.encode_as(self.version).into());
+        self.socket.send(message).await.map_err(|_| End::Gone)
+    }
+
+    /// Earlier servers print their own message for a cluster that is too new, which does not name `--level-max`. Pages need the refusal
+    /// itself: they reload.
+    fn understood(&self, reason: Refusal) -> Refusal {
+        match &reason {
+            Refusal::Level { program, .. } if self.is_server && program.to < Level::RETENTION => {
+                protocol(&reason.to_string())
+            }
+            _ => reason,
+        }
+    }
+
+    /// The ping is answered by the browser of a frozen page, too; the message is for pages, which see no pings.
+    async fn show_life(&mut self) -> Result<(), End> {
+        if self.version >= PIECES_SINCE {
+            let message = Message::Binary(Bytes::from_static(&SIGN_OF_LIFE));
+            self.socket.feed(message).await.map_err(|_| End::Gone)?;
+        }
+        self.socket.send(Message::Ping(Bytes::new())).await.map_err(|_| End::Gone)
+    }
+}

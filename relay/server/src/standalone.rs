@@ -1,0 +1,132 @@
+//! A node in a process of its own, with the HTTP interface if it is to answer there.
+
+use crate::driver::{self, NodeHandle, NodeOptions, StartError};
+use crate::event_log;
+use crate::host;
+use crate::http::origin::{Admission, PublicUrl};
+use crate::http::{self, AppState, OpenUploads};
+use crate::listener::{Routes, Server};
+use crate::memcached;
+use axum::response::Redirect;
+use axum::routing::get;
+use node::wire::invitation::Credential;
+use relay::entrance::{self, Entrance, Place};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use tokio::net::TcpListener;
+
+/// A node at work. It runs until [`StandaloneNode::shutdown`].
+#[derive(Debug)]
+pub struct StandaloneNode {
+    pub node: NodeHandle,
+    /// Where it answers HTTP.
+    pub http: Option<SocketAddr>,
+    /// Where it answers clients of memcached.
+    pub memcached: Option<SocketAddr>,
+    memcached_listener: Option<memcached::Listener>,
+    server: Option<Server>,
+}
+
+/// Why a node does not start.
+#[derive(Debug, thiserror::Error)]
+pub enum StandaloneError {
+    #[error("{address} is in use: stop what listens there, or choose another address with {option}")]
+    AddressInUse { address: SocketAddr, option: &'static str },
+    #[error("cannot listen on {address}: {source}")]
+    Listen { address: SocketAddr, source: io::Error },
+    #[error(
+        "others can reach {address}, and the room has no secret: use an address of this machine only, or a room with one"
+    )]
+    SecretNeeded { address: String },
+    #[error(
+        "an invitation does not tell whom to answer at {address}: use the link with the room's secret, or leave --http out"
+    )]
+    Invited { address: SocketAddr },
+    #[error(transparent)]
+    Node(#[from] StartError),
+}
+
+/// Starts the node, and lets it answer at `listen`, which may be on any free port and behind a proxy at `public_url`; clients of
+/// memcached at another one.
+pub async fn start(
+    options: NodeOptions,
+    listen: Option<SocketAddr>,
+    public_url: Option<PublicUrl>,
+    memcached: Option<SocketAddr>,
+) -> Result<StandaloneNode, StandaloneError> {
+    let Some(address) = memcached else { return start_with_http(options, listen, public_url).await };
+    let (listener, bound) = bind(address, "--memcached").await?;
+    let running = start_with_http(options, listen, public_url).await?;
+    let listener = memcached::Listener::start(listener, vec![running.node.clone()]);
+    Ok(StandaloneNode { memcached: Some(bound), memcached_listener: Some(listener), ..running })
+}
+
+async fn bind(
+    address: SocketAddr,
+    option: &'static str,
+) -> Result<(TcpListener, SocketAddr), StandaloneError> {
+    host::listen(address).await.map_err(|source| match source.kind() {
+        io::ErrorKind::AddrInUse => StandaloneError::AddressInUse { address, option },
+        _ => StandaloneError::Listen { address, source },
+    })
+}
+
+async fn start_with_http(
+    mut options: NodeOptions,
+    listen: Option<SocketAddr>,
+    public_url: Option<PublicUrl>,
+) -> Result<StandaloneNode, StandaloneError> {
+    let of =
+        |node, http, server| StandaloneNode { node, http, memcached: None, memcached_listener: None, server };
+    let Some(address) = listen else {
+        let node = driver::start_node(options).await?;
+        event_log::keep(&node);
+        return Ok(of(node, None, None));
+    };
+    let room = options.relay.room.clone();
+    let token = match &options.relay.token {
+        Some(Credential::Invitation(_)) => return Err(StandaloneError::Invited { address }),
+        Some(Credential::Member(token)) => Some(token.clone()),
+        None => None,
+    };
+    let open_to = match &public_url {
+        Some(url) => Some(url.as_str().to_owned()),
+        None => Some(address.to_string()).filter(|_| !address.ip().is_loopback()),
+    };
+    if let Some(address) = open_to.filter(|_| token.is_none()) {
+        return Err(StandaloneError::SecretNeeded { address });
+    }
+    let (listener, bound) = bind(address, "--http").await?;
+    let own = || entrance::origin("http", bound);
+    options.http = Some(public_url.as_ref().map_or_else(own, |url| url.as_str().to_owned()));
+    let page = format!("{}/r/{room}", options.relay.origin);
+    let place = Place::Known(options.relay.origin.clone());
+    let entrance = Entrance { place, room: room.clone(), authority: options.relay.authority };
+    let node = driver::start_node(options).await?;
+    event_log::keep(&node);
+    let nodes = vec![node.clone()];
+    let admission = Arc::new(Admission { has_secret: token.is_some(), public_url });
+    let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());
+    let state = AppState { nodes, observer: None, room, token, chaos: None, hub: None, entrance, uploads };
+    let routes = http::router(state);
+    // A tab speaks to the relay, so the page comes from there. A browser takes the part after # along by itself.
+    let to_relay = get(move || async move { Redirect::temporary(&page) });
+    let routes = routes.route("/", to_relay.clone()).route("/r/{room}", to_relay);
+    Ok(of(node, Some(bound), Some(Server::start(listener, Routes { admission, router: routes, tls: None }))))
+}
+
+impl StandaloneNode {
+    /// Hands leadership over, answers what has been asked, stops node and server, and returns when all files are closed.
+    pub async fn shutdown(mut self) {
+        drop(self.memcached_listener);
+        self.node.leave(false).await;
+        if let Some(server) = &mut self.server {
+            server.finish().await;
+        }
+        self.node.shutdown().await;
+        if let Some(server) = self.server {
+            server.drain().await;
+        }
+    }
+}

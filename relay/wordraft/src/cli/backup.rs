@@ -1,0 +1,250 @@
+//! `wordraft backup` and `wordraft restore`.
+
+use super::client::Client;
+use super::failure::Failure;
+use super::output::{Output, printable};
+use super::relay::unusable;
+use super::size::thousands;
+use super::{Global, progress, signals};
+use indicatif::ProgressBar;
+use reqwest::{Method, Response};
+use server::backup::{self, Checked, Manifest, Missing, ReadError, Reader, Record, RestoreError};
+use server::http::BYTES_HEADER;
+use server::service::some_of;
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+/// Write all keys, texts and results of the cluster to a file
+#[derive(Debug, clap::Args)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+pub struct BackupArguments {
+    /// Created or replaced when the backup is complete; - writes to standard output
+    #[arg(required = true)]
+    file: Option<PathBuf>,
+    #[command(subcommand)]
+    command: Option<BackupCommand>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum BackupCommand {
+    /// Check whether a backup can be restored
+    Check { file: PathBuf },
+}
+
+/// Create a new cluster from a backup
+#[derive(Debug, clap::Args)]
+pub struct RestoreArguments {
+    file: PathBuf,
+    /// An empty or new folder, for `wordraft relay --data DIR`
+    #[arg(long, value_name = "DIR")]
+    data: PathBuf,
+}
+
+pub async fn backup(global: &Global, arguments: BackupArguments, output: &mut Output) -> Result<(), Failure> {
+    let file = match arguments {
+        BackupArguments { command: Some(BackupCommand::Check { file }), .. } => return check(&file, output),
+        BackupArguments { file, .. } => file.unwrap_or_default(),
+    };
+    tokio::select! {
+        saved = save(global, &file, output) => saved,
+        // What there is of the file goes with the other branch.
+        _ = signals::received() => Err(Failure::interrupted()),
+    }
+}
+
+async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), Failure> {
+    let client = Client::new(global.relay.clone())?;
+    let is_piped = path == Path::new("-");
+    if is_piped && output.is_json() {
+        return Err(Failure::usage("--json cannot be used when the backup is written to standard output")
+            .hint("name a file"));
+    }
+    let mut file =
+        if is_piped { None } else { Some(beside(path).map_err(|error| Failure::unwritable(path, &error))?) };
+    let response = match client.send(client.request(Method::GET, "backup?incomplete=true")).await {
+        // An earlier program gives whole ones only.
+        Err(failure) if failure.api_code() == Some("bad_request") => {
+            client.send(client.request(Method::GET, "backup")).await?
+        }
+        response => response?,
+    };
+    let (manifest, bytes) = receive(&client, response, |piece| match &mut file {
+        Some(file) => file.write_all(piece).map_err(|error| Failure::unwritable(path, &error)),
+        None => output.bytes(piece),
+    })
+    .await?;
+    let Some(file) = file else {
+        output.flush()?;
+        return check_complete(&manifest, "it");
+    };
+    // An earlier one may have what is missing now.
+    let keeps_earlier = !manifest.missing.is_empty() && path.exists();
+    let path = if keeps_earlier { incomplete_beside(path) } else { path.to_owned() };
+    backup::keep(file, &path).map_err(|error| Failure::unwritable(&path, &error))?;
+    print_message!("wordraft: {} has {}, {} bytes", path.display(), contents(&manifest), thousands(bytes));
+    if output.is_json() {
+        output.json(&described(&manifest, bytes)?)?;
+        output.flush()?;
+    }
+    check_complete(&manifest, &path.display().to_string())
+}
+
+/// `monday.backup.incomplete`
+fn incomplete_beside(path: &Path) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(".incomplete");
+    name.into()
+}
+
+/// Scripts have to notice an incomplete backup by its exit code.
+fn check_complete(manifest: &Manifest, file: &str) -> Result<(), Failure> {
+    match missing(&manifest.missing) {
+        Some(missing) => Err(Failure::failed(format!("the backup is incomplete. No member has {missing}"))
+            .hint(format!(
+                "{file} has the rest, and can be restored. Start members that are away, and take another"
+            ))),
+        None => Ok(()),
+    }
+}
+
+/// `parts of 2 texts (a.txt, b.txt) and of 1 result`
+fn missing(Missing { texts, results }: &Missing) -> Option<String> {
+    let s = |number: usize| if number == 1 { "" } else { "s" };
+    let of_texts = (!texts.is_empty()).then(|| {
+        let names = some_of(texts.iter().map(String::as_str));
+        format!("of {} text{} ({})", thousands(texts.len() as u64), s(texts.len()), printable(&names))
+    });
+    let of_results = (!results.is_empty())
+        .then(|| format!("of {} result{}", thousands(results.len() as u64), s(results.len())));
+    let parts: Vec<String> = of_texts.into_iter().chain(of_results).collect();
+    (!parts.is_empty()).then(|| format!("parts {}", parts.join(" and ")))
+}
+
+/// Hands on what comes, and makes sure that it is a whole backup.
+async fn receive(
+    client: &Client,
+    mut response: Response,
+    mut take: impl FnMut(&[u8]) -> Result<(), Failure>,
+) -> Result<(Manifest, u64), Failure> {
+    let total = response.headers().get(BYTES_HEADER).and_then(|bytes| bytes.to_str().ok()?.parse().ok());
+    let bar = progress::bytes("saving", total);
+    let unusable = |error: ReadError| {
+        let message = match error {
+            ReadError::Unfinished(why) => format!("the backup could not be finished: {why}"),
+            ReadError::CutOff => "the backup was interrupted".to_owned(),
+            error => format!("the received data is not a valid backup: {error}"),
+        };
+        Failure::failed(message).hint("no backup was written; try again")
+    };
+    let (mut reader, mut manifest, mut bytes) = (Reader::default(), None, 0);
+    while let Some(piece) = response.chunk().await.map_err(|error| client.unreadable(&error))? {
+        reader.push(&piece);
+        while let Some(record) = reader.record().map_err(unusable)? {
+            if let Record::Manifest(written) = record {
+                manifest = Some(written);
+            }
+        }
+        take(&piece)?;
+        bytes += piece.len() as u64;
+        bar.set_position(bytes);
+    }
+    reader.finish().map_err(unusable)?;
+    bar.finish_and_clear();
+    Ok((manifest.ok_or(ReadError::Damaged).map_err(unusable)?, bytes))
+}
+
+fn check(path: &Path, output: &mut Output) -> Result<(), Failure> {
+    let name = path.display().to_string();
+    let opened = File::open(path).and_then(|file| Ok((file.metadata()?.len(), file)));
+    let (total, file) = opened.map_err(|error| Failure::input(&name, &error))?;
+    let bar = progress::bytes("checking", Some(total));
+    let checked = backup::check(file, |bytes| bar.set_position(bytes));
+    bar.finish_and_clear();
+    let Checked { manifest, bytes, .. } = checked.map_err(|error| match error {
+        RestoreError::Unreadable(error) => Failure::input(&name, &error),
+        error => Failure::failed(format!("{name} cannot be restored: {error}")).hint("use another backup"),
+    })?;
+    if output.is_json() {
+        return output.json(&described(&manifest, bytes)?);
+    }
+    output.line(format!("{name} can be restored. It has {}.", contents(&manifest)))
+}
+
+pub fn restore(arguments: RestoreArguments, output: &mut Output) -> Result<(), Failure> {
+    let RestoreArguments { file, data } = arguments;
+    let name = file.display().to_string();
+    let opened = File::open(&file).and_then(|file| Ok((file.metadata()?.len(), file)));
+    let (total, opened) = opened.map_err(|error| Failure::input(&name, &error))?;
+    let run = |bar: &ProgressBar| -> Result<(Manifest, u64, _), RestoreError> {
+        backup::check_empty(&data)?;
+        let checked: Checked = backup::check(opened, |bytes| bar.set_position(bytes))?;
+        bar.set_prefix("restoring");
+        let (manifest, bytes) = (checked.manifest.clone(), checked.bytes);
+        Ok((manifest, bytes, checked.restore(&data, |bytes| bar.set_position(bytes))?))
+    };
+    let bar = progress::bytes("checking", Some(total));
+    let restored = run(&bar);
+    bar.finish_and_clear();
+    let (manifest, bytes, cluster) = restored.map_err(|error| not_restored(&name, error))?;
+    print_message!(
+        "wordraft: {} has {}. Start it: wordraft relay --data {}",
+        data.display(),
+        contents(&manifest),
+        data.display()
+    );
+    if let Some(missing) = missing(&manifest.missing) {
+        print_message!(
+            "wordraft: the backup lacks {missing}: `wordraft documents ls` shows them, once a relay runs"
+        );
+    }
+    if !output.is_json() {
+        return Ok(());
+    }
+    let mut described = described(&manifest, bytes)?;
+    described["former"] = described["cluster"].take();
+    described["cluster"] = serde_json::json!(cluster);
+    output.json(&described)
+}
+
+fn contents(manifest: &Manifest) -> String {
+    let Manifest { index, keys, texts, results, .. } = manifest;
+    format!("{}, as of entry {}", amounts(*keys, *texts, *results), thousands(index.get()))
+}
+
+/// "100 keys, 1 text and 3 results"
+pub fn amounts(keys: u64, texts: u64, results: u64) -> String {
+    let some = |number, what| format!("{} {what}{}", thousands(number), if number == 1 { "" } else { "s" });
+    format!("{}, {} and {}", some(keys, "key"), some(texts, "text"), some(results, "result"))
+}
+
+fn described(manifest: &Manifest, bytes: u64) -> Result<serde_json::Value, Failure> {
+    let mut described = serde_json::to_value(manifest)
+        .map_err(|error| Failure::failed(format!("the answer cannot be written as JSON: {error}")))?;
+    described["bytes"] = bytes.into();
+    Ok(described)
+}
+
+/// A file that only its owner reads, in the same folder.
+fn beside(path: &Path) -> io::Result<NamedTempFile> {
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    // Its place would be taken by the backup, of /dev/null too.
+    if fs::metadata(path).is_ok_and(|there| !there.is_file()) {
+        return Err(io::Error::other("it is no file"));
+    }
+    tempfile::Builder::new().prefix(".wordraft-").tempfile_in(folder)
+}
+
+fn not_restored(name: &str, error: RestoreError) -> Failure {
+    let unchanged = "nothing was changed; use another backup";
+    match error {
+        RestoreError::Data(error) => unusable(&error),
+        RestoreError::Occupied { .. } => Failure::conflict(error.to_string()),
+        RestoreError::Unreadable(error) => Failure::input(name, &error),
+        RestoreError::Block(_) => {
+            Failure::failed(error.to_string()).hint("nothing was restored; free disk space")
+        }
+        _ => Failure::failed(format!("{name} cannot be restored: {error}")).hint(unchanged),
+    }
+}

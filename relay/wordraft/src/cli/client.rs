@@ -1,0 +1,315 @@
+//! Talks to the HTTP interface of a relay or node, and turns its errors into exit codes.
+
+use super::failure::{Failure, Kind};
+use super::link::Link;
+use super::output::Output;
+use ::relay::tls::trust;
+use node::wire::host::{HOST_HEADER, is_loopback};
+use node::wire::invitation::Permission;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use reqwest::header::{HeaderMap, HeaderName};
+use reqwest::{Method, RequestBuilder, Response, StatusCode};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use server::http::{KEY_HEADER, NAME_HEADER};
+use server::person;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// A relay that does not take a connection within this time is not there.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long an answer may keep silent. Event streams send a sign of life more often than that.
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// One room on one relay.
+#[derive(Clone)]
+pub struct Client {
+    http: reqwest::Client,
+    /// Without a bound on silence: the connection's own counts from the request on, however much of a text is still sent.
+    uploads: reqwest::Client,
+    link: Link,
+}
+
+/// The shape of all errors (`server::http::ApiError`).
+#[derive(Debug, Deserialize)]
+struct ErrorBody {
+    error: ErrorDetails,
+}
+
+#[derive(Debug, Deserialize)]
+struct ErrorDetails {
+    code: String,
+    message: String,
+    #[serde(default)]
+    hint: String,
+}
+
+/// Who asks. Only a contributor needs to be known again.
+fn who(link: &Link) -> HeaderMap {
+    let contributes = link.token().is_some_and(|token| token.permission() == Permission::Contribute);
+    let name = utf8_percent_encode(&person::name(), NON_ALPHANUMERIC).to_string();
+    let key = if contributes { person::key() } else { None };
+    let host = link.origin().split_once("://").map(|(_, host)| host.to_owned());
+    let headers =
+        [(NAME_HEADER, Some(name)), (KEY_HEADER, key), (HeaderName::from_static(HOST_HEADER), host)];
+    let shown = |(header, value): (HeaderName, Option<String>)| Some((header, value?.parse().ok()?));
+    headers.into_iter().filter_map(shown).collect()
+}
+
+impl Client {
+    pub fn new(link: Link) -> Result<Client, Failure> {
+        Client::with_read_timeout(link, READ_TIMEOUT)
+    }
+
+    pub(super) fn with_read_timeout(link: Link, read_timeout: Duration) -> Result<Client, Failure> {
+        // Fails only when there is one already, which is as good.
+        let _installed = rustls::crypto::ring::default_provider().install_default();
+        let builder = || {
+            // Clients without a name get answers that the first release understands.
+            let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
+            let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
+            let builder = builder.default_headers(who(&link));
+            match link.authority() {
+                Some(authority) => builder.tls_backend_preconfigured(trust::client_config(authority)),
+                None => builder,
+            }
+        };
+        // The system's own bound would break off what a busy relay takes slowly: `upload` has one of its own.
+        #[cfg(target_os = "linux")]
+        let uploads = || builder().tcp_user_timeout(None);
+        #[cfg(not(target_os = "linux"))]
+        let uploads = builder;
+        // A container may have no certificates, and needs none for a link without TLS.
+        let is_plain = link.origin().starts_with("http://");
+        let built = |builder: &dyn Fn() -> reqwest::ClientBuilder| {
+            let without = |error| if is_plain { builder().tls_certs_only([]).build() } else { Err(error) };
+            let built = builder().build().or_else(without);
+            built.map_err(|error| Failure::failed(format!("no connection can be made: {}", cause(&error))))
+        };
+        Ok(Client { http: built(&|| builder().read_timeout(read_timeout))?, uploads: built(&uploads)?, link })
+    }
+
+    /// No proxy stands between this machine and itself, unless somebody put one there who knows what it lets through.
+    pub fn is_on_this_machine(&self) -> bool {
+        self.link.origin().split_once("://").is_some_and(|(_, host)| is_loopback(host))
+    }
+
+    /// A request below `/api/v1/rooms/ROOM/`.
+    pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        self.request_of(&self.http, method, path)
+    }
+
+    /// The same for a long body. Whoever sends it has to notice when it stands still.
+    pub fn upload_request(&self, method: Method, path: &str) -> RequestBuilder {
+        self.request_of(&self.uploads, method, path)
+    }
+
+    fn request_of(&self, http: &reqwest::Client, method: Method, path: &str) -> RequestBuilder {
+        let url = format!("{}/api/v1/rooms/{}/{path}", self.link.origin(), self.link.room());
+        let request = http.request(method, url);
+        match self.link.token() {
+            Some(token) => request.bearer_auth(token.to_text()),
+            None => request,
+        }
+    }
+
+    /// Sends a request; an answer other than success is a failure.
+    pub async fn send(&self, request: RequestBuilder) -> Result<Response, Failure> {
+        let (http, request) = request.build_split();
+        let request = request.map_err(|error| self.unreachable(&error))?;
+        let is_change = request.method() != Method::GET;
+        let response = http.execute(request).await.map_err(|error| {
+            if is_change && !error.is_connect() { self.unanswered(&error) } else { self.unreachable(&error) }
+        })?;
+        if response.status().is_success() { Ok(response) } else { Err(refused(response).await) }
+    }
+
+    pub async fn fetch<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, Failure> {
+        self.read(self.send(request).await?, Duration::MAX).await
+    }
+
+    /// Reads an answer to its end. One that takes long shows signs of life, more often than every `silence_max`.
+    pub async fn read<T: DeserializeOwned>(
+        &self,
+        mut response: Response,
+        silence_max: Duration,
+    ) -> Result<T, Failure> {
+        let mut body = Vec::new();
+        loop {
+            match timeout(silence_max, response.chunk()).await {
+                Ok(Ok(Some(piece))) => body.extend_from_slice(&piece),
+                Ok(Ok(None)) => break,
+                // An answer that took long says so when the work fails after it began.
+                Ok(Err(error)) => {
+                    return Err(late_refusal(&body).unwrap_or_else(|| self.unreadable(&error)));
+                }
+                Err(_elapsed) => return Err(self.silent()),
+            }
+        }
+        serde_json::from_slice(&body).map_err(|error| self.not_ours(&error.to_string()))
+    }
+
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+        self.fetch(self.request(Method::GET, path)).await
+    }
+
+    pub async fn delete(&self, path: &str) -> Result<(), Failure> {
+        self.send(self.request(Method::DELETE, path)).await.map(drop)
+    }
+
+    /// Writes an answer out as it comes.
+    pub async fn copy(&self, mut response: Response, output: &mut Output) -> Result<(), Failure> {
+        while let Some(piece) = response.chunk().await.map_err(|error| self.unreadable(&error))? {
+            output.bytes(&piece)?;
+        }
+        Ok(())
+    }
+
+    /// A change was on its way when the connection failed.
+    fn unanswered(&self, error: &reqwest::Error) -> Failure {
+        let message =
+            format!("{} did not answer; the change may have happened: {}", self.link.origin(), cause(error));
+        Failure::new(Kind::TimedOut, message).hint("check whether it has before you try again")
+    }
+
+    fn silent(&self) -> Failure {
+        Failure::new(Kind::TimedOut, format!("{} did not answer in time", self.link.origin()))
+            .hint("try again; `wordraft status` may show the reason")
+    }
+
+    /// The connection failed before there was an answer.
+    fn unreachable(&self, error: &reqwest::Error) -> Failure {
+        let origin = self.link.origin();
+        if error.is_timeout() && !error.is_connect() {
+            return self.silent();
+        }
+        if error.is_connect() || error.is_timeout() {
+            return Failure::new(
+                Kind::Unavailable,
+                format!("no relay answers at {origin}: {}", cause(error)),
+            )
+            .hint("start one with `wordraft relay`, or name another with --relay LINK or WORDRAFT_RELAY. If its machine is lost, the other servers still have the data: see \"The relay's machine is lost\" in docs/operating.md");
+        }
+        Failure::new(
+            Kind::Unavailable,
+            format!("the connection to {origin} was interrupted: {}", cause(error)),
+        )
+        .hint("try again")
+        .cut()
+    }
+
+    /// An answer began and could not be read to its end.
+    pub fn unreadable(&self, error: &reqwest::Error) -> Failure {
+        if deepest(error).is::<serde_json::Error>() {
+            return self.not_ours(&cause(error));
+        }
+        self.unreachable(error)
+    }
+
+    fn not_ours(&self, cause: &str) -> Failure {
+        Failure::failed(format!("{} sent an answer that wordraft does not understand: {cause}", self.link))
+            .hint("check that the link leads to a wordraft relay of the same version")
+    }
+}
+
+/// The error that stands in an answer which began as a success.
+fn late_refusal(body: &[u8]) -> Option<Failure> {
+    let ErrorBody { error: ErrorDetails { code, message, hint } } = serde_json::from_slice(body).ok()?;
+    let kind = match code.as_str() {
+        "timeout" | "unknown_outcome" => Kind::TimedOut,
+        code => kind(StatusCode::INTERNAL_SERVER_ERROR, code),
+    };
+    Some(Failure::new(kind, message).hint(hint).code(code))
+}
+
+async fn refused(response: Response) -> Failure {
+    let status = response.status();
+    let url = response.url().to_string();
+    match response.json::<ErrorBody>().await {
+        Ok(ErrorBody { error: ErrorDetails { code, message, hint } }) => {
+            Failure::new(kind(status, &code), message).hint(hint).code(code)
+        }
+        Err(_) => {
+            Failure::new(kind(status, ""), format!("{url} answered {status}, and is not a wordraft relay"))
+                .hint("check that the link leads to a wordraft relay")
+        }
+    }
+}
+
+fn kind(status: StatusCode, code: &str) -> Kind {
+    match (code, status) {
+        ("no_quorum" | "not_ready" | "no_node" | "busy", _) => Kind::Unavailable,
+        (_, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Kind::NotAllowed,
+        (_, StatusCode::NOT_FOUND | StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED) => Kind::NotFound,
+        (_, StatusCode::REQUEST_TIMEOUT | StatusCode::GATEWAY_TIMEOUT) => Kind::TimedOut,
+        (_, StatusCode::SERVICE_UNAVAILABLE | StatusCode::BAD_GATEWAY | StatusCode::TOO_MANY_REQUESTS) => {
+            Kind::Unavailable
+        }
+        // Cloudflare's own, for a server that it does not reach.
+        (_, status) if (520..=530).contains(&status.as_u16()) => Kind::Unavailable,
+        _ => Kind::Failed,
+    }
+}
+
+/// What an error comes down to: that is what the user can do something about.
+fn cause(error: &reqwest::Error) -> String {
+    deepest(error).to_string()
+}
+
+fn deepest(error: &reqwest::Error) -> &(dyn std::error::Error + 'static) {
+    let mut deepest: &(dyn std::error::Error + 'static) = error;
+    while let Some(source) = deepest.source() {
+        deepest = source;
+    }
+    deepest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_change_without_an_answer_may_have_happened() {
+        let relay = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let link = format!("http://{}", relay.local_addr().unwrap());
+        let client = Client::new(link.parse().unwrap()).unwrap();
+        tokio::spawn(async move {
+            while let Ok((mut connection, _)) = relay.accept().await {
+                let _request = tokio::io::AsyncReadExt::read(&mut connection, &mut [0; 1024]).await;
+            }
+        });
+        let failed = async |method| {
+            let failure = client.send(client.request(method, "kv/k")).await.expect_err("no answer");
+            (failure.kind(), failure.to_string().contains("may have happened"))
+        };
+        assert_eq!(failed(Method::PUT).await, (Kind::TimedOut, true));
+        assert_eq!(failed(Method::DELETE).await, (Kind::TimedOut, true));
+        assert_eq!(failed(Method::GET).await, (Kind::Unavailable, false));
+    }
+
+    #[test]
+    fn an_error_that_came_late_is_told() {
+        let body = br#"
+
+{"error":{"code":"timeout","message":"too few members store it","hint":"try again"}}"#;
+        let failure = late_refusal(body).expect("an error");
+        assert_eq!((failure.kind(), failure.to_string().contains("too few")), (Kind::TimedOut, true));
+        assert!(late_refusal(b"\n\n{\"job\":").is_none());
+    }
+
+    #[test]
+    fn answers_become_the_exit_codes_of_the_manual() {
+        let check = |status: u16, code: &str| kind(StatusCode::from_u16(status).unwrap(), code).exit_code();
+        assert_eq!(check(503, "no_quorum"), 3);
+        assert_eq!(check(503, "no_node"), 3);
+        assert_eq!(check(521, ""), 3);
+        assert_eq!(check(401, "secret_needed"), 4);
+        assert_eq!(check(403, "wrong_secret"), 4);
+        assert_eq!(check(404, "not_found"), 5);
+        assert_eq!(check(409, "conflict"), 5);
+        assert_eq!(check(504, "timeout"), 6);
+        assert_eq!(check(413, "too_large"), 1);
+        assert_eq!(check(500, "internal"), 1);
+    }
+}

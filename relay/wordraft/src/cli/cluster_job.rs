@@ -1,0 +1,240 @@
+//! A job on the cluster: brings the texts, has them counted, and shows what came out.
+
+use super::client::Client;
+use super::count::{Counting, write_report};
+use super::failure::Failure;
+use super::output::{Output, printable};
+use super::table_file::TableFile;
+use super::watch::Told;
+use super::{Global, documents, input, jobs, progress, reading, report, retry, signals, upload, watch};
+use base::ids::{DocumentId, JobId};
+use base::limits;
+use indicatif::ProgressBar;
+use reqwest::Method;
+use serde::Deserialize;
+use server::api::{JobView, Options, RefusedFile, Submission};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// Longer than a new cluster takes to agree on what its members can do.
+const LEARNING_TIME: Duration = Duration::from_secs(20);
+
+/// Has the cluster count `sequence` words in a row.
+pub async fn run(
+    global: &Global,
+    arguments: Counting,
+    sequence: u8,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let top = arguments.top.filter(|_| !arguments.csv);
+    top.map_or(Ok(()), report::check_top)?;
+    let client = Client::new(global.relay.clone())?;
+    let left_behind = LeftBehind::default();
+    let (interrupted, on_signal) = (client.clone(), left_behind.clone());
+    let forget = arguments.forget;
+    signals::exit_on_signal(global.json, move || async move {
+        on_signal.cancel(&interrupted).await;
+        if forget {
+            on_signal.forget(&interrupted).await;
+        }
+    });
+    let counted = run_on_cluster(&client, &arguments, sequence, &left_behind, output).await;
+    if forget {
+        left_behind.forget(&client).await;
+    }
+    counted
+}
+
+/// What the cluster has to be rid of when this process gives up, or was asked to leave nothing.
+#[derive(Clone, Default)]
+struct LeftBehind(Arc<Mutex<Traces>>);
+
+#[derive(Clone, Default)]
+struct Traces {
+    job: Option<JobId>,
+    documents: Vec<DocumentId>,
+}
+
+impl LeftBehind {
+    fn note(&self, note: impl FnOnce(&mut Traces)) {
+        note(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
+    }
+
+    fn traces(&self) -> Traces {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Nobody waits for the job any more.
+    async fn cancel(&self, client: &Client) {
+        if let Some(job) = self.traces().job {
+            let _ended_already = client.delete(&format!("jobs/{job}")).await;
+        }
+    }
+
+    /// A text that is not deleted now goes by itself after a day.
+    async fn forget(&self, client: &Client) {
+        for document in self.traces().documents {
+            if let Err(failure) = client.delete(&format!("documents/{document}")).await {
+                tracing::warn!(%document, "the text could not be deleted: {failure}");
+            }
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Submitted {
+    id: JobId,
+}
+
+async fn run_on_cluster(
+    client: &Client,
+    arguments: &Counting,
+    sequence: u8,
+    left_behind: &LeftBehind,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let file = arguments.output.as_deref().map(TableFile::create).transpose()?;
+    let (hiding, hidden) = (arguments.hiding.parameters()?, arguments.hiding.read(arguments.mode)?);
+    let (documents, refused) = match &arguments.documents {
+        Some(which) => {
+            let stored = documents::chosen_once(client, which).await?;
+            (stored.into_iter().map(|text| text.id).collect(), Vec::new())
+        }
+        None => bring(client, arguments, left_behind).await?,
+    };
+    if documents.is_empty() {
+        return reading::check_refused(&refused);
+    }
+    check_number(documents.len())?;
+    let top = arguments.top() as u32;
+    let options = Options {
+        mode: arguments.mode,
+        top: top.min(limits::SUMMARY_TOP_MAX as u32),
+        verify: arguments.verify,
+        sequence,
+    };
+    let id = submit(client, &Submission { documents, options }).await?;
+    left_behind.note(|traces| traces.job = Some(id));
+    let bar = progress::job();
+    let mut absent = Vec::new();
+    let ended = watch::until_ended(client, id, |told| {
+        progress::tell(&bar, told);
+        if let Told::Job(view) = told
+            && view.waiting_for != absent
+        {
+            absent.clone_from(&view.waiting_for);
+            bar.suspend(|| tell_absent(&absent));
+        }
+        Ok(())
+    })
+    .await;
+    bar.finish_and_clear();
+    watch::check_done(ended?)?;
+    left_behind.note(|traces| traces.job = None);
+    // A table in CSV is read by itself, and may be longer than a report. So are words of which some are hidden.
+    let in_report = if arguments.csv || !hidden.is_empty() { 0 } else { top };
+    let path = format!("jobs/{id}?top={in_report}");
+    let later = |failure: Failure| {
+        failure.hint(format!("the count is finished: `wordraft jobs show {id}` shows its result"))
+    };
+    let view: JobView =
+        retry::retry_while_unavailable(retry::RETRY_TIME_MAX, true, &ProgressBar::hidden(), async || {
+            client.get(&path).await
+        })
+        .await
+        .map_err(later)?;
+    if view.sequence.unwrap_or(1) != sequence {
+        return Err(Failure::failed("the relay runs an earlier version, which counted single words")
+            .hint("update it, or count with --local"));
+    }
+    let min = (arguments.min > 1).then_some(("min", arguments.min));
+    if arguments.csv {
+        let limit = arguments.top.map(|top| ("limit", top));
+        let request = client.request(Method::GET, &format!("jobs/{id}/words"));
+        let request = request.query(&[("format", "csv")]).query(limit.as_slice()).query(min.as_slice());
+        let request = request.query(&hiding);
+        client.copy(client.send(request).await.map_err(later)?, output).await?;
+    } else {
+        let mut report = view.result.ok_or_else(|| Failure::failed(format!("job {id} has no result")))?;
+        if !hidden.is_empty() {
+            report.top = jobs::read_words(client, id, &hiding, top.into()).await?.words;
+        }
+        report.top.retain(|word| word.count >= arguments.min);
+        if let Some(file) = file {
+            let request = client.request(Method::GET, &format!("jobs/{id}/words"));
+            let request = request.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
+            let response = client.send(request).await.map_err(later)?;
+            let table = response.bytes().await.map_err(|error| later(client.unreadable(&error)))?;
+            let rows = tables::rows_of_csv(&table)
+                .ok_or_else(|| Failure::failed("the table is incomplete").hint("try again"))?;
+            file.write(&report, rows.into_iter())?;
+        }
+        write_report(&report, &hidden, output)?;
+    }
+    if view.mode != arguments.mode {
+        let (mode, wanted) = (view.mode, arguments.mode);
+        print_message!(
+            "wordraft: counted in the mode {mode}: not all members have said that they know {wanted}\n  \
+             `wordraft status` shows the program of each; in a new cluster, wait some seconds"
+        );
+    }
+    reading::check_refused(&refused)
+}
+
+/// Also where no progress is shown: nothing else says why it takes so long.
+fn tell_absent(members: &[String]) {
+    if !members.is_empty() {
+        let names = members.iter().map(|name| printable(name).to_string()).collect::<Vec<_>>().join(" and ");
+        print_message!("wordraft: waiting for {names}, which have parts of the texts");
+    }
+}
+
+/// Sends the files, and tells which of them have no text.
+async fn bring(
+    client: &Client,
+    arguments: &Counting,
+    left_behind: &LeftBehind,
+) -> Result<(Vec<DocumentId>, Vec<RefusedFile>), Failure> {
+    let inputs = input::all(arguments.files.clone())?;
+    check_number(inputs.len())?;
+    let mut documents = Vec::with_capacity(inputs.len());
+    let names = input::document_names(&inputs);
+    let refused = upload::all(client, &inputs, names, &arguments.reading, arguments.keep, |_, document| {
+        documents.push(document.document.id);
+        if !arguments.keep {
+            left_behind.note(|traces| traces.documents.push(document.document.id));
+        }
+        Ok(())
+    })
+    .await?;
+    Ok((documents, refused))
+}
+
+/// That all members can count words in a row, a cluster learns soon after its start.
+async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
+    let start = Instant::now();
+    loop {
+        let request = client.request(Method::POST, "jobs").json(submission);
+        match client.fetch(request).await {
+            Err(failure)
+                if submission.options.sequence > 1
+                    && failure.api_code() == Some("not_ready")
+                    && start.elapsed() < LEARNING_TIME =>
+            {
+                tokio::time::sleep(Duration::from_millis(500)).await;
+            }
+            submitted => return submitted.map(|Submitted { id }| id),
+        }
+    }
+}
+
+fn check_number(texts: usize) -> Result<(), Failure> {
+    let max = limits::JOB_DOCUMENTS_MAX;
+    if texts > max {
+        return Err(Failure::usage(format!(
+            "{texts} texts are too many for one count, which can have {max}"
+        ))
+        .hint("count them in several steps, or use --local"));
+    }
+    Ok(())
+}

@@ -1,0 +1,259 @@
+//! `wordraft documents`.
+
+use super::client::Client;
+use super::failure::Failure;
+use super::fields::Fields;
+use super::input::Input;
+use super::output::{Output, printable};
+use super::reading::{Reading, check_refused};
+use super::size::thousands;
+use super::text_table::{Align, TextTable};
+use super::{Global, fields, input, relative_time, upload};
+use base::ids::DocumentId;
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use node::state_machine::TextFields;
+use reqwest::Method;
+use server::api::{DescribedText, DocumentList, DocumentView, MissingChunks};
+use server::service::{by_name, some_of};
+use std::path::PathBuf;
+
+/// List, add, read and delete stored texts
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// List stored texts
+    Ls {
+        /// Only these texts: ids, names, or conditions such as 'author=Jane Austen & year<1815'
+        #[arg(value_name = "TEXTS")]
+        which: Option<String>,
+    },
+    /// Store texts permanently
+    Add {
+        /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input
+        #[arg(required = true, value_name = "FILE")]
+        files: Vec<PathBuf>,
+        /// Name of the text [default: the file's name]
+        #[arg(long)]
+        name: Option<String>,
+        #[command(flatten)]
+        fields: Fields,
+        /// Set the field "group" to the name of each file's folder
+        #[arg(long, conflicts_with = "group")]
+        by_folder: bool,
+        #[command(flatten)]
+        reading: Reading,
+        /// Store each row of a table as a text, with the other columns as fields. A column called name, title or id names the text
+        #[arg(long, requires = "column")]
+        rows: bool,
+    },
+    /// Set fields of stored texts, such as author or year
+    Describe {
+        /// Ids, names, or conditions such as 'group=novels'
+        #[arg(value_name = "TEXTS", required_unless_present = "table")]
+        which: Option<String>,
+        #[command(flatten)]
+        fields: Fields,
+        /// Read the fields from a table (CSV, Excel): one row per text, with its name in the column "text"
+        #[arg(long, value_name = "FILE", conflicts_with_all = ["which", "fields", "group"])]
+        table: Option<PathBuf>,
+    },
+    /// Print a text
+    Get {
+        /// Id, name or condition
+        #[arg(value_name = "TEXT")]
+        which: String,
+    },
+    /// Delete texts
+    Rm {
+        /// Ids, names, or conditions such as 'group=novels'
+        #[arg(required = true, value_name = "TEXTS")]
+        which: Vec<String>,
+    },
+}
+
+/// Requests on their way: each mostly waits for disks.
+const REMOVED_AT_ONCE: usize = 16;
+
+pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
+    let client = Client::new(global.relay.clone())?;
+    match arguments.command {
+        Command::Ls { which } => list(&client, which.as_deref(), output).await,
+        Command::Add { files, name, fields, by_folder, mut reading, rows } => {
+            reading.by_row = rows;
+            add(&client, files, name, (&fields, by_folder), &reading, output).await
+        }
+        Command::Describe { table: Some(table), .. } => fields::take_table(&client, &table, output).await,
+        Command::Describe { which, fields, .. } => {
+            describe(&client, which.as_deref().unwrap_or_default(), &fields.all(), output).await
+        }
+        Command::Get { which } => get(&client, &which, output).await,
+        Command::Rm { which } => remove(&client, &which, output).await,
+    }
+}
+
+/// `copies`: of texts that are stored several times, as the API has it.
+async fn chosen(client: &Client, which: &str, copies: Option<bool>) -> Result<Vec<DocumentView>, Failure> {
+    let copies = copies.map(|copies| ("copies", copies));
+    let request = client.request(Method::GET, "documents").query(copies.as_slice());
+    let request = if which.is_empty() { request } else { request.query(&[("documents", which)]) };
+    client.fetch(request).await.map(|DocumentList { documents }| documents)
+}
+
+/// Each text once, as questions take them.
+pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentView>, Failure> {
+    chosen(client, which, Some(false)).await
+}
+
+async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Result<(), Failure> {
+    let mut documents = chosen(client, which.unwrap_or_default(), None).await?;
+    if output.is_json() {
+        return output.json(&DocumentList { documents });
+    }
+    documents.sort_by(|one, other| by_name(&one.name, &other.name));
+    let mut table = TextTable::new([
+        ("id", Align::Left),
+        ("bytes", Align::Right),
+        ("chunks", Align::Right),
+        ("added", Align::Left),
+        ("kept", Align::Left),
+        ("kind", Align::Left),
+        ("name", Align::Left),
+        ("fields", Align::Left),
+    ]);
+    for document in documents {
+        let DocumentView { id, name, bytes, chunks, added_at, expires_at, incomplete, .. } = document;
+        let missing = match incomplete {
+            None => String::new(),
+            Some(MissingChunks { lost: 0, missing, members }) => {
+                format!(", {} with {}", thousands(missing.into()), members.join(" and "))
+            }
+            Some(MissingChunks { lost, .. }) => format!(", {} lost", thousands(lost.into())),
+        };
+        let kept = expires_at
+            .map_or_else(|| "for good".to_owned(), |at| format!("for {}", relative_time::until(at)));
+        table.row([
+            id.to_string(),
+            thousands(bytes),
+            format!("{}{missing}", thousands(chunks)),
+            relative_time::ago(added_at),
+            kept,
+            document.kind.unwrap_or_default(),
+            name,
+            document
+                .fields
+                .iter()
+                .map(|(name, value)| format!("{name}={value}"))
+                .collect::<Vec<_>>()
+                .join(", "),
+        ]);
+    }
+    table.write("No texts are stored. `wordraft documents add FILE` stores one.", output)
+}
+
+async fn add(
+    client: &Client,
+    files: Vec<PathBuf>,
+    name: Option<String>,
+    (fields, by_folder): (&Fields, bool),
+    reading: &Reading,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let inputs = input::all(files)?;
+    if name.is_some() && inputs.len() > 1 {
+        return Err(Failure::usage("--name is for one file").hint("add the files one by one"));
+    }
+    let fields_of = |input: &Input| if by_folder { fields.with_folder(input) } else { fields.all() };
+    inputs.iter().try_for_each(|input| fields::check(&fields_of(input)))?;
+    let names = name.map_or_else(|| input::document_names(&inputs), |name| vec![name]);
+    let mut described = Vec::new();
+    let mut documents = Vec::with_capacity(inputs.len());
+    let sent = upload::all(client, &inputs, names, reading, true, |input, document| {
+        let fields = fields_of(input);
+        if !fields.is_empty() {
+            described.push(DescribedText { text: document.document.id.to_string(), fields });
+        }
+        if !output.is_json() {
+            let DocumentView { id, name, .. } = &document.document;
+            match output.is_terminal() {
+                true => output.line(format_args!("{id}  {}", printable(name)))?,
+                false => output.line(id)?,
+            }
+            output.flush()?;
+        }
+        documents.push(document);
+        Ok(())
+    })
+    .await;
+    // Also of those that were stored before something went wrong.
+    let described =
+        if described.is_empty() { Ok(()) } else { fields::describe(client, described).await.map(drop) };
+    if output.is_json() {
+        output.json(&serde_json::json!({"documents": documents}))?;
+        output.flush()?;
+    }
+    check_refused(&sent?)?;
+    described
+}
+
+async fn describe(
+    client: &Client,
+    which: &str,
+    fields: &TextFields,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    if fields.is_empty() {
+        return Err(
+            Failure::usage("no field is given").hint("add --field 'author=Jane Austen' or --group NAME")
+        );
+    }
+    fields::check(fields)?;
+    let texts = chosen(client, which, Some(true)).await?.into_iter();
+    let texts = texts.map(|text| DescribedText { text: text.id.to_string(), fields: fields.clone() });
+    let described = fields::describe(client, texts.collect()).await?;
+    match output.is_json() {
+        true => output.json(&described),
+        false => output.line(format_args!("{} it now", fields::texts_have(described.described))),
+    }
+}
+
+async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Failure> {
+    let document = match which.parse::<DocumentId>() {
+        Ok(document) => document,
+        Err(_) => match chosen_once(client, which).await?.as_slice() {
+            [document] => document.id,
+            several => {
+                let names = some_of(several.iter().map(|text| text.name.as_str()));
+                let message = format!("these are {} texts: {names}", several.len());
+                return Err(Failure::usage(message).hint("name one of them, or use its id"));
+            }
+        },
+    };
+    let request = client.request(Method::GET, &format!("documents/{document}/content"));
+    client.copy(client.send(request).await?, output).await
+}
+
+async fn remove(client: &Client, which: &[String], output: &mut Output) -> Result<(), Failure> {
+    let mut documents: Vec<DocumentId> = Vec::new();
+    for which in which {
+        let found = match which.parse() {
+            Ok(document) => vec![document],
+            Err(_) => chosen(client, which, None).await?.into_iter().map(|text| text.id).collect(),
+        };
+        documents.extend(found.into_iter().filter(|id| !documents.contains(id)).collect::<Vec<_>>());
+    }
+    let removals = documents
+        .clone()
+        .into_iter()
+        .map(|document| async move { client.delete(&format!("documents/{document}")).await });
+    futures_util::stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE).try_collect::<()>().await?;
+    match (output.is_json(), documents.len()) {
+        (true, _) => output.json(&serde_json::json!({"removed": documents})),
+        (false, 1) => output.line("1 text is deleted"),
+        (false, number) => output.line(format_args!("{number} texts are deleted")),
+    }
+}

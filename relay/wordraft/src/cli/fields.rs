@@ -1,0 +1,136 @@
+//! What people say about their texts: on the command line, by the folder that a file is in, or in a table.
+
+use super::client::Client;
+use super::failure::Failure;
+use super::input::Input;
+use super::output::Output;
+use super::reading::first_text;
+use node::state_machine::{TextFields, check_fields};
+use reqwest::Method;
+use serde_json::json;
+use server::api::{Described, DescribedText, Description};
+use server::intake;
+use std::path::Path;
+
+/// The field that names the group of a text.
+pub const GROUP: &str = "group";
+
+/// What a table calls the texts themselves.
+const NAMES: [&str; 5] = ["text", "name", "file", "document", "id"];
+
+/// Said of each text
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct Fields {
+    /// Set a field of each text, such as 'author=Jane Austen'. An empty value removes the field
+    #[arg(long = "field", value_name = "NAME=VALUE", value_parser = field)]
+    fields: Vec<(String, String)>,
+    /// Short for --field group=NAME
+    #[arg(long, value_name = "NAME")]
+    group: Option<String>,
+}
+
+fn field(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text.split_once('=').ok_or("write it as NAME=VALUE, such as 'author=Jane Austen'")?;
+    Ok((name.trim().to_owned(), value.trim().to_owned()))
+}
+
+impl Fields {
+    pub fn all(&self) -> TextFields {
+        let group = self.group.iter().map(|group| (GROUP.to_owned(), group.clone()));
+        self.fields.iter().cloned().chain(group).collect()
+    }
+
+    /// The same, with the folder that the text came from as its group.
+    pub fn with_folder(&self, input: &Input) -> TextFields {
+        let group = input.folder().map(|folder| (GROUP.to_owned(), folder));
+        group.into_iter().chain(self.all()).collect()
+    }
+}
+
+/// Says what is wrong with them before anything is sent.
+pub fn check(fields: &TextFields) -> Result<(), Failure> {
+    check_fields(fields).map_err(Failure::usage)
+}
+
+/// Texts in one request.
+const TEXTS_AT_ONCE: usize = 1000;
+
+pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Described, Failure> {
+    let mut described = 0;
+    for texts in texts.chunks(TEXTS_AT_ONCE) {
+        let description = Description { texts: texts.to_vec() };
+        let told: Described =
+            client.fetch(client.request(Method::PATCH, "documents").json(&description)).await?;
+        described += told.described;
+    }
+    Ok(Described { described })
+}
+
+/// Says what a table says: one row for each text, one column for each field.
+pub async fn take_table(client: &Client, path: &Path, output: &mut Output) -> Result<(), Failure> {
+    let texts = read_table(path)?;
+    let Described { described } = describe(client, texts).await?;
+    match output.is_json() {
+        true => output.json(&json!({ "described": described })),
+        false => output.line(format!("{} what {} says", texts_have(described), path.display())),
+    }
+}
+
+pub fn texts_have(number: usize) -> String {
+    if number == 1 { "1 text has".to_owned() } else { format!("{number} texts have") }
+}
+
+fn read_table(path: &Path) -> Result<Vec<DescribedText>, Failure> {
+    let name = path.display().to_string();
+    // The first sheet or file is the table.
+    let text = first_text(path)?;
+    let rows = intake::rows(&String::from_utf8_lossy(&text))
+        .map_err(|why| Failure::usage(format!("{name} cannot be read: {why}")).hint(why.hint()))?;
+    texts_of(rows).ok_or_else(|| {
+        Failure::usage(format!("{name} has no column with the names of texts"))
+            .hint("add a first row such as: text, author, year")
+    })
+}
+
+fn texts_of(rows: Vec<Vec<String>>) -> Option<Vec<DescribedText>> {
+    let mut rows = rows.into_iter();
+    let header = rows.next()?;
+    let is_called = |name: &str| header.iter().position(|cell| cell.to_lowercase() == *name);
+    let at = NAMES.iter().find_map(|name| is_called(name))?;
+    let text = |row: Vec<String>| {
+        let text = row.get(at).filter(|text| !text.is_empty())?.clone();
+        let cells = header.iter().zip(row).enumerate();
+        let fields = cells.filter(|(column, (name, _))| *column != at && !name.is_empty());
+        Some(DescribedText { text, fields: fields.map(|(_, (name, value))| (name.clone(), value)).collect() })
+    };
+    Some(rows.filter_map(text).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn table(text: &str) -> Option<String> {
+        let texts = texts_of(intake::rows(text).expect("a table"))?;
+        Some(texts.iter().map(|DescribedText { text, fields }| format!("{text}{fields:?}")).collect())
+    }
+
+    #[test]
+    fn a_table_says_something_about_each_text() {
+        let expected =
+            r#"emma.txt{"author": "Jane Austen", "year": "1815"}dubliners.txt{"author": "", "year": "1914"}"#;
+        for spelling in [
+            "text,author,year\nemma.txt,Jane Austen,1815\ndubliners.txt,,1914\n",
+            "year;Name;author\r\n1815;emma.txt;Jane Austen\r\n\r\n1914;dubliners.txt\r\n",
+            "file\tauthor\tyear\t\nemma.txt\tJane Austen\t1815\t\n\t\t\ndubliners.txt\t\t1914\t\n",
+        ] {
+            let expected = if spelling.starts_with("year") {
+                expected.replace(r#""author": "", "#, "")
+            } else {
+                expected.to_owned()
+            };
+            assert_eq!(table(spelling), Some(expected), "{spelling}");
+        }
+        assert_eq!(table("author,year\nJane Austen,1815\n"), None);
+    }
+}

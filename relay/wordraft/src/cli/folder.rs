@@ -1,0 +1,105 @@
+//! Where a node without `--data` keeps its data: in the folder for its room at this relay. A relay's address may change, and with it the
+//! folder's name, so a node that has none here looks for one of the room's cluster.
+
+use super::Global;
+use super::client::Client;
+use super::failure::{Failure, Kind};
+use super::relay::unusable;
+use base::ids::ClusterId;
+use node::api::Event;
+use reqwest::Method;
+use server::api::ClusterView;
+use server::driver::idle::IdleNode;
+use server::driver::{DataDirectory, NodeHandle, RelayAddress, earlier_folders, has_data_here};
+use server::http::CLUSTER_HEADER;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// A relay that starts at the same time as its nodes is there soon after.
+const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
+
+/// The folder of the room's cluster from when its relay had another address. `None`: a node keeps its data in the usual place.
+pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<PathBuf>, Failure> {
+    if has_data_here(relay).map_err(|error| unusable(&error))? {
+        return Ok(None);
+    }
+    let earlier = earlier_folders(relay).map_err(|error| unusable(&error))?;
+    if earlier.is_empty() {
+        return Ok(None);
+    }
+    let cluster = cluster_of_room(global).await;
+    let is_of_cluster = |folder: &&PathBuf| {
+        cluster.is_some() && IdleNode::open(folder).is_ok_and(|node| Some(node.cluster) == cluster)
+    };
+    let found = earlier.iter().find(is_of_cluster);
+    if found.is_none() {
+        let folders: Vec<String> = earlier.iter().map(|folder| folder.display().to_string()).collect();
+        tracing::info!(
+            folders = folders.join(", "),
+            "older data for a room of this name is not used: it is of another cluster, or the relay does not say which one is here. Name its folder with --data to use it"
+        );
+    }
+    Ok(found.cloned())
+}
+
+/// Waits for the relay, which alone can say it. `None`: it does not, or nobody is there.
+async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
+    let client = Client::new(global.relay.clone()).ok()?;
+    let mut has_told = false;
+    loop {
+        match client.get::<ClusterView>("cluster").await {
+            Ok(view) if view.cluster.is_some() => return view.cluster,
+            Err(failure) if failure.kind() != Kind::Unavailable => return None,
+            Err(failure) if failure.api_code() == Some("no_node") => return recorded_cluster(&client).await,
+            Ok(_) | Err(_) => {}
+        }
+        if !std::mem::replace(&mut has_told, true) {
+            tracing::info!(relay = %global.relay, "waiting for the relay: it knows which cluster's data is needed");
+        }
+        tokio::time::sleep(ASK_AGAIN_AFTER).await;
+    }
+}
+
+/// What the relay itself knows while all members are away.
+async fn recorded_cluster(client: &Client) -> Option<ClusterId> {
+    let answer = client.request(Method::GET, "cluster").send().await.ok()?;
+    answer.headers().get(CLUSTER_HEADER)?.to_str().ok()?.parse().ok()
+}
+
+/// Whether a node that starts now has data from before.
+pub fn is_new(relay: &RelayAddress, data: Option<&Path>) -> bool {
+    match data {
+        Some(folder) => !DataDirectory::has_log(folder),
+        None => !has_data_here(relay).unwrap_or_default(),
+    }
+}
+
+/// Looks whether somebody mistook a folder.
+pub fn check(folder: &Path) {
+    if folder.join("relay").is_dir() && !DataDirectory::has_log(folder) {
+        tracing::warn!(
+            folder = %folder.display(),
+            "this is a relay's folder: the data of its nodes is in node-1 and so on. This node begins without data"
+        );
+    }
+}
+
+/// Whoever mistypes a room's name is alone there.
+pub async fn tell_if_alone(node: NodeHandle) {
+    let mut events = node.events();
+    let mut view = node.cluster().await.ok();
+    loop {
+        if let Some(view) = view.filter(|view| view.leader.is_some()) {
+            if view.members.len() == 1 {
+                let room = node.room();
+                tracing::warn!(%room, "nobody was in this room, and this node has founded a new cluster. If others should be here, check the room and the relay in the link");
+            }
+            return;
+        }
+        view = match events.recv().await {
+            Ok(Event::Cluster(view)) => Some(*view),
+            Ok(_) => None,
+            Err(_) => return,
+        };
+    }
+}

@@ -1,0 +1,83 @@
+//! `wordraft link`.
+
+use super::client::Client;
+use super::failure::Failure;
+use super::link::Link;
+use super::output::Output;
+use super::{Global, qr, until};
+use node::wire::fragment::{Fragment, Pass};
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
+use node::wire::minute::Minute;
+use reqwest::Method;
+use serde_json::json;
+use server::api::LinkList;
+
+/// Print a link for others to join
+///
+/// Without options, the link has the room's secret and gives full access. To revoke all links, start the relay with --new-secret.
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// A view-only link: shows the cluster and word counts, but no texts or keys
+    #[arg(long)]
+    watch: bool,
+    /// A link to contribute: add texts, count, ask questions, and delete your own texts
+    #[arg(long, conflicts_with = "watch")]
+    contribute: bool,
+    /// Let the link expire, such as 12h, 7d or 2027-01-31T18:00Z
+    #[arg(long, value_name = "TIME", value_parser = until::parse)]
+    until: Option<Minute>,
+    /// Also print a QR code
+    #[arg(long)]
+    qr: bool,
+}
+
+pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
+    let Arguments { watch, contribute, until, qr } = arguments;
+    let permission = match (watch, contribute) {
+        (true, _) => Permission::View,
+        (_, true) => Permission::Contribute,
+        _ => Permission::Manage,
+    };
+    let pass = pass(&global.relay, permission, until)?;
+    let client = Client::new(global.relay.clone())?;
+    let LinkList { links, .. } = client.fetch(client.request(Method::GET, "links")).await?;
+    let with_pass = |link: &String| {
+        let (address, fragment) = link.split_once('#').unwrap_or((link, ""));
+        let fragment = Fragment { pass: pass.clone(), ..Fragment::parse(fragment) };
+        format!("{address}{fragment}")
+    };
+    let links: Vec<String> = links.iter().map(with_pass).collect();
+    let best = links.first().ok_or_else(|| Failure::failed("the relay does not know its own address"))?;
+    if output.is_json() {
+        return output.json(&json!({"link": best, "links": links, "until": until.map(Minute::time)}));
+    }
+    output.line(best)?;
+    if qr {
+        let code = qr::code(best).ok_or_else(|| Failure::failed("the link is too long for a QR code"))?;
+        output.bytes(code.as_bytes())?;
+        output.flush()?;
+    }
+    for link in &links[1..] {
+        print_message!("or {link}");
+    }
+    Ok(())
+}
+
+/// What a link gives is made here, from the secret: the relay only checks it.
+fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Result<Option<Pass>, Failure> {
+    let given = link.pass();
+    if permission == Permission::Manage && until.is_none() {
+        return Ok(given.cloned());
+    }
+    match given {
+        Some(Pass::Secret(secret)) => {
+            let invitation = Invitation::new(&RoomToken::member(secret), link.room(), permission, until);
+            Ok(Some(Pass::Invitation(invitation)))
+        }
+        Some(Pass::Invitation(_)) => Err(Failure::not_allowed("this link is an invitation and cannot create other links")
+            .hint("ask a person who has the room's secret")),
+        None => Err(Failure::usage("this room has no secret, so there are no such links")
+            .hint("use the complete link with --relay, or --secret-file. Relays on a public address always have a secret")),
+    }
+}

@@ -1,0 +1,221 @@
+//! `wordraft jobs`.
+
+use super::client::Client;
+use super::failure::Failure;
+use super::hiding::Hiding;
+use super::output::{Output, printable};
+use super::size::{counted, show as show_bytes, thousands};
+use super::text_table::{Align, TextTable};
+use super::watch::{self, Told};
+use super::{Global, progress, relative_time, report};
+use base::ids::JobId;
+use base::limits;
+use reqwest::Method;
+use server::api::{DeletedView, JobList, JobView, StateView, WordList};
+
+/// List, show, watch, cancel and delete counts
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// List counts
+    Ls,
+    /// Show a count and its result
+    Show {
+        job: JobId,
+        /// Number of words to show, by frequency
+        #[arg(long, alias = "limit", value_name = "N", default_value_t = 10)]
+        top: u32,
+    },
+    /// Show a count's progress until it ends
+    Watch { job: JobId },
+    /// Print the word list of a count
+    Words(WordsArguments),
+    /// Cancel a running count
+    Cancel { job: JobId },
+    /// Delete finished counts and their results
+    Rm {
+        #[arg(required = true, value_name = "JOB")]
+        jobs: Vec<JobId>,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct WordsArguments {
+    job: JobId,
+    /// Only words with this prefix
+    #[arg(long, default_value = "")]
+    prefix: String,
+    /// Sort by frequency or alphabetically
+    #[arg(long, default_value = "count", value_parser = ["count", "word"])]
+    order: String,
+    /// Number of words to print [default: 100; with --csv all]
+    #[arg(long, alias = "top", value_name = "N")]
+    limit: Option<u64>,
+    #[command(flatten)]
+    hiding: Hiding,
+    /// Print CSV
+    #[arg(long, conflicts_with = "json")]
+    csv: bool,
+}
+
+pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
+    let client = Client::new(global.relay.clone())?;
+    match arguments.command {
+        Command::Ls => list(&client, output).await,
+        Command::Show { job, top } => show(&client, job, top, output).await,
+        Command::Watch { job } => follow(&client, job, output).await,
+        Command::Words(arguments) => words(&client, arguments, output).await,
+        Command::Cancel { job } => {
+            client.delete(&format!("jobs/{job}")).await?;
+            if output.is_json() { output.json(&serde_json::json!({"cancelled": job})) } else { Ok(()) }
+        }
+        Command::Rm { jobs } => {
+            for job in &jobs {
+                client.delete(&format!("jobs/{job}?forget=true")).await?;
+            }
+            if output.is_json() { output.json(&serde_json::json!({"removed": jobs})) } else { Ok(()) }
+        }
+    }
+}
+
+async fn list(client: &Client, output: &mut Output) -> Result<(), Failure> {
+    let list: JobList = client.get("jobs").await?;
+    if output.is_json() {
+        return output.json(&list);
+    }
+    let mut table = TextTable::new([
+        ("id", Align::Left),
+        ("state", Align::Left),
+        ("mode", Align::Left),
+        ("texts", Align::Right),
+        ("words", Align::Right),
+        ("different", Align::Right),
+        ("seconds", Align::Right),
+        ("submitted", Align::Left),
+    ]);
+    for job in list.jobs {
+        let JobView {
+            id, state, mode, sequence, documents, submitted_at, figures, deleted, waiting_for, ..
+        } = job;
+        let figure = |number: Option<u64>| number.map(thousands).unwrap_or_default();
+        table.row([
+            id.to_string(),
+            match deleted {
+                Some(_) => "done, result deleted".to_owned(),
+                None if waiting_for.is_empty() => state_name(state).to_owned(),
+                None => format!("waiting for {}", waiting_for.join(" and ")),
+            },
+            sequence.map_or_else(|| mode.to_string(), |words| format!("{mode}, {words} in a row")),
+            thousands(documents.len() as u64),
+            figure(figures.as_ref().map(|figures| figures.total)),
+            figure(figures.as_ref().map(|figures| figures.unique)),
+            figures.map(|figures| format!("{:.2}", figures.seconds)).unwrap_or_default(),
+            relative_time::ago(submitted_at),
+        ]);
+    }
+    table.write("Nothing has been counted yet. `wordraft count FILE` does.", output)
+}
+
+fn state_name(state: StateView) -> &'static str {
+    match state {
+        StateView::Running => "running",
+        StateView::Done => "done",
+        StateView::Cancelled => "cancelled",
+        StateView::Failed => "failed",
+    }
+}
+
+async fn show(client: &Client, job: JobId, top: u32, output: &mut Output) -> Result<(), Failure> {
+    report::check_top(top)?;
+    let view: JobView = client.get(&format!("jobs/{job}?top={top}")).await?;
+    if output.is_json() {
+        return output.json(&view);
+    }
+    match &view.result {
+        Some(result) => report::write(result, true, output),
+        None => {
+            let reason = view.reason.as_deref().map(|reason| format!(": {}", printable(reason)));
+            let deleted = |DeletedView { at, why }| {
+                format!("; its result was deleted {} {}", relative_time::ago(at), why.in_words())
+            };
+            let reason = reason.or_else(|| view.deleted.map(deleted));
+            output.line(format!("Job {job} is {}{}", state_name(view.state), reason.unwrap_or_default()))
+        }
+    }
+}
+
+/// With --json every event is a line of its own.
+async fn follow(client: &Client, job: JobId, output: &mut Output) -> Result<(), Failure> {
+    let bar = progress::job();
+    let ended = watch::until_ended(client, job, |told| {
+        progress::tell(&bar, told);
+        match told {
+            Told::Progress(progress) if output.is_json() => output.json(progress)?,
+            Told::Job(view) if output.is_json() => output.json(view)?,
+            _ => {}
+        }
+        output.flush()
+    })
+    .await;
+    bar.finish_and_clear();
+    let view = watch::check_done(ended?)?;
+    match view.figures {
+        Some(figures) if !output.is_json() => output.line(format!(
+            "Job {job} is done: {}, {} different, {} in {:.2} s",
+            counted(figures.total, if view.sequence.is_some() { "phrase" } else { "word" }),
+            thousands(figures.unique),
+            show_bytes(figures.bytes),
+            figures.seconds
+        )),
+        _ => Ok(()),
+    }
+}
+
+async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) -> Result<(), Failure> {
+    let WordsArguments { job, prefix, order, limit, hiding, csv } = arguments;
+    let parameters = [vec![("prefix", prefix), ("order", order)], hiding.parameters()?].concat();
+    if csv {
+        let limit = limit.map(|limit| ("limit", limit));
+        let request = client.request(Method::GET, &format!("jobs/{job}/words")).query(&parameters);
+        let request = request.query(&[("format", "csv")]).query(&limit.as_slice());
+        return client.copy(client.send(request).await?, output).await;
+    }
+    let found = read_words(client, job, &parameters, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;
+    if output.is_json() {
+        return output.json(&found);
+    }
+    let mut table = TextTable::new([("word", Align::Word), ("count", Align::Right)]);
+    for word in found.words {
+        table.row([word.word, thousands(word.count)]);
+    }
+    table.write("No word begins so.", output)
+}
+
+/// The first words of a result, from page to page.
+pub async fn read_words(
+    client: &Client,
+    job: JobId,
+    parameters: &[(&str, String)],
+    limit: u64,
+) -> Result<WordList, Failure> {
+    let mut left = limit;
+    let mut found = WordList { words: Vec::new(), cursor: None };
+    while left > 0 {
+        let page = [("limit", left.min(limits::WORDS_PAGE_MAX).to_string())];
+        let cursor = found.cursor.take().map(|cursor| ("cursor", cursor));
+        let request = client.request(Method::GET, &format!("jobs/{job}/words")).query(parameters);
+        let next: WordList = client.fetch(request.query(&page).query(&cursor.as_slice())).await?;
+        left -= (next.words.len() as u64).min(left);
+        found.words.extend(next.words);
+        found.cursor = next.cursor;
+        if found.cursor.is_none() {
+            break;
+        }
+    }
+    Ok(found)
+}

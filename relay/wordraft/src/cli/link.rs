@@ -1,0 +1,153 @@
+//! Links to rooms: `http://HOST:PORT/r/ROOM#SECRET`.
+
+use base::ids::RoomName;
+use node::wire::fragment::{Fingerprint, Fragment, Pass};
+use node::wire::invitation::Credential;
+use server::http::origin::PublicUrl;
+use std::fmt;
+use std::net::SocketAddr;
+use std::str::FromStr;
+
+/// Where a relay listens when nobody says otherwise.
+pub const DEFAULT: &str = "http://127.0.0.1:3000/r/lobby";
+
+/// A room on a relay, and the right to be there.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Link {
+    /// Scheme, host and port, without a slash at the end.
+    origin: String,
+    room: RoomName,
+    fragment: Fragment,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("\"{text}\" is no link to a room: {reason}; expected http://HOST:PORT/r/ROOM#SECRET")]
+pub struct ParseLinkError {
+    text: String,
+    reason: String,
+}
+
+impl Link {
+    /// A relay at an address of the local network, with TLS if it has an authority.
+    pub fn to_address(address: SocketAddr, room: RoomName, authority: Option<Fingerprint>) -> Link {
+        let scheme = if authority.is_some() { "https" } else { "http" };
+        Link { origin: format!("{scheme}://{address}"), room, fragment: Fragment { pass: None, authority } }
+    }
+
+    /// A relay at the address for which it has a certificate.
+    pub fn to_url(url: &PublicUrl, room: RoomName) -> Link {
+        Link { origin: url.as_str().to_owned(), room, fragment: Fragment::default() }
+    }
+
+    /// With a placeholder for the secret, for hints.
+    pub fn with_any_secret(&self) -> String {
+        let authority = self.authority().map(|authority| format!("&ca={authority}"));
+        format!("{self}#SECRET{}", authority.unwrap_or_default())
+    }
+
+    /// Whether it is what a command takes when it is told none.
+    pub fn is_default(&self) -> bool {
+        DEFAULT.parse().is_ok_and(|default: Link| default == *self)
+    }
+
+    /// The same, with this secret or invitation if it has none.
+    pub fn or_pass(self, pass: Option<Pass>) -> Link {
+        let fragment = Fragment { pass: self.fragment.pass.or(pass), ..self.fragment };
+        Link { fragment, ..self }
+    }
+
+    pub fn origin(&self) -> &str {
+        &self.origin
+    }
+
+    pub fn room(&self) -> &RoomName {
+        &self.room
+    }
+
+    pub fn pass(&self) -> Option<&Pass> {
+        self.fragment.pass.as_ref()
+    }
+
+    /// What is shown to the relay; the secret itself is never sent.
+    pub fn token(&self) -> Option<Credential> {
+        self.pass().map(Pass::credential)
+    }
+
+    /// Whose certificate to expect; `None`: one that this machine trusts already.
+    pub fn authority(&self) -> Option<Fingerprint> {
+        self.fragment.authority
+    }
+}
+
+/// Without the secret, so that it can stand in messages and logs.
+impl fmt::Display for Link {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/r/{}", self.origin, self.room)
+    }
+}
+
+impl fmt::Debug for Link {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Link({self})")
+    }
+}
+
+impl FromStr for Link {
+    type Err = ParseLinkError;
+
+    fn from_str(text: &str) -> Result<Link, ParseLinkError> {
+        let (address, fragment) = text.split_once('#').unwrap_or((text, ""));
+        let shown = || address.chars().take(200).collect();
+        let wrong = |reason: &str| ParseLinkError { text: shown(), reason: reason.to_owned() };
+        let (scheme, rest) = address.split_once("://").unwrap_or(("http", address));
+        if !matches!(scheme, "http" | "https") {
+            return Err(wrong("it begins neither with http:// nor with https://"));
+        }
+        let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+        let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '[' | ']');
+        if authority.is_empty() || !authority.chars().all(plain) {
+            return Err(wrong("the host is missing or contains characters that no host has"));
+        }
+        let room = match path.trim_end_matches('/') {
+            "" => RoomName::default(),
+            path => {
+                let name = path.strip_prefix("r/").ok_or_else(|| wrong("the path is not /r/ROOM"))?;
+                name.parse().map_err(|error| wrong(&format!("{error}")))?
+            }
+        };
+        Ok(Link { origin: format!("{scheme}://{authority}"), room, fragment: Fragment::parse(fragment) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use node::wire::identity::RoomToken;
+
+    #[test]
+    fn links_fall_into_relay_room_and_secret() {
+        let link: Link = "https://relay.example:8443/r/attic#s3cret".parse().unwrap();
+        assert_eq!((link.origin(), link.room().as_str()), ("https://relay.example:8443", "attic"));
+        assert_eq!(link.token(), Some(Credential::Member(RoomToken::member("s3cret"))));
+        assert_eq!(link.to_string(), "https://relay.example:8443/r/attic", "a message shows no secret");
+    }
+
+    #[test]
+    fn what_is_left_out_has_a_default() {
+        for text in
+            ["http://127.0.0.1:3000", "127.0.0.1:3000", "http://127.0.0.1:3000/", "127.0.0.1:3000/r/lobby/#"]
+        {
+            assert_eq!(text.parse::<Link>(), DEFAULT.parse(), "{text}");
+        }
+        assert!("[::1]:3000".parse::<Link>().is_ok());
+    }
+
+    #[test]
+    fn what_is_no_link_says_why() {
+        for text in
+            ["", "ftp://a/r/b", "http://", "http://a/b", "http://a/r/UPPER", "http://a b/r/c", "http://a/r/"]
+        {
+            assert!(text.parse::<Link>().is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,258 @@
+//! Counting in this process, on all cores, without a cluster.
+
+use super::failure::Failure;
+use super::input::Input;
+use super::pieces::Pieces;
+use super::reading::Reading;
+use super::texts::{self, Texts};
+use indicatif::ProgressBar;
+use node::storage::ReadBuffer;
+use server::service::Whole;
+use std::num::NonZeroUsize;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use words::{Lane, Mode, Overview, Seam, Sums, Table, Task, Totals};
+
+/// A text up to this size is one thread's; the others take the next ones.
+const SMALL_BYTES: u64 = 4 << 20;
+
+/// What a text has.
+pub struct Counted {
+    pub totals: Totals,
+    /// Told in the mode `words`.
+    pub by_space: u64,
+}
+
+/// The words of all inputs together.
+#[derive(Debug)]
+pub enum Words {
+    /// What a report says, where nobody wants more.
+    Overview(Box<Overview>),
+    Table(Table),
+}
+
+/// The words of all inputs together, and what each of their texts has. Words do not go on from one text to the next. `top`: a report
+/// with so many words is all that is wanted, which takes no table.
+pub fn count(
+    mode: Mode,
+    top: Option<usize>,
+    inputs: &[Input],
+    reading: &Reading,
+    threads: NonZeroUsize,
+    progress: &ProgressBar,
+) -> Result<(Words, Vec<Texts<Counted>>), Failure> {
+    let whole = Whole::new(mode);
+    let per_input = for_each(inputs, threads, |input, threads| {
+        let find = |pieces: &Pieces| {
+            let mut lanes: Vec<Lane> = (0..threads).map(|_| Lane::new(mode)).collect();
+            Ok(count_text(Seam::new(mode), input, pieces, &mut lanes, progress)?.find(&at_once, lanes))
+        };
+        texts::for_each(input, reading, find, |found| {
+            let counted = Counted { totals: found.totals(&at_once), by_space: found.sums().by_space };
+            whole.add(found);
+            counted
+        })
+    })?;
+    let found = whole.take();
+    let words = match top {
+        Some(top) => Words::Overview(Box::new(found.overview(top, &at_once))),
+        None => Words::Table(found.into_table(&at_once)),
+    };
+    Ok((words, per_input))
+}
+
+/// Each task by a thread.
+fn at_once(tasks: Vec<Task<'_>>) {
+    std::thread::scope(|scope| {
+        let mut tasks = tasks.into_iter();
+        let own = tasks.next();
+        tasks.for_each(|task| _ = scope.spawn(task));
+        own.into_iter().for_each(|task| task());
+    });
+}
+
+/// How many words there are, whichever they may be.
+pub fn sums(
+    mode: Mode,
+    inputs: &[Input],
+    reading: &Reading,
+    threads: NonZeroUsize,
+    progress: &ProgressBar,
+) -> Result<Vec<Texts<Sums>>, Failure> {
+    for_each(inputs, threads, |input, threads| {
+        let count = |pieces: &Pieces| {
+            let mut lanes: Vec<Lane> = (0..threads).map(|_| Lane::of_sums(mode)).collect();
+            Ok(count_text(Seam::of_sums(mode), input, pieces, &mut lanes, progress)?.sums(&lanes))
+        };
+        texts::for_each(input, reading, count, |sums| sums)
+    })
+}
+
+/// Counts all inputs, in their order: the small ones at the same time, then each of the others on all threads.
+pub fn for_each<T: Send>(
+    inputs: &[Input],
+    threads: NonZeroUsize,
+    count: impl Fn(&Input, usize) -> Result<T, Failure> + Sync,
+) -> Result<Vec<T>, Failure> {
+    let is_small = |input: &Input| input.bytes().is_some_and(|bytes| bytes <= SMALL_BYTES);
+    let (small, large): (Vec<_>, Vec<_>) = inputs.iter().enumerate().partition(|(_, input)| is_small(input));
+    let small = Mutex::new(small.into_iter());
+    let take_small = || {
+        let mut counted = Vec::new();
+        while let Some((at, input)) = small.lock().ok().and_then(|mut small| small.next()) {
+            let result = count(input, 1);
+            if let (Err(_), Ok(mut others)) = (&result, small.lock()) {
+                others.by_ref().for_each(drop);
+            }
+            counted.push((at, result?));
+        }
+        Ok(counted)
+    };
+    let mut counted = std::thread::scope(|scope| {
+        let others: Vec<_> = (1..threads.get()).map(|_| scope.spawn(take_small)).collect();
+        let mut counted = take_small()?;
+        for other in others {
+            counted.extend(other.join().expect("counting does not panic")?);
+        }
+        Ok(counted)
+    })?;
+    for (at, input) in large {
+        counted.push((at, count(input, threads.get())?));
+    }
+    counted.sort_unstable_by_key(|(at, _)| *at);
+    Ok(counted.into_iter().map(|(_, counted)| counted).collect())
+}
+
+fn count_text(
+    seam: Seam,
+    input: &Input,
+    pieces: &Pieces,
+    lanes: &mut [Lane],
+    progress: &ProgressBar,
+) -> Result<Seam, Failure> {
+    let text = Counting { input, pieces, seam: Mutex::new(seam), progress };
+    match lanes {
+        [lane] => text.count(lane)?,
+        lanes => std::thread::scope(|scope| {
+            let threads: Vec<_> = lanes.iter_mut().map(|lane| scope.spawn(|| text.count(lane))).collect();
+            threads.into_iter().try_for_each(|thread| thread.join().expect("counting does not panic"))
+        })?,
+    }
+    Ok(text.seam.into_inner().unwrap_or_else(PoisonError::into_inner))
+}
+
+/// A text that is being counted.
+struct Counting<'a> {
+    input: &'a Input,
+    pieces: &'a Pieces,
+    /// Where the edges of all pieces come together, whichever thread counted them.
+    seam: Mutex<Seam>,
+    progress: &'a ProgressBar,
+}
+
+impl Counting<'_> {
+    /// Ends when there are no more pieces. When one cannot be counted, the other threads need not go on.
+    fn count(&self, lane: &mut Lane) -> Result<(), Failure> {
+        let mut buffer = ReadBuffer::new();
+        loop {
+            let counted = self.count_next(lane, &mut buffer);
+            if !matches!(counted, Ok(true)) {
+                self.pieces.end();
+                return counted.map(drop);
+            }
+        }
+    }
+
+    /// Whether there was another piece.
+    fn count_next(&self, lane: &mut Lane, buffer: &mut ReadBuffer) -> Result<bool, Failure> {
+        let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
+        let Some((index, bytes)) = next else { return Ok(false) };
+        self.progress.inc(bytes.len() as u64);
+        let edges = lane.count(bytes);
+        let mut seam = lock(&self.seam);
+        (edges.and_then(|edges| seam.add(index, edges)))
+            .map_err(|error| Failure::failed(format!("{} cannot be counted: {error}", self.input.name())))?;
+        Ok(true)
+    }
+}
+
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use base::limits::OPEN_EDGE_BYTES_MAX;
+    use node::storage::READ_BYTES;
+    use words::count_all;
+
+    fn count_texts(mode: Mode, texts: &[&[u8]], threads: usize) -> Table {
+        let directory = tempfile::tempdir().unwrap();
+        let inputs: Vec<Input> = (texts.iter().enumerate())
+            .map(|(number, text)| {
+                let path = directory.path().join(number.to_string());
+                std::fs::write(&path, text).unwrap();
+                Input::new(path)
+            })
+            .collect();
+        let (threads, progress) = (NonZeroUsize::new(threads).unwrap(), ProgressBar::hidden());
+        let reading = Reading::default();
+        let (table, per_input) = count(mode, None, &inputs, &reading, threads, &progress).unwrap();
+        let Words::Table(table) = table else { panic!("a table was wanted") };
+        let (words, _) = count(mode, Some(3), &inputs, &reading, threads, &progress).unwrap();
+        let expected = Overview::of(&table, 3);
+        match words {
+            Words::Overview(overview) => assert_eq!(*overview, expected),
+            Words::Table(_) => panic!("a report was wanted"),
+        }
+        let sums = sums(mode, &inputs, &reading, threads, &progress).unwrap();
+        for ((text, counted), sums) in texts.iter().zip(&per_input).zip(&sums) {
+            let totals = count_all(mode, [text]).unwrap().totals();
+            assert_eq!(counted.made[0].made.totals, totals);
+            let Totals { total, bytes, lines, .. } = totals;
+            assert_eq!(sums.made[0].made, Sums { bytes, lines, total, by_space: 0 });
+        }
+        table
+    }
+
+    #[test]
+    fn many_threads_count_what_one_counts() {
+        let text = "Ein Text, naïvely cut anywhere; e.g. here\u{2028}or 3,4 there\r\n".repeat(100_000);
+        for mode in Mode::ALL {
+            let whole = count_all(mode, [text.as_bytes()]).unwrap();
+            for threads in [1, 2, 7] {
+                assert_eq!(count_texts(mode, &[text.as_bytes()], threads), whole, "{mode} on {threads}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_text_that_cannot_be_counted_ends_the_count() {
+        let text = tempfile::NamedTempFile::new().unwrap();
+        text.as_file().set_len(OPEN_EDGE_BYTES_MAX as u64 + 16 * READ_BYTES as u64).unwrap();
+        let input = Input::new(text.path().to_owned());
+        let (ended, has_ended) = std::sync::mpsc::channel();
+        std::thread::spawn(move || {
+            let (reading, threads) = (Reading::default(), NonZeroUsize::new(2).unwrap());
+            let counted = count(Mode::Whitespace, None, &[input], &reading, threads, &ProgressBar::hidden());
+            ended.send(counted.map(drop)).unwrap();
+        });
+        let counted = has_ended.recv_timeout(std::time::Duration::from_secs(60)).expect("the count ends");
+        assert!(counted.unwrap_err().to_string().contains("cannot be counted"));
+    }
+
+    #[test]
+    fn a_word_ends_with_its_file() {
+        let table = count_texts(Mode::Unicode, &[b"some", b"thing", b""], 2);
+        assert_eq!((table.totals().total, table.totals().unique, table.totals().bytes), (2, 2, 9));
+    }
+
+    #[test]
+    fn a_word_longer_than_many_pieces_is_one_word() {
+        let word = vec![b'x'; 5 * READ_BYTES + 1];
+        for mode in Mode::ALL {
+            let totals = count_texts(mode, &[&word], 3).totals();
+            assert_eq!((totals.total, totals.bytes), (1, word.len() as u64), "{mode}");
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! The local network instead of a link: a relay that is found, and one that lets itself be found.
+
+use super::failure::{Failure, Kind};
+use super::link::Link;
+use super::output::printable;
+use ::relay::discovery::{self, Announcement, Certificate, FoundRelay};
+use base::ids::RoomName;
+use node::wire::fragment::Pass;
+use server::host::RunningRelay;
+use std::path::{Path, PathBuf};
+
+/// How to find a relay, and get in, without a whole link. `wordraft relay` has options of its own by these names.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Search {
+    /// Find the relay in the local network, if no link is given
+    #[arg(long, global = true)]
+    mdns: bool,
+    /// With --mdns: choose the relay with this room
+    #[arg(long, global = true, value_name = "ROOM")]
+    room: Option<RoomName>,
+    /// File with the room's secret, if the link does not contain it
+    #[arg(long, global = true, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+}
+
+impl Search {
+    /// The link that was given, or one to the relay that was found, with the secret.
+    pub async fn link(&self, given: &Link) -> Result<Link, Failure> {
+        let secret = self.secret_file.as_deref().map(read_secret).transpose()?;
+        let searches = self.mdns && given.is_default();
+        if self.room.is_some() && !searches {
+            return Err(Failure::usage("--room requires --mdns")
+                .hint("otherwise the link names the room: --relay http://HOST:PORT/r/ROOM"));
+        }
+        if !searches {
+            return Ok(given.clone().or_pass(secret));
+        }
+        let found = discovery::find().await.map_err(|error| {
+            Failure::failed(error.to_string())
+                .hint("stop the program that uses UDP port 5353, or use --relay LINK")
+        })?;
+        let relay = choose(&found, self.room.as_ref())?;
+        let link = link_to(relay);
+        if relay.needs_secret && secret.is_none() {
+            return Err(secret_needed(relay, &link));
+        }
+        tracing::debug!(name = relay.name, relay = %link, "found in the local network");
+        Ok(link.or_pass(secret))
+    }
+}
+
+/// The only one that fits.
+fn choose<'a>(found: &'a [FoundRelay], room: Option<&RoomName>) -> Result<&'a FoundRelay, Failure> {
+    let fits = |relay: &&FoundRelay| room.is_none_or(|room| relay.room == *room);
+    let fitting: Vec<&FoundRelay> = found.iter().filter(fits).collect();
+    match (fitting.as_slice(), room) {
+        ([relay], _) => Ok(relay),
+        ([], Some(room)) if !found.is_empty() => {
+            let message = format!("no relay in the local network has the room {room}, but there is\n{}", list(found));
+            Err(Failure::new(Kind::NotFound, message).hint("choose another --room, or omit it"))
+        }
+        ([], _) => Err(Failure::new(Kind::Unavailable, "no relay was found in the local network").hint(
+            "check that one runs there with `wordraft relay --mdns --listen 0.0.0.0:3000`, and that no firewall \
+             keeps UDP port 5353 from it or from here; or name it with --relay LINK",
+        )),
+        (several, _) => {
+            let message = format!("{} relays are in the local network:\n{}", several.len(), list(several.iter().copied()));
+            Err(Failure::usage(message).hint(format!(
+                "choose one with --relay '{}', or with --room ROOM if only one has that room",
+                link_to(several[0]).with_any_secret()
+            )))
+        }
+    }
+}
+
+fn list<'a>(relays: impl IntoIterator<Item = &'a FoundRelay>) -> String {
+    let line = |relay: &FoundRelay| {
+        let secret = if relay.needs_secret { "needs the secret" } else { "no secret" };
+        format!("  {}  {}  {secret}", printable(&relay.name), link_to(relay))
+    };
+    relays.into_iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+fn secret_needed(relay: &FoundRelay, link: &Link) -> Failure {
+    let message = format!("{} requires a secret", printable(&relay.name));
+    Failure::not_allowed(message).hint(format!(
+        "whoever runs the relay has it: give the whole link with --relay '{}' or WORDRAFT_RELAY, or the secret alone with \
+         --secret-file FILE",
+        link.with_any_secret()
+    ))
+}
+
+fn link_to(relay: &FoundRelay) -> Link {
+    match &relay.certificate {
+        Some(Certificate::Url(url)) => Link::to_url(url, relay.room.clone()),
+        Some(Certificate::Authority(authority)) => {
+            Link::to_address(relay.address, relay.room.clone(), Some(*authority))
+        }
+        None => Link::to_address(relay.address, relay.room.clone(), None),
+    }
+}
+
+fn read_secret(file: &Path) -> Result<Pass, Failure> {
+    let name = file.display().to_string();
+    let text = std::fs::read_to_string(file).map_err(|error| Failure::input(&name, &error))?;
+    Pass::parse(text.trim())
+        .ok_or_else(|| Failure::usage(format!("{name} is empty, but must contain the room's secret")))
+}
+
+/// A relay that cannot be announced still does its work for those who have its link.
+pub fn announce(running: &RunningRelay) -> Option<Announcement> {
+    let link: Link = running.link.parse().ok()?;
+    let url = || link.origin().parse().ok().map(Certificate::Url);
+    let certificate = link.authority().map(Certificate::Authority).or_else(url).filter(|_| running.has_tls);
+    match discovery::announce(running.addr, link.room(), link.token().is_some(), certificate.as_ref()) {
+        Ok(announcement) => {
+            tracing::info!(name = announcement.name, "announced in the local network");
+            Some(announcement)
+        }
+        Err(error) => {
+            tracing::error!(%error, "not announced in the local network");
+            None
+        }
+    }
+}

@@ -1,0 +1,322 @@
+//! Phrases of texts in this process. They wait in a file until all texts have been read: so it takes no more memory than a part of
+//! them, however long the texts are.
+
+use super::failure::Failure;
+use super::input::Input;
+use super::local::{self, lock};
+use super::pieces::Pieces;
+use super::reading::Reading;
+use super::texts::{self, Text, Texts};
+use indicatif::ProgressBar;
+use node::storage::ReadBuffer;
+use server::service::Hidden;
+use std::collections::BTreeMap;
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::num::NonZeroUsize;
+use std::sync::{Mutex, PoisonError};
+use tempfile::SpooledTempFile;
+use words::{
+    Blocks, FoundSequences, Mode, Overview, SeenSequences, SequenceLane, SequenceLength, SequenceSeam, Totals,
+};
+
+/// Phrases stay in memory up to this size.
+const MEMORY_BYTES: usize = 64 << 20;
+
+/// Of text for each part: its different phrases fit into a processor's cache.
+const PART_BYTES: u64 = 256 << 10;
+const PARTS_MAX: u64 = 1024;
+
+const BLOCK_BYTES: usize = 8 << 10;
+
+/// What was found in all texts.
+pub struct Phrases {
+    found: FoundSequences,
+    shelf: Shelf,
+    parts: usize,
+    lanes: usize,
+    threads: usize,
+}
+
+/// With the texts of each input.
+pub fn find(
+    mode: Mode,
+    length: SequenceLength,
+    inputs: &[Input],
+    reading: &Reading,
+    threads: NonZeroUsize,
+    progress: &ProgressBar,
+) -> Result<(Phrases, Vec<Texts<()>>), Failure> {
+    let bytes: Option<u64> = inputs.iter().map(Input::bytes).sum();
+    let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
+    let parts = parts.next_power_of_two() as usize;
+    let (lanes, shelf) = (Mutex::new(Lanes { idle: Vec::new(), made: 0, texts: 0 }), Shelf::default());
+    let new_lane = || SequenceLane::new(mode, length, parts);
+    let per_input = local::for_each(inputs, threads, |input, threads| {
+        let count = |pieces: &Pieces| {
+            let (text, mut taken) = lock(&lanes).take(threads, new_lane);
+            let counting = Counting { input, pieces, seam: Mutex::default(), shelf: &shelf, progress };
+            let counted = counting.count(&mut taken);
+            lock(&lanes).idle.extend(taken);
+            counted.map(|()| text)
+        };
+        texts::for_each(input, reading, count, |text| text)
+    })?;
+    let mut lanes = lanes.into_inner().unwrap_or_else(PoisonError::into_inner).idle;
+    lanes.sort_unstable_by_key(|(number, _)| *number);
+    lanes
+        .iter_mut()
+        .try_for_each(|(number, lane)| lane.take_blocks(0, |part, bytes| shelf.put(part, *number, bytes)))?;
+    let numbers: Vec<u32> = per_input.iter().flat_map(|texts| &texts.made).map(|text| text.made).collect();
+    let count = lanes.len();
+    let found = FoundSequences::of(lanes.into_iter().map(|(_, lane)| lane).collect(), &numbers);
+    let without_number = |Text { name, about, .. }: Text<u32>| Text { name, about, made: () };
+    let per_input = per_input.into_iter().map(|Texts { made, refused }| Texts {
+        made: made.into_iter().map(without_number).collect(),
+        refused,
+    });
+    Ok((Phrases { found, shelf, parts, lanes: count, threads: threads.get() }, per_input.collect()))
+}
+
+impl Phrases {
+    /// With the `top` most frequent ones of those that are shown, and what each text has.
+    pub fn overview(&self, top: usize, hidden: &Hidden) -> Result<(Overview, Vec<Totals>), Failure> {
+        let mut looked_at = top;
+        loop {
+            let (mut overview, documents) = self.found.overview(self.look(looked_at, u64::MAX)?, looked_at);
+            let are_all = overview.top.len() < looked_at;
+            overview.top.retain(|phrase| !hidden.hides(&phrase.word));
+            if are_all || overview.top.len() >= top {
+                overview.top.truncate(top);
+                return Ok((overview, documents));
+            }
+            looked_at *= 16;
+        }
+    }
+
+    /// All that come so often at least, the most frequent first.
+    pub fn by_count(&self, min: u64) -> Result<impl Iterator<Item = (Vec<u8>, u64)>, Failure> {
+        Ok(self.found.by_count(self.look(0, min)?))
+    }
+
+    fn look(&self, top: usize, all_from: u64) -> Result<SeenSequences, Failure> {
+        let parts = Mutex::new(0..self.parts);
+        let look = || {
+            let mut seen = SeenSequences::new(top, all_from);
+            let mut next = || {
+                let part = lock(&parts).next()?;
+                Some(self.shelf.blocks(part, self.lanes))
+            };
+            self.found.look_at(&mut next, &mut seen);
+            seen
+        };
+        let seen = std::thread::scope(|scope| {
+            let others: Vec<_> = (1..self.threads.min(self.parts)).map(|_| scope.spawn(look)).collect();
+            let mut seen = look();
+            for other in others {
+                seen.absorb(other.join().expect("counting does not panic"));
+            }
+            seen
+        });
+        match lock(&self.shelf.0).unreadable.take() {
+            Some(error) => Err(unable(error)),
+            None => Ok(seen),
+        }
+    }
+}
+
+/// Lanes that nobody is in, with their numbers.
+struct Lanes {
+    idle: Vec<(usize, SequenceLane)>,
+    made: usize,
+    texts: u32,
+}
+
+impl Lanes {
+    /// So many lanes for the next text.
+    fn take(&mut self, count: usize, new: impl Fn() -> SequenceLane) -> (u32, Vec<(usize, SequenceLane)>) {
+        let text = self.texts;
+        self.texts += 1;
+        let mut taken = self.idle.split_off(self.idle.len().saturating_sub(count));
+        while taken.len() < count {
+            taken.push((self.made, new()));
+            self.made += 1;
+        }
+        taken.iter_mut().for_each(|(_, lane)| lane.begin(text));
+        (text, taken)
+    }
+}
+
+/// A text that is being counted.
+struct Counting<'a> {
+    input: &'a Input,
+    pieces: &'a Pieces,
+    seam: Mutex<SequenceSeam>,
+    shelf: &'a Shelf,
+    progress: &'a ProgressBar,
+}
+
+impl Counting<'_> {
+    /// Each lane by a thread.
+    fn count(self, lanes: &mut [(usize, SequenceLane)]) -> Result<(), Failure> {
+        let [first, others @ ..] = lanes else { return Ok(()) };
+        std::thread::scope(|scope| {
+            let others: Vec<_> = others.iter_mut().map(|lane| scope.spawn(|| self.count_in(lane))).collect();
+            let own = self.count_in(first);
+            others
+                .into_iter()
+                .map(|thread| thread.join().expect("counting does not panic"))
+                .fold(own, Result::and)
+        })?;
+        if !self.pieces.were_utf_8() {
+            // It is read again as something else.
+            return Ok(());
+        }
+        let seam = self.seam.into_inner().unwrap_or_else(PoisonError::into_inner);
+        seam.close(&mut first.1).map_err(|error| uncountable(self.input, &error))
+    }
+
+    /// Ends when there are no more pieces. When one cannot be counted, the other threads need not go on.
+    fn count_in(&self, (number, lane): &mut (usize, SequenceLane)) -> Result<(), Failure> {
+        let mut buffer = ReadBuffer::new();
+        loop {
+            let counted = self.count_next(*number, lane, &mut buffer);
+            if !matches!(counted, Ok(true)) {
+                self.pieces.end();
+                return counted.map(drop);
+            }
+        }
+    }
+
+    /// Whether there was another piece.
+    fn count_next(
+        &self,
+        number: usize,
+        lane: &mut SequenceLane,
+        buffer: &mut ReadBuffer,
+    ) -> Result<bool, Failure> {
+        let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
+        let Some((index, bytes)) = next else { return Ok(false) };
+        self.progress.inc(bytes.len() as u64);
+        let edges = lane.count(bytes);
+        (edges.and_then(|edges| lock(&self.seam).add(index, edges, lane)))
+            .map_err(|error| uncountable(self.input, &error))?;
+        lane.take_blocks(BLOCK_BYTES, |part, bytes| self.shelf.put(part, number, bytes))?;
+        Ok(true)
+    }
+}
+
+fn uncountable(input: &Input, error: &dyn std::fmt::Display) -> Failure {
+    Failure::failed(format!("{} cannot be counted: {error}", input.name()))
+}
+
+/// Blocks of all parts, in the order in which they came.
+struct Shelf(Mutex<Kept>);
+
+struct Kept {
+    file: SpooledTempFile,
+    end: u64,
+    /// Where each begins, and how long it is; by part and lane.
+    places: BTreeMap<(usize, usize), Vec<(u64, usize)>>,
+    /// Why a block could not be read again.
+    unreadable: Option<io::Error>,
+}
+
+impl Default for Shelf {
+    fn default() -> Shelf {
+        let file = SpooledTempFile::new(MEMORY_BYTES);
+        Shelf(Mutex::new(Kept { file, end: 0, places: BTreeMap::new(), unreadable: None }))
+    }
+}
+
+impl Shelf {
+    fn put(&self, part: usize, lane: usize, bytes: &[u8]) -> Result<(), Failure> {
+        let mut kept = lock(&self.0);
+        let Kept { file, end, places, .. } = &mut *kept;
+        file.write_all(bytes).map_err(unable)?;
+        places.entry((part, lane)).or_default().push((*end, bytes.len()));
+        *end += bytes.len() as u64;
+        Ok(())
+    }
+
+    /// Of a part, for each lane.
+    fn blocks(&self, part: usize, lanes: usize) -> Vec<Blocks<'_>> {
+        let kept = lock(&self.0);
+        let of_lane = |lane| -> Blocks<'_> {
+            let mut places = kept.places.get(&(part, lane)).cloned().unwrap_or_default().into_iter();
+            Box::new(move |block| places.next().is_some_and(|place| self.read(place, block)))
+        };
+        (0..lanes).map(of_lane).collect()
+    }
+
+    fn read(&self, (start, bytes): (u64, usize), block: &mut Vec<u8>) -> bool {
+        block.resize(bytes, 0);
+        let Kept { file, unreadable, .. } = &mut *lock(&self.0);
+        let read = file.seek(SeekFrom::Start(start)).and_then(|_| file.read_exact(block));
+        read.map_err(|error| *unreadable = Some(error)).is_ok()
+    }
+}
+
+fn unable(error: io::Error) -> Failure {
+    Failure::failed(format!("a temporary file failed: {error}"))
+        .hint("phrases need up to four times the size of the texts. Set TMPDIR to use another folder")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use words::{ByCount, Sequences, Table};
+
+    #[test]
+    fn many_threads_and_texts_come_to_what_one_counts() {
+        let text: String =
+            (0..700_000u32).map(|n| format!("w{:x} and\n", n.wrapping_mul(n) % 50_021)).collect();
+        assert!(text.len() > 4 << 20, "all threads count it");
+        let texts =
+            [text.as_bytes(), b"one two", b"three", b"", b"w0 and w1 and", &text.as_bytes()[..300_000]];
+        let directory = tempfile::tempdir().unwrap();
+        let input = |(number, text): (usize, &&[u8])| {
+            let path = directory.path().join(number.to_string());
+            std::fs::write(&path, text).unwrap();
+            Input::new(path)
+        };
+        let inputs: Vec<Input> = texts.iter().enumerate().map(input).collect();
+        let length = SequenceLength::new(3).unwrap();
+        let tables = texts.map(|text| {
+            let mut sequences = Sequences::new(Mode::Words, length, usize::MAX);
+            sequences.count(text).unwrap();
+            sequences.close().unwrap()
+        });
+        let expected = Table::merge(Mode::Words, &tables);
+        let by_count = ByCount::of(&mut expected.entries());
+        for threads in [1, 3] {
+            let (reading, bar) = (Reading::default(), ProgressBar::hidden());
+            let threads = NonZeroUsize::new(threads).unwrap();
+            let (phrases, _) = find(Mode::Words, length, &inputs, &reading, threads, &bar).unwrap();
+            let (overview, documents) = phrases.overview(5, &Hidden::default()).unwrap();
+            assert_eq!(overview, Overview::of(&expected, 5));
+            assert_eq!(documents, tables.each_ref().map(Table::totals));
+            let mut hidden = Hidden::default();
+            hidden.add(Mode::Words, b"and");
+            let (shown, _) = phrases.overview(5, &hidden).unwrap();
+            let others = by_count.iter().filter(|(phrase, _)| !hidden.hides(phrase)).take(5);
+            assert!(shown.top.iter().map(|phrase| (&phrase.word[..], phrase.count)).eq(others));
+            let frequent = by_count.iter().take_while(|(_, count)| *count >= 2);
+            assert!(
+                phrases.by_count(2).unwrap().eq(frequent.map(|(phrase, count)| (phrase.to_vec(), count)))
+            );
+        }
+    }
+
+    #[test]
+    fn a_text_that_turns_out_to_be_no_utf_8_counts_once() {
+        let text = ["one two three ".repeat(400_000).as_bytes(), b"caf\xe9 \xe0 la carte"].concat();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), &text).unwrap();
+        let inputs = [Input::new(file.path().to_owned())];
+        let (length, threads) = (SequenceLength::new(2).unwrap(), NonZeroUsize::new(2).unwrap());
+        let (reading, bar) = (Reading::default(), ProgressBar::hidden());
+        let (phrases, _) = find(Mode::Words, length, &inputs, &reading, threads, &bar).unwrap();
+        let (overview, _) = phrases.overview(1, &Hidden::default()).unwrap();
+        assert_eq!((overview.totals.total, overview.top[0].count), (1_200_003, 400_000));
+    }
+}

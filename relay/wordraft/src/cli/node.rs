@@ -1,0 +1,192 @@
+//! `wordraft node`.
+
+use super::failure::{Failure, Kind};
+use super::output::Output;
+use super::relay::{LevelMax, MachineName, Memcached, unusable};
+use super::{Global, folder, other_cluster, signals, size};
+use node::wire::fragment::Pass;
+use node::wire::invitation::Permission;
+use node::wire::session::Refusal;
+use server::driver::{
+    DataError, NodeEnd, NodeOptions, RecordingError, RecordingOptions, RelayAddress, StartError,
+};
+use server::http::origin::PublicUrl;
+use server::standalone::{self, StandaloneError, StandaloneNode};
+use std::net::SocketAddr;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+/// Run a node that joins a room's cluster
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// Data folder [default: one for this cluster, in the user's data directory]
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
+    /// Name of this node [default: the machine's name]
+    #[arg(long)]
+    name: Option<String>,
+    /// Also answer the HTTP API on this address
+    #[arg(long, value_name = "ADDRESS")]
+    http: Option<SocketAddr>,
+    /// The node's public URL, behind a proxy. The room needs a secret
+    #[arg(long, value_name = "URL", requires = "http")]
+    public_url: Option<PublicUrl>,
+    /// Number of threads for counting [default: one per core]
+    #[arg(long, value_name = "N")]
+    threads: Option<NonZeroUsize>,
+    /// Vote as soon as the node has caught up [default: after two minutes, or two hours if three members vote]
+    #[arg(long)]
+    voter: bool,
+    /// Limit for texts and results [default: the free disk space]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse)]
+    store_max: Option<u64>,
+    #[command(flatten)]
+    memcached: Memcached,
+    #[command(flatten)]
+    machine: MachineName,
+    #[command(flatten)]
+    level: LevelMax,
+    /// Record all of the node's inputs, including texts, in a new file for `wordraft replay`
+    #[arg(long, value_name = "FILE")]
+    record: Option<PathBuf>,
+    /// Stop recording at this size
+    #[arg(long, value_name = "SIZE", requires = "record", value_parser = size::parse,
+          default_value = "1GiB")]
+    record_limit: u64,
+}
+
+pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
+    relay::allow_open_files();
+    let Arguments {
+        data,
+        name,
+        http,
+        public_url,
+        threads,
+        voter,
+        store_max,
+        memcached,
+        machine,
+        level,
+        record,
+        record_limit,
+    } = arguments;
+    if matches!(global.relay.pass(), Some(Pass::Invitation(invitation)) if invitation.permission() == Permission::View)
+    {
+        // The relay would say so too, when there is a folder with a new node already.
+        return Err(Failure::not_allowed(Refusal::OnlyWatches.to_string()));
+    }
+    let relay = RelayAddress {
+        origin: global.relay.origin().to_owned(),
+        room: global.relay.room().clone(),
+        token: global.relay.token(),
+        authority: global.relay.authority(),
+    };
+    let threads = threads.map(NonZeroUsize::get);
+    let record = record.map(|path| RecordingOptions { path, bytes_max: record_limit });
+    let config = super::relay::config(store_max, &level);
+    let mut options = NodeOptions {
+        relay,
+        data,
+        name,
+        http: None,
+        domain: Some(machine.domain()),
+        threads,
+        record,
+        voter,
+        config,
+    };
+    let memcached = memcached.address();
+    let is_told = options.data.is_some();
+    options.data.iter().for_each(|folder| folder::check(folder));
+    loop {
+        if !is_told {
+            options.data = folder::of_cluster(global, &options.relay).await?;
+        }
+        let is_new = folder::is_new(&options.relay, options.data.as_deref());
+        let running = match standalone::start(options.clone(), http, public_url.clone(), memcached).await {
+            // Another node has found the same folder.
+            Err(StandaloneError::Node(StartError::Data(DataError::InUse { .. }))) if !is_told => continue,
+            started => started.map_err(not_started)?,
+        };
+        announce(global, &running, output)?;
+        if is_new {
+            tokio::spawn(folder::tell_if_alone(running.node.clone()));
+        }
+        let end = tokio::select! {
+            end = running.node.ended() => end,
+            signal = signals::received() => return signals::stop(signal, running.shutdown()).await,
+        };
+        let NodeEnd::Refused(Refusal::OtherCluster { .. }) = end else {
+            return Err(ended(&end, running.node.folder()));
+        };
+        let folder = running.node.folder().to_owned();
+        running.shutdown().await;
+        if !other_cluster::start_over(&folder) {
+            return Err(ended(&end, &folder).hint(other_cluster::ways_out(global, &folder).await));
+        }
+        tracing::warn!(
+            "the room has another cluster. This node's own cluster is empty, so the node joins as a new member"
+        );
+        options.record = None;
+    }
+}
+
+fn announce(global: &Global, running: &StandaloneNode, output: &mut Output) -> Result<(), Failure> {
+    let (node, name, http) = (running.node.id(), running.node.profile().name, running.http);
+    let version = env!("CARGO_PKG_VERSION");
+    let folder = running.node.folder().display();
+    tracing::info!(%node, name, relay = %global.relay, room = %global.relay.room(), version, %folder, "the node runs");
+    if let Some(http) = http {
+        tracing::info!(%http, "answers HTTP");
+    }
+    if let Some(memcached) = running.memcached {
+        tracing::info!(%memcached, "answers clients of memcached");
+    }
+    if output.is_json() {
+        let memcached = running.memcached;
+        output
+            .json(&serde_json::json!({"node": node, "name": name, "http": http, "memcached": memcached}))?;
+        output.flush()?;
+    }
+    Ok(())
+}
+
+fn not_started(error: StandaloneError) -> Failure {
+    match error {
+        StandaloneError::Node(StartError::Data(error)) => unusable(&error),
+        StandaloneError::Node(StartError::NameTooLong | StartError::NameUnprintable)
+        | StandaloneError::SecretNeeded { .. }
+        | StandaloneError::Invited { .. } => Failure::usage(error.to_string()),
+        StandaloneError::Node(StartError::Recording(error @ RecordingError::Exists { .. })) => {
+            Failure::conflict(error.to_string())
+        }
+        StandaloneError::AddressInUse { .. } => Failure::conflict(error.to_string()),
+        _ => Failure::failed(error.to_string()),
+    }
+}
+
+fn ended(end: &NodeEnd, folder: &Path) -> Failure {
+    if let NodeEnd::Refused(Refusal::InUse { name }) = end {
+        let message =
+            format!("{} is a copy of the data folder of {name:?}, which is running", folder.display());
+        return Failure::conflict(message).hint(
+            "to add a node, start it with an empty folder; to move this one, stop it where it runs first",
+        );
+    }
+    let kind = match end {
+        NodeEnd::Refused(
+            Refusal::SecretNeeded
+            | Refusal::WrongSecret
+            | Refusal::BadProof
+            | Refusal::OnlyWatches
+            | Refusal::Expired { .. }
+            | Refusal::Blocked,
+        ) => Kind::NotAllowed,
+        NodeEnd::Refused(
+            Refusal::OtherCluster { .. } | Refusal::NotLost { .. } | Refusal::AlreadyConnected,
+        ) => Kind::NotFound,
+        _ => Kind::Failed,
+    };
+    Failure::new(kind, end.to_string())
+}

@@ -1,0 +1,54 @@
+//! A node whose data belongs to another cluster than its room does: what each of the two has, and the ways out.
+
+use super::Global;
+use super::backup::amounts;
+use super::client::Client;
+use super::size::thousands;
+use server::api::{DocumentList, KeyList};
+use server::backup::{Manifest, manifest};
+use server::driver::idle::IdleNode;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Duration;
+
+/// The relay has just refused the node, so it answers soon or not at all.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Whether the node can join the room's cluster without any loss. It can if it has received nothing of its own cluster, or if that has
+/// stored nothing, which only its one voter can know. It then comes back under a new id; its log stays in the folder under another name.
+pub fn start_over(folder: &Path) -> bool {
+    let Ok(idle) = IdleNode::open_member(folder) else { return false };
+    let is_alone = idle.known.membership.all_voters() == BTreeSet::from([idle.node]);
+    let loses_nothing = idle.is_empty() || is_alone && idle.known.machine.state().is_unused();
+    loses_nothing && idle.step_back().is_ok()
+}
+
+/// What a person can do who has data on both sides.
+pub async fn ways_out(global: &Global, folder: &Path) -> String {
+    let own = IdleNode::open(folder).map(|IdleNode { cluster, known, .. }| {
+        let Manifest { keys, texts, results, .. } = manifest(Some(cluster), known.last.index, &known.machine);
+        amounts(keys, texts, results)
+    });
+    let own = own.unwrap_or_else(|_| "data that cannot be read now".to_owned());
+    let room = tokio::time::timeout(ANSWER_TIMEOUT, amounts_in_room(global)).await.ok().flatten();
+    let room = room.unwrap_or_else(|| "data that its relay does not show here".to_owned());
+    let (data, origin) = (folder.display(), global.relay.origin());
+    format!(
+        "this node has {own}, as far as it knows; the room's cluster has {room}. Nothing was changed, and both can stay:\n\
+         - to join the room's cluster as a new member, start the node with another folder: --data NEW\n\
+         - to continue with this node's data, start all members of its cluster in another room: --relay {origin}/r/OTHER\n\
+         - if most of them are lost for good, run `wordraft recover --data {data}` before that"
+    )
+}
+
+/// `None`: this relay does not answer for the room.
+async fn amounts_in_room(global: &Global) -> Option<String> {
+    let client = Client::new(global.relay.clone()).ok()?;
+    let texts = client.get::<DocumentList>("documents").await.ok()?.documents.len();
+    let KeyList { keys, cursor, .. } = client.get("kv").await.ok()?;
+    let more = if cursor.is_some() { " or more" } else { "" };
+    let some = |number: usize, more, what| {
+        format!("{}{more} {what}{}", thousands(number as u64), if number == 1 { "" } else { "s" })
+    };
+    Some(format!("{} and {}", some(keys.len(), more, "key"), some(texts, "", "text")))
+}

@@ -1,0 +1,296 @@
+//! Long texts travel in parts: proxies on the way let no long request through, or none that takes minutes, and a relay that is
+//! started again goes on with what it has.
+
+use super::failure::{Failure, Kind};
+use super::retry::retry_while_unavailable;
+use super::upload::{Line, Pieces};
+use bytes::{Buf as _, Bytes};
+use data_encoding::HEXLOWER;
+use futures_util::StreamExt as _;
+use reqwest::Method;
+use reqwest::header::CONTENT_RANGE;
+use serde::Deserialize;
+use server::api::AddedFile;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+
+/// Each is held in memory until it has arrived. Cloudflare takes 100 MB, and others less.
+pub const PART_BYTES: usize = 4 << 20;
+
+/// A slow pipe's part leaves after this time: the cluster gives up a text of which nothing comes for two minutes.
+const PART_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// A relay that forgets what it has acknowledged, again and again, is none to go on with.
+const BEGINNINGS_MAX: usize = 3;
+
+/// The code of the API's error for an upload that is not there.
+const UNKNOWN: &str = "not_found";
+
+struct Part {
+    first: u64,
+    pieces: Vec<Bytes>,
+    bytes: u64,
+    is_last: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Answer {
+    Added(Box<AddedFile>),
+    Received(Received),
+}
+
+#[derive(Deserialize)]
+struct Received {
+    received: u64,
+}
+
+/// `open` gives the text from its beginning, more than once where it can. One that fits into one part is sent as a whole.
+pub async fn send<P: Pieces>(
+    line: &Line<'_>,
+    part_bytes: usize,
+    mut open: impl FnMut() -> Result<P, Failure>,
+) -> Result<AddedFile, Failure> {
+    let mut beginnings = 1;
+    let path = format!("uploads/{}", line.key);
+    let mut pieces = open()?;
+    let mut part = next(&mut pieces, 0, part_bytes).await?;
+    if part.is_last {
+        let send = async || line.send_whole(pieces_of(&part, 0)).await;
+        return retry_while_unavailable(line.timeouts.retry, false, line.bar, send).await;
+    }
+    loop {
+        let first = match send_part(line, &path, &part).await {
+            Ok(Some(added)) => return Ok(added),
+            Ok(None) => part.first + part.bytes,
+            Err(failure) if !is_unknown(&failure, &part) => return Err(failure),
+            // A relay of an earlier release knows nothing of parts.
+            Err(_) if part.first == 0 => {
+                return line.send_whole(pieces_of(&part, 0).chain(pieces)).await;
+            }
+            Err(failure) if beginnings == BEGINNINGS_MAX => return Err(failure),
+            // It has lost its folder, or was away for too long.
+            Err(_) => {
+                beginnings += 1;
+                pieces = open()?;
+                0
+            }
+        };
+        part = next(&mut pieces, first, part_bytes).await?;
+    }
+}
+
+/// Whether the relay knows nothing of an upload, or even of uploads.
+fn is_unknown(failure: &Failure, part: &Part) -> bool {
+    failure.api_code() == Some(UNKNOWN) || (part.first == 0 && failure.kind() == Kind::NotFound)
+}
+
+/// Returns what the text became, if this was its last part.
+async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<AddedFile>, Failure> {
+    let end = part.first + part.bytes;
+    let total = if part.is_last { end.to_string() } else { "*".to_owned() };
+    let mut is_sent = false;
+    let send = async || {
+        let mut from = part.first;
+        // What has arrived of it does not travel again.
+        if std::mem::replace(&mut is_sent, true) {
+            from = match line.client.get::<Received>(path).await {
+                Ok(Received { received }) if received >= part.first => received.min(end),
+                Err(failure) if part.first > 0 || !is_unknown(&failure, part) => return Err(failure),
+                Err(_) => part.first,
+                Ok(_) => return Err(Failure::conflict("the relay has lost a part of it").code(UNKNOWN)),
+            };
+        }
+        let range = match from == end {
+            true if !part.is_last => return Ok(None),
+            true => format!("bytes */{total}"),
+            false => format!("bytes {from}-{}/{total}", end - 1),
+        };
+        let request = line.client.upload_request(Method::PUT, path).header(CONTENT_RANGE, &range);
+        match line.send(request, pieces_of(part, from - part.first)).await? {
+            Answer::Added(added) => Ok(Some(*added)),
+            Answer::Received(Received { received }) if received == end => Ok(None),
+            Answer::Received(Received { received }) => {
+                Err(Failure::failed(format!("the relay has {received} bytes of a text instead of {end}")))
+            }
+        }
+    };
+    retry_while_unavailable(line.timeouts.retry, part.first > 0, line.bar, send).await
+}
+
+/// Without so many bytes at the front.
+fn pieces_of(part: &Part, mut arrived: u64) -> impl Pieces + use<> {
+    let mut pieces = part.pieces.clone();
+    for piece in &mut pieces {
+        let of_piece = arrived.min(piece.len() as u64);
+        piece.advance(of_piece as usize);
+        arrived -= of_piece;
+    }
+    futures_util::stream::iter(pieces.into_iter().map(Ok))
+}
+
+async fn next(pieces: &mut impl Pieces, first: u64, bytes_max: usize) -> Result<Part, Failure> {
+    let mut part = Part { first, pieces: Vec::new(), bytes: 0, is_last: false };
+    let mut until = None;
+    while part.bytes < bytes_max as u64 {
+        let piece = match until {
+            None => pieces.next().await,
+            Some(until) => match timeout_at(until, pieces.next()).await {
+                Ok(piece) => piece,
+                Err(_elapsed) => break,
+            },
+        };
+        until.get_or_insert_with(|| Instant::now() + PART_TIME_MAX);
+        match piece.transpose() {
+            Ok(Some(piece)) => {
+                part.bytes += piece.len() as u64;
+                part.pieces.push(piece);
+            }
+            Ok(None) => {
+                part.is_last = true;
+                break;
+            }
+            // Whoever reads the text has noted why.
+            Err(error) => return Err(Failure::failed(format!("the text cannot be read: {error}"))),
+        }
+    }
+    Ok(part)
+}
+
+/// By chance, so that nobody else has it.
+pub fn name() -> String {
+    let mut name = [0; 16];
+    getrandom::fill(&mut name).expect("the operating system gives randomness");
+    HEXLOWER.encode(&name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::client::Client;
+    use super::*;
+    use axum::body::Body;
+    use axum::http::{HeaderMap, StatusCode};
+    use axum::response::{IntoResponse as _, Response};
+    use axum::routing::{MethodRouter, post, put};
+    use axum::{Json, Router};
+    use base::ids::RoomName;
+    use indicatif::ProgressBar;
+    use node::NodeConfig;
+    use serde_json::{Value, json};
+    use server::host::{self, RelayOptions};
+    use std::sync::{Arc, Mutex};
+
+    const TEXT: &str = "one two two, and some more words";
+
+    async fn send_text(origin: String, part_bytes: usize) -> AddedFile {
+        let client = Client::new(origin.parse().unwrap()).unwrap();
+        let open = || {
+            let pieces = TEXT.as_bytes().chunks(8).map(|piece| Ok(Bytes::from_static(piece)));
+            Ok(futures_util::stream::iter(pieces))
+        };
+        send(&Line::to(&client, "text", &ProgressBar::hidden()), part_bytes, open).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_text_in_parts_arrives_whole() {
+        let data = tempfile::tempdir().unwrap();
+        let relay = host::start(RelayOptions {
+            listen: "127.0.0.1:0".parse().unwrap(),
+            nodes: 1,
+            data: Some(data.path().to_owned()),
+            room: RoomName::default(),
+            secret_file: None,
+            new_secret: false,
+            public_url: None,
+            tls: None,
+            memcached: None,
+            chaos: false,
+            domain: None,
+            threads: Some(1),
+            config: NodeConfig::default(),
+        });
+        let relay = relay.await.unwrap();
+        // The last part has some bytes, or none; or there is only one.
+        for part_bytes in [24, 8, 1000] {
+            let added = send_text(format!("http://{}", relay.addr), part_bytes).await;
+            assert_eq!(added.first.document.bytes, TEXT.len() as u64, "parts of {part_bytes}");
+        }
+        relay.shutdown().await;
+    }
+
+    /// What a relay has of an upload, as `PUT uploads/NAME` takes it.
+    #[derive(Default)]
+    struct Forgetful {
+        text: Vec<u8>,
+        beginnings: usize,
+    }
+
+    impl Forgetful {
+        /// It loses all once, when the second part comes.
+        fn take(&mut self, range: &str, part: &[u8]) -> Response {
+            let (first, total) = range.strip_prefix("bytes ").unwrap().split_once('/').unwrap();
+            let first = first.split('-').next().unwrap();
+            match first.parse::<usize>() {
+                Ok(0) => *self = Forgetful { text: Vec::new(), beginnings: self.beginnings + 1 },
+                Ok(_) if self.beginnings == 1 => {
+                    let error = json!({"error": {"code": "not_found", "message": "nothing is here"}});
+                    return (StatusCode::NOT_FOUND, Json(error)).into_response();
+                }
+                _ => {}
+            }
+            self.text.extend_from_slice(part);
+            if total == "*" {
+                return (StatusCode::ACCEPTED, Json(json!({"received": self.text.len()}))).into_response();
+            }
+            Json(added(str::from_utf8(&self.text).unwrap())).into_response()
+        }
+    }
+
+    fn added(name: &str) -> Value {
+        json!({"id": "aaaaaaaaaaaaaaaa", "name": name, "bytes": 0, "chunks": 0, "added_at": 1, "expires_at": null})
+    }
+
+    #[tokio::test]
+    async fn a_text_begins_anew_where_the_relay_has_lost_it() {
+        let state = Arc::new(Mutex::new(Forgetful::default()));
+        let relay = state.clone();
+        let take = put(async move |headers: HeaderMap, part: Bytes| {
+            relay.lock().unwrap().take(headers["content-range"].to_str().unwrap(), &part)
+        });
+        let server = serve("/api/v1/rooms/lobby/uploads/{name}", take).await;
+        assert_eq!(send_text(server, 8).await.first.document.name, TEXT);
+        assert_eq!(state.lock().unwrap().beginnings, 2);
+    }
+
+    #[tokio::test]
+    async fn a_short_text_whose_answer_is_lost_is_sent_again_under_its_key() {
+        let keys = Arc::new(Mutex::new(Vec::new()));
+        let seen = keys.clone();
+        let add = post(async move |headers: HeaderMap, text: String| {
+            let mut seen = seen.lock().unwrap();
+            seen.push(headers["idempotency-key"].clone());
+            let is_first = seen.len() == 1;
+            let pieces = [Ok(added(&text).to_string()), Err(std::io::Error::other("the relay is killed"))];
+            Body::from_stream(futures_util::stream::iter(pieces).skip(usize::from(is_first)).take(1))
+        });
+        let server = serve("/api/v1/rooms/lobby/documents", add).await;
+        assert_eq!(send_text(server, 1000).await.first.document.name, TEXT);
+        let keys = keys.lock().unwrap();
+        assert!(keys.len() == 2 && keys[0] == keys[1], "{keys:?}");
+    }
+
+    async fn serve(path: &str, route: MethodRouter) -> String {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let origin = format!("http://{}", listener.local_addr().unwrap());
+        let routes = Router::new().route(path, route);
+        tokio::spawn(async move { axum::serve(listener, routes).await });
+        origin
+    }
+
+    #[tokio::test]
+    async fn a_relay_that_knows_no_parts_gets_the_text_as_a_whole() {
+        let add = post(async |text: String| Json(added(&text)));
+        let server = serve("/api/v1/rooms/lobby/documents", add).await;
+        assert_eq!(send_text(server, 10).await.first.document.name, TEXT);
+    }
+}

@@ -1,0 +1,262 @@
+//! A text in pieces, of which each thread takes the next one when it has counted the one before.
+
+use super::failure::Failure;
+use super::input::Input;
+use node::storage::{READ_BYTES, ReadBuffer};
+#[cfg(unix)]
+use server::intake::{HEAD_BYTES, WINDOW_BYTES, is_plain};
+#[cfg(unix)]
+use std::fs::File;
+use std::io::{self, Read};
+#[cfg(unix)]
+use std::os::unix::fs::FileExt;
+#[cfg(unix)]
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+pub enum Pieces {
+    /// A file as long as it was when it was opened. All threads read from it at the same time: taking turns cost a third
+    /// of what a second thread brings.
+    #[cfg(unix)]
+    File {
+        file: File,
+        bytes: u64,
+        next: AtomicU64,
+        utf_8: Utf8,
+    },
+    Stream(Mutex<Stream>),
+}
+
+pub struct Stream {
+    /// None: there is nothing more to be read, or no need for it.
+    source: Option<Box<dyn Read + Send>>,
+    next: u64,
+}
+
+/// Whether a text is to be UTF-8, and whether it is. As for every reader, its first foreign letters and what follows them
+/// decide; what is invalid later is damage.
+#[cfg(unix)]
+pub struct Utf8 {
+    is_wanted: bool,
+    is_broken: AtomicBool,
+    /// The first piece with foreign letters, as far as is known.
+    first: AtomicU64,
+}
+
+#[cfg(unix)]
+const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
+
+impl Pieces {
+    /// The bytes of a plain text, if they are UTF-8 as far as can be seen. [`Pieces::were_utf_8`] tells when all are read.
+    pub fn of_utf_8(input: &Input) -> Result<Option<Pieces>, Failure> {
+        #[cfg(unix)]
+        if let Some(bytes) = input.bytes()
+            && let Some(mut file) = input.open_file()?
+        {
+            let failure = |error| Failure::input(input.name(), &error);
+            if bytes <= READ_BYTES as u64 {
+                let mut text = Vec::with_capacity(bytes as usize + 1);
+                file.read_to_end(&mut text).map_err(failure)?;
+                let head = &text[..text.len().min(HEAD_BYTES)];
+                let is_text = is_plain(input.name(), head) && std::str::from_utf8(&text).is_ok();
+                return Ok(is_text.then(|| Pieces::stream(Box::new(io::Cursor::new(text)))));
+            }
+            let mut head = [0; HEAD_BYTES];
+            file.read_exact_at(&mut head, 0).map_err(failure)?;
+            let utf_8 = Utf8::new(true);
+            return Ok(is_plain(input.name(), &head).then_some(Pieces::File {
+                file,
+                bytes,
+                next: AtomicU64::new(0),
+                utf_8,
+            }));
+        }
+        Ok(None)
+    }
+
+    pub fn were_utf_8(&self) -> bool {
+        match self {
+            #[cfg(unix)]
+            Pieces::File { utf_8, .. } => !utf_8.is_broken.load(Ordering::Relaxed),
+            Pieces::Stream(_) => true,
+        }
+    }
+
+    pub fn of(input: &Input) -> Result<Pieces, Failure> {
+        #[cfg(unix)]
+        if let Some(file) = input.open_file()? {
+            // Files that the system makes up have no length, or a wrong one.
+            let bytes =
+                file.metadata().map_or(0, |metadata| if metadata.is_file() { metadata.len() } else { 0 });
+            if bytes > READ_BYTES as u64 {
+                return Ok(Pieces::File { file, bytes, next: AtomicU64::new(0), utf_8: Utf8::new(false) });
+            }
+            return Ok(Pieces::stream(Box::new(file)));
+        }
+        Ok(Pieces::stream(input.open()?))
+    }
+
+    pub fn stream(source: Box<dyn Read + Send>) -> Pieces {
+        Pieces::Stream(Mutex::new(Stream { source: Some(source), next: 0 }))
+    }
+
+    /// Reads the next piece, and tells which one it is.
+    pub fn next<'a>(&self, buffer: &'a mut ReadBuffer) -> io::Result<Option<(u64, &'a [u8])>> {
+        match self {
+            #[cfg(unix)]
+            Pieces::File { file, bytes, next, utf_8 } => {
+                let index = next.fetch_add(1, Ordering::Relaxed);
+                let start = index.saturating_mul(READ_BYTES as u64);
+                let piece = &mut buffer[..bytes.saturating_sub(start).min(READ_BYTES as u64) as usize];
+                file.read_exact_at(piece, start).map_err(|error| match error.kind() {
+                    io::ErrorKind::UnexpectedEof => io::Error::other("it was shortened while it was read"),
+                    _ => error,
+                })?;
+                if !utf_8.allows(file, index, piece)? {
+                    self.end();
+                    return Ok(None);
+                }
+                Ok((!piece.is_empty()).then_some((index, piece)))
+            }
+            Pieces::Stream(stream) => {
+                stream.lock().unwrap_or_else(PoisonError::into_inner).next(&mut buffer[..])
+            }
+        }
+    }
+
+    /// Nobody gets another piece.
+    pub fn end(&self) {
+        match self {
+            #[cfg(unix)]
+            Pieces::File { bytes, next, .. } => next.store(*bytes, Ordering::Relaxed),
+            Pieces::Stream(stream) => stream.lock().unwrap_or_else(PoisonError::into_inner).source = None,
+        }
+    }
+}
+
+#[cfg(unix)]
+impl Utf8 {
+    fn new(is_wanted: bool) -> Utf8 {
+        Utf8 { is_wanted, is_broken: AtomicBool::new(false), first: AtomicU64::new(u64::MAX) }
+    }
+
+    fn allows(&self, file: &File, index: u64, piece: &[u8]) -> io::Result<bool> {
+        let is_decided = || index.saturating_sub(self.first.load(Ordering::Relaxed)) > DECIDING_PIECES;
+        if !self.is_wanted || is_decided() || piece.is_ascii() {
+            return Ok(true);
+        }
+        self.first.fetch_min(index, Ordering::Relaxed);
+        let is_utf_8 = is_utf_8(file, index * READ_BYTES as u64, piece)?;
+        self.is_broken.fetch_or(!is_utf_8, Ordering::Relaxed);
+        Ok(is_utf_8)
+    }
+}
+
+/// Whether a piece of a file is UTF-8. Its neighbours may have a part of its first and last letter.
+#[cfg(unix)]
+fn is_utf_8(file: &File, start: u64, piece: &[u8]) -> io::Result<bool> {
+    let is_inner = |byte: &&u8| **byte & 0xC0 == 0x80;
+    let first = if start > 0 { piece.iter().take(3).take_while(is_inner).count() } else { 0 };
+    let tail = &piece[piece.len().saturating_sub(3).max(first)..];
+    let last = match str::from_utf8(tail) {
+        // Its beginning may be the end of a letter.
+        Err(_) => tail.iter().rev().take_while(is_inner).count() + 1,
+        Ok(_) => 0,
+    };
+    let last =
+        if last > 0 && last <= tail.len() && is_cut_off(&tail[tail.len() - last..]) { last } else { 0 };
+    if str::from_utf8(&piece[first..piece.len() - last]).is_err() {
+        return Ok(false);
+    }
+    Ok((first == 0 || is_letter_across(file, start)?)
+        && (last == 0 || is_letter_across(file, start + piece.len() as u64)?))
+}
+
+/// Whether these bytes begin a letter that has more.
+#[cfg(unix)]
+fn is_cut_off(bytes: &[u8]) -> bool {
+    str::from_utf8(bytes).is_err_and(|error| error.valid_up_to() == 0 && error.error_len().is_none())
+}
+
+/// Whether a letter of several bytes begins before this place in a file and ends behind it.
+#[cfg(unix)]
+fn is_letter_across(file: &File, place: u64) -> io::Result<bool> {
+    let mut around = [0; 6];
+    let (mut bytes, start) = (0, place - 3);
+    while bytes < around.len() {
+        match file.read_at(&mut around[bytes..], start + bytes as u64)? {
+            0 => break,
+            more => bytes += more,
+        }
+    }
+    let letter_from = |from: usize| around[from..bytes].utf8_chunks().next()?.valid().chars().next();
+    Ok((0..3).any(|from| letter_from(from).is_some_and(|letter| from + letter.len_utf8() > 3)))
+}
+
+impl Stream {
+    fn next<'a>(&mut self, room: &'a mut [u8]) -> io::Result<Option<(u64, &'a [u8])>> {
+        while let Some(source) = &mut self.source {
+            match source.read(room) {
+                Ok(0) => self.source = None,
+                Ok(bytes) => {
+                    self.next += 1;
+                    return Ok(Some((self.next - 1, &room[..bytes])));
+                }
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(None)
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn letters_may_lie_across_pieces_and_broken_ones_are_found_there_too() {
+        let is_utf_8 = |text: &[u8]| {
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(file.path(), text).unwrap();
+            let Some(pieces) = Pieces::of_utf_8(&Input::new(file.path().to_owned())).unwrap() else {
+                return false;
+            };
+            let (mut buffer, mut bytes) = (ReadBuffer::new(), 0);
+            while let Some((_, piece)) = pieces.next(&mut buffer).unwrap() {
+                bytes += piece.len();
+            }
+            assert!(bytes == text.len() || !pieces.were_utf_8());
+            pieces.were_utf_8()
+        };
+        for letter in ["é", "字", "🙂"] {
+            for before in READ_BYTES - 5..=READ_BYTES + 1 {
+                let text = ["x".repeat(before).as_bytes(), letter.as_bytes(), &[b'y'; READ_BYTES]].concat();
+                assert!(is_utf_8(&text), "{letter} after {before} bytes");
+                for broken in 0..letter.len() {
+                    let mut text = text.clone();
+                    text.remove(before + broken);
+                    assert!(!is_utf_8(&text), "{letter} after {before} bytes, without byte {broken}");
+                }
+            }
+        }
+        assert!(!is_utf_8(&[&[b'x'; READ_BYTES + 7][..], "é".as_bytes().split_last().unwrap().1].concat()));
+        let damaged_after = |bytes| ["é".repeat(bytes / 2).as_bytes(), b"\xE9 \n"].concat();
+        assert!(!is_utf_8(&damaged_after(WINDOW_BYTES - 2)));
+        assert!(is_utf_8(&damaged_after(WINDOW_BYTES + 2 * READ_BYTES)), "that is damage");
+    }
+
+    #[test]
+    fn a_file_that_becomes_shorter_is_an_error() {
+        let text = tempfile::NamedTempFile::new().unwrap();
+        text.as_file().set_len(3 * READ_BYTES as u64).unwrap();
+        let pieces = Pieces::of(&Input::new(text.path().to_owned())).unwrap();
+        let mut buffer = ReadBuffer::new();
+        buffer.fill(1);
+        assert_eq!(pieces.next(&mut buffer).unwrap(), Some((0, &[0; READ_BYTES][..])));
+        text.as_file().set_len(READ_BYTES as u64).unwrap();
+        assert!(pieces.next(&mut buffer).unwrap_err().to_string().contains("shortened"));
+        pieces.end();
+        assert_eq!(pieces.next(&mut buffer).unwrap(), None);
+    }
+}

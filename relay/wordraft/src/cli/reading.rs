@@ -1,0 +1,92 @@
+//! How files are read, and what is said about those that are not read as they should be.
+
+use super::failure::Failure;
+use super::output::{printable, printable_lines};
+use server::api::RefusedFile;
+use server::intake::{self, About, By, ENCODINGS_HINT, Encoding, Options, TextColumn};
+use std::fs::File;
+use std::path::Path;
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct Reading {
+    /// Encoding of plain texts, such as windows-1251, if it is not detected correctly
+    #[arg(long, value_name = "NAME", value_parser = encoding, conflicts_with = "taken_as")]
+    encoding: Option<&'static Encoding>,
+    /// Read only this column of tables (CSV, Excel, JSON Lines), one line per cell
+    #[arg(long, value_name = "NAME", conflicts_with = "taken_as")]
+    column: Option<String>,
+    /// Read all files as plain text, without detecting their kind
+    #[arg(long = "as", value_name = "KIND")]
+    taken_as: Option<TakenAs>,
+    /// Each row is a text of its own.
+    #[arg(skip)]
+    pub by_row: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum TakenAs {
+    Plain,
+}
+
+fn encoding(name: &str) -> Result<&'static Encoding, String> {
+    Encoding::for_label(name.as_bytes()).ok_or_else(|| format!("there is no such encoding: {ENCODINGS_HINT}"))
+}
+
+impl Reading {
+    /// `None`: bytes are taken as they come.
+    pub fn options(&self) -> Option<Options> {
+        let column = self.column.clone().map(|name| TextColumn { name, by_row: self.by_row });
+        self.taken_as.is_none().then_some(Options { encoding: self.encoding, column })
+    }
+
+    /// The same as parameters of a request.
+    pub fn parameters(&self) -> Vec<(&'static str, &str)> {
+        let encoding = self.encoding.map(|encoding| ("encoding", encoding.name()));
+        let column = self.column.as_deref().map(|column| ("column", column));
+        encoding
+            .into_iter()
+            .chain(column)
+            .chain(self.by_row.then_some(("rows", "true")))
+            .chain(self.taken_as.map(|TakenAs::Plain| ("as", "plain")))
+            .collect()
+    }
+}
+
+/// Tells of a text what its reader should know.
+pub fn remark(name: &str, about: &About) {
+    let guess = about.encoding.filter(|found| found.by == By::Guess).map(|found| found.encoding.name());
+    remark_on(name, guess, &about.notes);
+}
+
+pub fn remark_on(name: &str, guess: Option<&str>, notes: &[impl ToString]) {
+    let name = printable(name);
+    if let Some(encoding) = guess {
+        print_message!(
+            "wordraft: {name} was read as {encoding}, which is a guess\n  if words look wrong, set --encoding"
+        );
+    }
+    notes.iter().for_each(|note| print_message!("wordraft: {name}: {}", printable_lines(&note.to_string())));
+}
+
+/// What is left to say when all others are done: some files could not be read.
+pub fn check_refused(refused: &[RefusedFile]) -> Result<(), Failure> {
+    let line = |RefusedFile { name, message, .. }: &RefusedFile| format!("{name} cannot be read: {message}");
+    match refused {
+        [] => Ok(()),
+        [one] => Err(Failure::failed(line(one)).hint(&one.hint)),
+        [first, ..] => {
+            let lines: Vec<String> = refused.iter().map(line).collect();
+            let message = format!("{} files were left out:\n  {}", refused.len(), lines.join("\n  "));
+            let is_same = refused.iter().all(|other| other.hint == first.hint);
+            Err(Failure::failed(message).hint(if is_same { first.hint.as_str() } else { "" }))
+        }
+    }
+}
+
+/// The first text of a file, for lists and tables that a command goes by.
+pub fn first_text(path: &Path) -> Result<Vec<u8>, Failure> {
+    let name = path.display().to_string();
+    let file = File::open(path).map_err(|error| Failure::input(&name, &error))?;
+    intake::read_first(&name, file)
+        .map_err(|why| Failure::usage(format!("{name} cannot be read: {why}")).hint(why.hint()))
+}

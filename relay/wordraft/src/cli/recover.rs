@@ -1,0 +1,130 @@
+//! `wordraft recover`.
+
+use super::backup::amounts;
+use super::client::Client;
+use super::failure::Failure;
+use super::output::{self, Output, printable};
+use super::relay::unusable;
+use super::size::thousands;
+use super::{Global, relative_time};
+use base::ids::JobId;
+use node::state_machine::State;
+use server::api::ClusterView;
+use server::backup::{Manifest, manifest};
+use server::driver::idle::{IdleError, IdleNode};
+use server::recovery::{Missing, RecoveryError, Remains};
+use std::fmt::Write as _;
+use std::io::{self, IsTerminal as _};
+use std::path::PathBuf;
+
+/// Texts and results that are named one by one.
+const NAMED_MAX: usize = 10;
+
+/// Rebuild a cluster from one server's data, if the majority of its voters is lost for good
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// Data folder of a remaining relay or node, which must be stopped
+    #[arg(long, value_name = "DIR")]
+    data: PathBuf,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+}
+
+pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
+    let Arguments { data, yes } = arguments;
+    let remains = Remains::open(&data).map_err(refused)?;
+    check_that_it_is_lost(global, &remains.survivor).await?;
+    let missing = remains.missing().map_err(|error| unusable(&error))?;
+    print_message!("{}", findings(&remains.survivor, &missing));
+    if !yes {
+        confirm()?;
+    }
+    let program = if remains.is_of_relay() { "relay" } else { "node" };
+    let (former, last) = (remains.survivor.cluster, remains.survivor.known.last);
+    let cluster = remains.go_on(global.relay.room()).map_err(refused)?;
+    print_message!(
+        "Done. Start it as before: wordraft {program} --data {} …\nThe others join anew, with new data folders; tabs do so by themselves.",
+        data.display()
+    );
+    if output.is_json() {
+        let Missing { texts, results } = missing;
+        return output.json(&serde_json::json!({
+            "cluster": cluster, "former": former, "index": last.index,
+            "missing_texts": texts, "missing_results": results,
+        }));
+    }
+    Ok(())
+}
+
+/// Somebody who can reach the cluster, and finds it at work, is about to make a second one.
+async fn check_that_it_is_lost(global: &Global, survivor: &IdleNode) -> Result<(), Failure> {
+    let view = Client::new(global.relay.clone())?.get::<ClusterView>("cluster").await;
+    match view {
+        Ok(view) if view.cluster == Some(survivor.cluster) && view.quorum.healthy => Err(Failure::conflict(
+            format!("the cluster at {} has a majority, so there is nothing to recover", global.relay),
+        )
+        .hint("start this server as before; it will catch up")),
+        _ => Ok(()),
+    }
+}
+
+fn findings(survivor: &IdleNode, missing: &Missing) -> String {
+    let State { members, now, .. } = survivor.known.machine.state();
+    let Manifest { index, keys, texts, results, .. } =
+        manifest(Some(survivor.cluster), survivor.known.last.index, &survivor.known.machine);
+    let name = members
+        .get(&survivor.node)
+        .map_or_else(|| survivor.node.to_string(), |record| printable(&record.name));
+    let voters = survivor.known.membership.all_voters();
+    let mut text = format!(
+        "{name} was one of {} voters. It knows the cluster up to entry {}, of {}: {}.\n",
+        voters.len(),
+        thousands(index.get()),
+        relative_time::ago(*now),
+        amounts(keys, texts, results),
+    );
+    text.push_str(
+        "It is going to found a new cluster with this, as its first member. What is lost for good:\n\
+         - changes that were acknowledged after that entry, if there were any\n",
+    );
+    let Missing { texts, results } = missing;
+    if !texts.is_empty() {
+        let names = few(texts.iter().map(|name| printable(name)));
+        let _ = writeln!(text, "- parts of these texts, unless a member that has them joins anew: {names}");
+    }
+    if !results.is_empty() {
+        let jobs = few(results.iter().map(JobId::to_string));
+        let _ = writeln!(text, "- parts of the results of these jobs: {jobs}");
+    }
+    text.push_str("Should the lost voters be only away, start them instead: then nothing is lost.");
+    text
+}
+
+fn few(mut names: impl Iterator<Item = String>) -> String {
+    let mut named = names.by_ref().take(NAMED_MAX).collect::<Vec<_>>().join(", ");
+    named.push_str(if names.next().is_some() { ", …" } else { "" });
+    named
+}
+
+fn confirm() -> Result<(), Failure> {
+    let unanswered = || Failure::usage("nothing was changed").hint("use --yes to continue");
+    if !io::stdin().is_terminal() {
+        return Err(unanswered());
+    }
+    output::prompt("Type yes to go on: ");
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer).map_err(|error| Failure::input("the answer", &error))?;
+    if answer.trim() == "yes" { Ok(()) } else { Err(unanswered()) }
+}
+
+fn refused(error: RecoveryError) -> Failure {
+    match error {
+        RecoveryError::Data(error) | RecoveryError::Idle(IdleError::Data(error)) => unusable(&error),
+        RecoveryError::Idle(IdleError::Nothing { .. }) => {
+            Failure::conflict(error.to_string()).hint("set --data to the data folder of the relay or node")
+        }
+        RecoveryError::NotLost { .. } => Failure::conflict(error.to_string()).hint("start it as before"),
+        _ => Failure::failed(error.to_string()),
+    }
+}

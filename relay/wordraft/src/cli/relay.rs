@@ -1,0 +1,233 @@
+//! `wordraft relay`.
+
+use super::failure::Failure;
+use super::logging::LogFormat;
+use super::output::{self, Output};
+use super::tls::TlsChoice;
+use super::{local_network, qr, signals, size};
+use ::relay::tls::TlsError;
+use base::ids::RoomName;
+use base::limits;
+use node::NodeConfig;
+use node::program::Level;
+use server::driver::{DataError, StartError};
+use server::host::{self, HostError, RelayOptions, RunningRelay};
+use server::http::origin::PublicUrl;
+use server::machine;
+use std::io::IsTerminal as _;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+/// Run a relay and its own nodes
+///
+/// It prints a link: open it in a browser, or join from another machine with `wordraft node --relay LINK`.
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// Listen on this address; port 0 chooses a free port
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
+    listen: SocketAddr,
+    /// Number of nodes to run in this process
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    nodes: usize,
+    /// Data folder [default: one for this port, in the user's data directory]
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
+    /// Room that the relay's nodes join
+    #[arg(long, value_name = "ROOM", default_value_t)]
+    room: RoomName,
+    /// File with the room's secret [default: a generated one; none on a loopback address]
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+    /// Generate a new secret, which revokes all existing links
+    #[arg(long, conflicts_with = "secret_file")]
+    new_secret: bool,
+    /// The relay's public URL, behind a proxy or forwarded port. The room then always has a secret
+    #[arg(long, value_name = "URL")]
+    public_url: Option<PublicUrl>,
+    #[command(flatten)]
+    tls: TlsChoice,
+    /// Announce this relay in the local network, for `wordraft node --mdns`
+    #[arg(long)]
+    mdns: bool,
+    /// Limit for texts and results on each node [default: the free disk space]
+    #[arg(long, value_name = "SIZE", value_parser = size::parse)]
+    store_max: Option<u64>,
+    #[command(flatten)]
+    memcached: Memcached,
+    #[command(flatten)]
+    machine: MachineName,
+    #[command(flatten)]
+    level: LevelMax,
+    /// Allow managers of the room to inject network faults between members
+    #[arg(long)]
+    chaos: bool,
+}
+
+pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -> Result<(), Failure> {
+    relay::allow_open_files();
+    let Arguments {
+        listen,
+        nodes,
+        data,
+        room,
+        secret_file,
+        new_secret,
+        public_url,
+        tls,
+        mdns,
+        store_max,
+        memcached,
+        machine,
+        level,
+        chaos,
+    } = arguments;
+    if mdns && listen.ip().is_loopback() {
+        let message =
+            format!("{listen} is only reachable from this machine, so the relay cannot be announced");
+        return Err(Failure::usage(message)
+            .hint("use an address that others can reach, such as --listen 0.0.0.0:3000"));
+    }
+    let config = config(store_max, &level);
+    let (tls, public_url) = tls.with(public_url)?;
+    let memcached = memcached.address();
+    let options = RelayOptions {
+        listen,
+        nodes,
+        data,
+        room,
+        secret_file,
+        new_secret,
+        public_url,
+        tls,
+        memcached,
+        chaos,
+        domain: Some(machine.domain()),
+        threads: None,
+        config,
+    };
+    let running = host::start(options).await.map_err(not_started)?;
+    if new_secret {
+        tracing::warn!(
+            "the room has a new secret: no link that was made before lets in any more. Tabs and machines that had one \
+             keep their data, and come back with the new link"
+        );
+    }
+    announce(&running, format, output)?;
+    let announcement = if mdns { local_network::announce(&running) } else { None };
+    let signal = signals::received().await;
+    let stopping = async {
+        if let Some(announcement) = announcement {
+            announcement.withdraw().await;
+        }
+        running.shutdown().await;
+    };
+    signals::stop(signal, stopping).await
+}
+
+#[derive(Debug, clap::Args)]
+pub struct MachineName {
+    /// Name of this machine, for containers and virtual machines that fail independently on one host [default: the host]
+    #[arg(long, value_name = "NAME", env = "WORDRAFT_MACHINE")]
+    machine: Option<String>,
+}
+
+impl MachineName {
+    pub fn domain(&self) -> u64 {
+        machine::domain(self.machine.as_deref())
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Memcached {
+    /// Answer memcached clients on this address, such as 127.0.0.1:11211. Other clients see their keys with the prefix mc/
+    #[arg(long, value_name = "ADDRESS")]
+    memcached: Option<SocketAddr>,
+}
+
+impl Memcached {
+    pub fn address(&self) -> Option<SocketAddr> {
+        let address = self.memcached?;
+        if !address.ip().is_loopback() {
+            // The protocol has no way to ask who somebody is.
+            tracing::warn!(%address, "whoever reaches this address can read and change the keys of memcached's clients");
+        }
+        Some(address)
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub struct LevelMax {
+    /// Keep the cluster at this protocol level, so that you can return to an earlier version [default: the newest level]
+    #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u8).range(i64::from(Level::FIRST.get())..=i64::from(Level::NEWEST.get())))]
+    level_max: Option<u8>,
+}
+
+/// What a person has chosen for a node.
+pub fn config(store_max: Option<u64>, LevelMax { level_max }: &LevelMax) -> NodeConfig {
+    NodeConfig {
+        store_bytes_max: store_max.unwrap_or(limits::UNBOUNDED),
+        level_max: level_max.and_then(Level::spoken).unwrap_or(Level::NEWEST),
+        ..NodeConfig::default()
+    }
+}
+
+fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> Result<(), Failure> {
+    if output.is_json() {
+        let nodes: Vec<String> = running.nodes.iter().map(|node| node.id().to_string()).collect();
+        output.json(&serde_json::json!({
+            "link": running.link, "other_links": running.other_links, "listen": running.addr, "nodes": nodes,
+            "memcached": running.memcached
+        }))?;
+        output.flush()?;
+    }
+    // A person at a terminal gets the whole link; logs are kept, and read by others.
+    let link = running.link.split('#').next();
+    let authority = running.link.find("&ca=").map(|at| &running.link[at..]);
+    let secret_file = running.secret_file.as_ref().map(|file| file.display());
+    match format {
+        LogFormat::Text if std::io::stderr().is_terminal() => {
+            print_message!("open {}", running.link);
+            running.other_links.iter().for_each(|link| print_message!("or   {link}"));
+            // A phone is never this machine.
+            let code = if running.addr.ip().is_loopback() { None } else { qr::code(&running.link) };
+            output::prompt(&code.unwrap_or_default());
+        }
+        LogFormat::Text => {
+            print_message!("open {}", link.unwrap_or_default());
+            let authority = authority.map(|authority| format!(", then {authority}")).unwrap_or_default();
+            secret_file.inspect(|file| {
+                print_message!("behind the link belong a # and the secret in {file}{authority}");
+            });
+        }
+        LogFormat::Json => {
+            tracing::info!(link, secret_file = secret_file.map(tracing::field::display), authority, "open")
+        }
+    }
+    Ok(())
+}
+
+fn not_started(error: HostError) -> Failure {
+    match error {
+        HostError::Data(error) | HostError::Node(StartError::Data(error)) => unusable(&error),
+        HostError::AddressInUse { .. } => Failure::conflict(error.to_string()),
+        HostError::Listen { ref source, .. } if source.kind() == std::io::ErrorKind::PermissionDenied => {
+            let allow = "sudo setcap cap_net_bind_service=+ep $(command -v wordraft)";
+            Failure::failed(error.to_string()).hint(format!("ports below 1024 require a permission: {allow}"))
+        }
+        HostError::MemcachedNeedsNode | HostError::NoSecret | HostError::Tls(TlsError::PublicName(_)) => {
+            Failure::usage(error.to_string())
+        }
+        _ => Failure::failed(error.to_string()),
+    }
+}
+
+/// A directory that cannot be used as it is.
+pub fn unusable(error: &DataError) -> Failure {
+    match error {
+        DataError::InUse { .. } | DataError::NoFreeSlot { .. } => Failure::conflict(error.to_string()),
+        DataError::Unwritable { source, .. } if source.kind() == std::io::ErrorKind::PermissionDenied => {
+            Failure::not_allowed(error.to_string())
+        }
+        _ => Failure::failed(error.to_string()),
+    }
+}

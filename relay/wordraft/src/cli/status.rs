@@ -1,0 +1,416 @@
+//! `wordraft status`, `members` and `leader`.
+
+use super::client::Client;
+use super::failure::{Failure, Kind};
+use super::output::{Output, printable};
+use super::size::{show, thousands};
+use super::text_table::{Align, TextTable};
+use super::{Global, watch};
+use base::ids::NodeId;
+use node::api::{BlockedView, Problem, RoleView};
+use node::program::Program;
+use node::state_machine::MemberPolicy;
+use reqwest::Method;
+use server::api::{ClusterView, MemberAnswer, MemberList, MemberView, PolicyChange, QuorumView, Transfer};
+use std::convert::Infallible;
+use std::io::IsTerminal as _;
+use std::ops::ControlFlow;
+
+/// Show the cluster's members, leader and replication progress
+#[derive(Debug, clap::Args)]
+pub struct StatusArguments {
+    /// Repeat after each change
+    #[arg(long)]
+    watch: bool,
+    /// Show the cluster as each member sees it
+    #[arg(long, conflicts_with = "watch")]
+    each: bool,
+}
+
+/// List members, choose voters, remove or block members
+#[derive(Debug, clap::Args)]
+pub struct MembersArguments {
+    #[command(subcommand)]
+    command: MembersCommand,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum MembersCommand {
+    /// List members
+    Ls,
+    /// Choose whether a member votes, or block it
+    Set {
+        /// Id or name
+        member: String,
+        policy: PolicyArgument,
+    },
+    /// Remove an offline member. Use `set MEMBER blocked` for a connected one
+    Remove {
+        /// Id or name
+        member: String,
+    },
+    /// Release a member from quarantine after it counted wrong
+    Pardon {
+        /// Id or name
+        member: String,
+    },
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum PolicyArgument {
+    /// Votes as soon as it has caught up, before others of its kind
+    Voter,
+    /// Never votes
+    NonVoter,
+    /// Is removed and cannot reconnect
+    Blocked,
+    /// The leader decides whether it votes (default)
+    Auto,
+}
+
+impl From<PolicyArgument> for PolicyChange {
+    fn from(argument: PolicyArgument) -> PolicyChange {
+        let policy = match argument {
+            PolicyArgument::Voter => Some(MemberPolicy::Voter),
+            PolicyArgument::NonVoter => Some(MemberPolicy::NonVoter),
+            PolicyArgument::Blocked => Some(MemberPolicy::Blocked),
+            PolicyArgument::Auto => None,
+        };
+        PolicyChange { policy }
+    }
+}
+
+/// Show the leader, or transfer leadership
+#[derive(Debug, clap::Args)]
+pub struct LeaderArguments {
+    #[command(subcommand)]
+    command: LeaderCommand,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum LeaderCommand {
+    /// Show the leader
+    Show,
+    /// Transfer leadership to another voter
+    Transfer {
+        /// Id or name of the new leader [default: the best other voter]
+        member: Option<String>,
+    },
+}
+
+/// Of the digest of a state: enough to see that two differ.
+const DIGEST_CHARACTERS: usize = 8;
+
+const CLEAR_SCREEN: &[u8] = b"\x1b[H\x1b[2J\x1b[3J";
+
+pub async fn status(global: &Global, arguments: StatusArguments, output: &mut Output) -> Result<(), Failure> {
+    let client = Client::new(global.relay.clone())?;
+    if arguments.each {
+        return write_answers(&client.get("cluster/members").await?, output);
+    }
+    if !arguments.watch {
+        return write_view(&fetch(&client).await?, output);
+    }
+    let watched = watch::events(&client, "cluster/events", None, |event| {
+        if event.name == "cluster" {
+            if std::io::stdout().is_terminal() && !output.is_json() {
+                output.bytes(CLEAR_SCREEN)?;
+            }
+            write_view(&watch::parse(&event.data)?, output)?;
+            output.flush()?;
+        }
+        Ok(ControlFlow::Continue(()))
+    });
+    watched.await.map(|never: Infallible| match never {})
+}
+
+pub async fn members(
+    global: &Global,
+    arguments: MembersArguments,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let client = Client::new(global.relay.clone())?;
+    let view = fetch(&client).await?;
+    match arguments.command {
+        MembersCommand::Ls if output.is_json() => output.json(&serde_json::json!({"members": view.members})),
+        MembersCommand::Ls => write_members(&view, output),
+        MembersCommand::Remove { member } => {
+            let node = find(&view, &member)?.node;
+            client.delete(&format!("cluster/members/{node}")).await?;
+            if output.is_json() { output.json(&serde_json::json!({"removed": node})) } else { Ok(()) }
+        }
+        MembersCommand::Set { member, policy } => {
+            let node = id_of(&view, &member)?;
+            let change = PolicyChange::from(policy);
+            let request =
+                client.request(Method::PUT, &format!("cluster/members/{node}/policy")).json(&change);
+            client.send(request).await?;
+            let set = serde_json::json!({"node": node, "policy": change.policy});
+            if output.is_json() { output.json(&set) } else { Ok(()) }
+        }
+        MembersCommand::Pardon { member } => {
+            let node = id_of(&view, &member)?;
+            client.delete(&format!("cluster/members/{node}/quarantine")).await?;
+            if output.is_json() { output.json(&serde_json::json!({"pardoned": node})) } else { Ok(()) }
+        }
+    }
+}
+
+pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Output) -> Result<(), Failure> {
+    let client = Client::new(global.relay.clone())?;
+    match arguments.command {
+        LeaderCommand::Show => write_leader(&fetch(&client).await?, output),
+        LeaderCommand::Transfer { member } => {
+            let to = match member {
+                Some(member) => Some(find(&fetch(&client).await?, &member)?.node),
+                None => None,
+            };
+            let request = client.request(Method::POST, "cluster/transfer").json(&Transfer { to });
+            write_leader(&client.fetch(request).await?, output)
+        }
+    }
+}
+
+async fn fetch(client: &Client) -> Result<ClusterView, Failure> {
+    client.get("cluster").await
+}
+
+/// Of a member, or of one that is blocked or was removed.
+fn id_of(view: &ClusterView, member: &str) -> Result<NodeId, Failure> {
+    let blocked: Vec<NodeId> =
+        view.blocked.iter().filter(|blocked| blocked.name == member).map(|blocked| blocked.node).collect();
+    match blocked.as_slice() {
+        [node] if find(view, member).is_err() => Ok(*node),
+        _ => member.parse::<NodeId>().or_else(|_| find(view, member).map(|found| found.node)),
+    }
+}
+
+fn find<'a>(view: &'a ClusterView, member: &str) -> Result<&'a MemberView, Failure> {
+    let id = member.parse::<NodeId>().ok();
+    let named: Vec<&MemberView> =
+        view.members.iter().filter(|other| Some(other.node) == id || other.name == member).collect();
+    match named.as_slice() {
+        [found] => Ok(found),
+        [] => Err(Failure::new(Kind::NotFound, format!("there is no member \"{member}\""))
+            .hint("`wordraft members ls` lists their names and ids")),
+        _ => Err(Failure::new(Kind::NotFound, format!("several members are called \"{member}\""))
+            .hint("use the id")),
+    }
+}
+
+fn write_leader(view: &ClusterView, output: &mut Output) -> Result<(), Failure> {
+    let leader = leader_of(view).ok_or_else(|| no_leader(view))?;
+    if output.is_json() {
+        let MemberView { node, name, kind, .. } = leader;
+        let leader = serde_json::json!({"node": node, "name": name, "kind": kind, "term": view.term});
+        return output.json(&leader);
+    }
+    output.line(leader_line(leader, view.term))
+}
+
+fn leader_line(leader: &MemberView, term: u64) -> String {
+    let MemberView { node, name, kind, .. } = leader;
+    format!("{} ({}, {node}) leads in term {term}", printable(name), kind)
+}
+
+fn no_leader(view: &ClusterView) -> Failure {
+    let trouble = printable(view.trouble.as_deref().unwrap_or("an election is under way"));
+    let remedy = printable(view.remedy.as_deref().unwrap_or("try again in a moment")).to_string();
+    Failure::new(Kind::Unavailable, format!("there is no leader: {trouble}")).hint(remedy)
+}
+
+fn write_view(view: &ClusterView, output: &mut Output) -> Result<(), Failure> {
+    if output.is_json() {
+        return output.json(view);
+    }
+    output.line(headline(view))?;
+    problem_lines(view, output).into_iter().try_for_each(|line| output.line(line))?;
+    output.line("")?;
+    write_members(view, output)
+}
+
+fn headline(view: &ClusterView) -> String {
+    let leads = leader_of(view)
+        .map_or_else(|| "no leader".to_owned(), |leader| format!("leader {}", printable(&leader.name)));
+    let QuorumView { voters, online, can_lose, machines, machines_can_lose, .. } = view.quorum;
+    // An earlier program does not tell.
+    let machines = match (machines, machines_can_lose) {
+        (0, _) => String::new(),
+        (1, _) => ", all on one machine".to_owned(),
+        (machines, 0) => format!(", none of {machines} machines"),
+        (machines, spare) => format!(", {spare} of {machines} machines"),
+    };
+    let s = if voters == 1 { "" } else { "s" };
+    format!(
+        "{voters} voter{s}, {online} online, {leads}, term {}, level {}, can lose {can_lose}{machines}",
+        view.term, view.level
+    )
+}
+
+/// All that is wrong or may go wrong, each with its remedy. An earlier relay names the worst only.
+fn problem_lines(view: &ClusterView, output: &Output) -> Vec<String> {
+    let plain = |line: &String| printable(line).to_string();
+    if view.problems.is_empty() {
+        let trouble = view.trouble.iter().map(|trouble| output.bold(printable(trouble)));
+        return trouble.chain(view.remedy.iter().chain(&view.warning).map(plain)).collect();
+    }
+    let lines = |problem: &Problem| {
+        let message = output.bold(printable(&problem.message));
+        [message].into_iter().chain(problem.remedy.as_ref().map(|remedy| format!("  {}", plain(remedy))))
+    };
+    view.problems.iter().flat_map(lines).collect()
+}
+
+fn leader_of(view: &ClusterView) -> Option<&MemberView> {
+    view.leader.and_then(|leader| view.members.iter().find(|member| member.node == leader))
+}
+
+fn write_members(view: &ClusterView, output: &mut Output) -> Result<(), Failure> {
+    let mut table = TextTable::new([
+        ("node", Align::Left),
+        ("name", Align::Left),
+        ("kind", Align::Left),
+        ("role", Align::Left),
+        ("address", Align::Left),
+        ("term", Align::Right),
+        ("last", Align::Right),
+        ("commit", Align::Right),
+        ("applied", Align::Right),
+        ("lag", Align::Right),
+        ("chunks", Align::Right),
+        ("free", Align::Right),
+        ("speed", Align::Right),
+        ("program", Align::Left),
+    ]);
+    let mut members: Vec<&MemberView> = view.members.iter().collect();
+    members.sort_by_key(|member| (rank(member.role), &member.name));
+    for member in members {
+        let mut role = member.role.to_string();
+        role.push_str(if member.online { "" } else { ", away" });
+        role.push_str(if member.durable == Some(false) { ", no disk" } else { "" });
+        role.push_str(member.quarantine.map_or("", |_| ", quarantined"));
+        role.push_str(match member.policy {
+            Some(MemberPolicy::Voter) => ", chosen",
+            Some(MemberPolicy::NonVoter) => ", non-voter",
+            Some(MemberPolicy::Blocked) | None => "",
+        });
+        table.row([
+            member.node.to_string(),
+            member.name.clone(),
+            member.kind.to_string(),
+            role,
+            member.address.clone().unwrap_or_else(|| "-".to_owned()),
+            member.term.to_string(),
+            thousands(member.last),
+            thousands(member.commit),
+            thousands(member.applied),
+            thousands(member.lag),
+            if member.store.is_full() {
+                format!("{}, full", thousands(member.chunks))
+            } else {
+                thousands(member.chunks)
+            },
+            member.disk_free.map_or_else(|| "-".to_owned(), show),
+            if member.speed == 0 { "-".to_owned() } else { format!("{}/s", show(member.speed)) },
+            member.program.as_ref().map_or_else(|| "-".to_owned(), Program::to_string),
+        ]);
+    }
+    table.write("There are no members yet.", output)?;
+    let blocked = view.blocked.iter().map(|BlockedView { node, name, by, .. }| {
+        format!("blocked by {}: {} ({node})", printable(by), printable(name))
+    });
+    blocked.into_iter().try_for_each(|line| output.line(line))
+}
+
+/// The leader first, then those that vote.
+fn rank(role: RoleView) -> u8 {
+    match role {
+        RoleView::Leader => 0,
+        RoleView::Candidate | RoleView::Follower => 1,
+        RoleView::Learner => 2,
+        RoleView::Joining => 3,
+    }
+}
+
+fn write_answers(list: &MemberList, output: &mut Output) -> Result<(), Failure> {
+    if output.is_json() {
+        return output.json(list);
+    }
+    let name_of = |node: NodeId| {
+        let member = list.members.iter().find(|member| member.node == node);
+        member.map_or_else(|| node.to_string(), |member| member.name.clone())
+    };
+    let mut table = TextTable::new([
+        ("name", Align::Left),
+        ("answered", Align::Right),
+        ("leader", Align::Left),
+        ("term", Align::Right),
+        ("last", Align::Right),
+        ("commit", Align::Right),
+        ("applied", Align::Right),
+        ("state", Align::Left),
+        ("says", Align::Left),
+    ]);
+    for MemberAnswer { name, online, answer, .. } in &list.members {
+        let Some(answer) = answer else {
+            let why = if *online { "no answer" } else { "offline" };
+            let [answered, leader, term, last, commit, applied, state, says] =
+                [why, "-", "-", "-", "-", "-", "-", ""].map(str::to_owned);
+            table.row([name.clone(), answered, leader, term, last, commit, applied, state, says]);
+            continue;
+        };
+        table.row([
+            name.clone(),
+            format!("{} ms", answer.after_ms),
+            answer.leader.map_or_else(|| "none".to_owned(), name_of),
+            answer.term.to_string(),
+            thousands(answer.last),
+            thousands(answer.commit),
+            thousands(answer.applied),
+            answer.digest.chars().take(DIGEST_CHARACTERS).collect(),
+            answer.trouble.clone().unwrap_or_else(|| "all is well".to_owned()),
+        ]);
+    }
+    table.write("There are no members yet.", output)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A cluster of one, whose names command terminals.
+    fn view(leads: bool) -> ClusterView {
+        let (node, evil) = ("aaaaaaaaaaaaaaaa", "\u{1b}[2J");
+        let view = serde_json::json!({
+            "node": node, "cluster": null, "term": 1, "leader": leads.then_some(node), "trouble": evil,
+            "remedy": evil, "trouble_code": "no_majority",
+            "quorum": {"voters": 1, "online": 1, "needed": 1, "can_lose": 0, "healthy": leads},
+            "members": [{
+                "node": node, "name": evil, "kind": "server", "role": "leader", "online": true, "hidden": false,
+                "http": null, "term": 1, "last": 1, "commit": 1, "applied": 1, "lag": 0, "chunks": 0, "bytes": 0,
+                "speed": 0, "threads": 1, "busy": 0, "digest": "",
+                "quarantine": {"job": "bbbbbbbbbbbbbbbb", "since": 0},
+            }],
+        });
+        serde_json::from_value(view).unwrap()
+    }
+
+    #[test]
+    fn names_and_troubles_cannot_command_the_terminal() {
+        let output = Output::new(false);
+        let of_earlier_relay = problem_lines(&view(true), &output);
+        let problem = serde_json::json!({"code": "mute", "member": null, "message": "\u{1b}[2J", "remedy": "\u{1b}[2J"});
+        let problems = vec![serde_json::from_value(problem).unwrap()];
+        let listed = problem_lines(&ClusterView { problems, ..view(true) }, &output);
+        assert_eq!([of_earlier_relay.len(), listed.len()], [2, 2]);
+        let others = [
+            headline(&view(true)),
+            leader_line(leader_of(&view(true)).unwrap(), 1),
+            no_leader(&view(false)).to_string(),
+        ];
+        let lines = others.into_iter().chain(of_earlier_relay).chain(listed);
+        for line in lines {
+            assert!(line.contains("\\u{1b}[2J") && !line.contains("\u{1b}[2J"), "{line}");
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! The texts in an input, one after the other, each in pieces for the threads that count it.
+
+use super::failure::Failure;
+use super::input::Input;
+use super::pieces::Pieces;
+use super::reading::Reading;
+use bytes::{Buf as _, Bytes};
+use server::api::RefusedFile;
+use server::intake::{self, About, Note, Refusal, Told};
+use std::io::{self, Read};
+use std::sync::{Arc, Mutex, PoisonError};
+use tokio::sync::mpsc;
+
+/// What was made of the texts in an input.
+pub struct Texts<T> {
+    pub made: Vec<Text<T>>,
+    pub refused: Vec<RefusedFile>,
+}
+
+pub struct Text<T> {
+    pub name: String,
+    pub about: About,
+    pub made: T,
+}
+
+impl<T> Texts<T> {
+    fn one(input: &Input, made: T, notes: Vec<Note>) -> Texts<T> {
+        let about = About { notes, ..About::default() };
+        let text = Text { name: input.name().to_owned(), about, made };
+        Texts { made: vec![text], refused: Vec::new() }
+    }
+}
+
+/// `make` makes something of the pieces of each text, and `end` makes the most of that once the text has proved to be one.
+pub fn for_each<M, T>(
+    input: &Input,
+    reading: &Reading,
+    make: impl Fn(&Pieces) -> Result<M, Failure>,
+    end: impl Fn(M) -> T,
+) -> Result<Texts<T>, Failure> {
+    let Some(options) = reading.options() else {
+        return Ok(Texts::one(input, end(make(&Pieces::of(input)?)?), Vec::new()));
+    };
+    // Nearly always: the bytes are the text, which all threads can read at once.
+    if options.encoding.is_none()
+        && options.column.is_none()
+        && let Some(pieces) = Pieces::of_utf_8(input)?
+    {
+        let made = make(&pieces);
+        if pieces.were_utf_8() {
+            return Ok(Texts::one(input, end(made?), intake::notes_on(input.name())));
+        }
+    }
+    let told = intake::read(input.name().to_owned(), input.open()?, options);
+    let file = Arc::new(Mutex::new(Reader { told, piece: Bytes::new(), end: None }));
+    let (mut texts, mut is_over) = (Texts { made: Vec::new(), refused: Vec::new() }, false);
+    while !is_over {
+        let next = lock(&file).told.blocking_recv();
+        let refused = match next {
+            None => break,
+            Some(Told::Begin { name, .. }) => {
+                let made = make(&Pieces::stream(Box::new(Source(file.clone()))));
+                match lock(&file).end.take() {
+                    Some(End::Whole(about)) => {
+                        texts.made.push(Text { name, about, made: end(made?) });
+                        continue;
+                    }
+                    Some(End::Refused(name, why)) => (name, why),
+                    Some(End::Failed(why)) => {
+                        is_over = true;
+                        (input.name().to_owned(), why)
+                    }
+                    // It was not read to its end.
+                    None => return Err(made.err().unwrap_or_else(|| out_of_order(input))),
+                }
+            }
+            Some(Told::Refused { name, why }) => (name, why),
+            Some(Told::Failed(Refusal::Io(error))) => return Err(Failure::input(input.name(), &error)),
+            Some(Told::Failed(why)) => (input.name().to_owned(), why),
+            Some(Told::Text(_) | Told::End(_)) => return Err(out_of_order(input)),
+        };
+        texts.refused.push(RefusedFile::new(&refused.0, &refused.1));
+    }
+    if texts.made.is_empty() && texts.refused.is_empty() {
+        let nothing = Refusal::damaged("archive", "there is no file in it");
+        texts.refused.push(RefusedFile::new(input.name(), &nothing));
+    }
+    Ok(texts)
+}
+
+fn out_of_order(input: &Input) -> Failure {
+    Failure::failed(format!("{} was not read in order", input.name()))
+        .hint("this is a defect of wordraft: please report it")
+}
+
+struct Reader {
+    told: mpsc::Receiver<Told>,
+    piece: Bytes,
+    /// Of the text that is being read.
+    end: Option<End>,
+}
+
+enum End {
+    Whole(About),
+    Refused(String, Refusal),
+    Failed(Refusal),
+}
+
+fn lock(file: &Mutex<Reader>) -> std::sync::MutexGuard<'_, Reader> {
+    file.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The text that has begun, up to its end.
+struct Source(Arc<Mutex<Reader>>);
+
+impl Read for Source {
+    fn read(&mut self, room: &mut [u8]) -> io::Result<usize> {
+        let mut file = lock(&self.0);
+        while file.piece.is_empty() {
+            if file.end.is_some() {
+                return Ok(0);
+            }
+            match file.told.blocking_recv() {
+                Some(Told::Text(piece)) => file.piece = piece,
+                Some(Told::End(about)) => file.end = Some(End::Whole(about)),
+                Some(Told::Refused { name, why }) => file.end = Some(End::Refused(name, why)),
+                Some(Told::Failed(why)) => file.end = Some(End::Failed(why)),
+                Some(Told::Begin { .. }) | None => return Err(io::ErrorKind::UnexpectedEof.into()),
+            }
+        }
+        let bytes = file.piece.len().min(room.len());
+        file.piece.copy_to_slice(&mut room[..bytes]);
+        Ok(bytes)
+    }
+}

@@ -1,0 +1,96 @@
+//! When something ends, as people write it: a time, or how long from now.
+
+use base::time::{Duration, Time};
+use node::wire::minute::Minute;
+use server::api::Ttl;
+use std::time::SystemTime;
+
+/// `7d`, `2027-01-31T18:00Z`, or with another offset from UTC and with seconds, as `date -Is` writes it.
+pub fn parse(text: &str) -> Result<Minute, String> {
+    let now = Time::ZERO + SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    parse_at(text, now)
+}
+
+fn parse_at(text: &str, now: Time) -> Result<Minute, String> {
+    let wrong = || format!("\"{text}\" is not a time. Examples: 12h, 7d, 2027-01-31T18:00Z");
+    // A bare number could as well be meant as a year.
+    let length = text.ends_with(|last: char| last.is_ascii_lowercase()).then(|| text.parse::<Ttl>().ok());
+    let time = match length.flatten() {
+        Some(Ttl(length)) => Some(now + length),
+        None => time(text),
+    };
+    let end = time.and_then(Minute::from_time).ok_or_else(wrong)?;
+    if end.time() <= now { Err(format!("{} is in the past", end.in_words())) } else { Ok(end) }
+}
+
+fn time(text: &str) -> Option<Time> {
+    let (date, rest) = text.split_once(['T', ' '])?;
+    let (clock, behind, offset) = match rest.strip_suffix('Z') {
+        Some(clock) => (clock, false, "00:00"),
+        None => {
+            let sign = rest.find(['+', '-'])?;
+            (&rest[..sign], rest[sign..].starts_with('-'), &rest[sign + 1..])
+        }
+    };
+    let [year, month, day] = numbers(date, '-')?;
+    let [hour, minute] = numbers(clock, ':').or_else(|| {
+        let [hour, minute, _] = numbers(clock, ':').filter(|[_, _, second]| *second < 60)?;
+        Some([hour, minute])
+    })?;
+    let [hours, minutes] = numbers(offset, ':').filter(|[hours, minutes]| *hours < 24 && *minutes < 60)?;
+    let there = Minute::new(year, month, day, hour, minute)?.time();
+    let offset = Duration::from_secs(u64::from(hours * 60 + minutes) * 60);
+    Some(if behind { there + offset } else { Time::ZERO + there.since(Time::ZERO + offset) })
+}
+
+/// As many as wanted, of digits alone.
+fn numbers<const N: usize>(text: &str, between: char) -> Option<[u32; N]> {
+    let parts = text.split(between).map(|part| part.parse().ok().filter(|_| !part.starts_with('+')));
+    parts.collect::<Option<Vec<u32>>>()?.try_into().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check(text: &str, expected: Option<&str>) {
+        let now = Minute::from_text("20270101T1200Z").unwrap().time();
+        let found = parse_at(text, now).ok().map(|end| end.to_string());
+        assert_eq!(found.as_deref(), expected, "{text}");
+    }
+
+    #[test]
+    fn ends_are_lengths_or_times() {
+        check("90m", Some("20270101T1330Z"));
+        check("7d", Some("20270108T1200Z"));
+        check("1s", Some("20270101T1201Z"));
+        check("2027-01-31T18:00Z", Some("20270131T1800Z"));
+        check("2027-01-31 18:00:59Z", Some("20270131T1800Z"));
+        check("2027-01-31T18:00:00+01:00", Some("20270131T1700Z"));
+        check("2027-01-31T18:00-05:30", Some("20270131T2330Z"));
+    }
+
+    #[test]
+    fn what_is_unclear_or_over_is_refused() {
+        for text in [
+            "",
+            "2027",
+            "7",
+            "7y",
+            "-1d",
+            "0d",
+            "2027-01-31",
+            "2027-01-31T18:00",
+            "2027-02-29T18:00Z",
+            "31.01.2027",
+            "2027-01-31T18Z",
+            "2027-01-31T18:00+1",
+            "2027-01-01T12:00Z",
+            "2026-12-31T12:00Z",
+            "99999999999999d",
+            "+027-01-31T18:00Z",
+        ] {
+            check(text, None);
+        }
+    }
+}

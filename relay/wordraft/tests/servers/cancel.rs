@@ -1,0 +1,144 @@
+//! A count that is cancelled occupies nobody any more, however long its tasks are.
+
+use base::ids::{DocumentId, Hash, JobId, RoomName};
+use base::time::Time;
+use bytes::Bytes;
+use node::api::{Reply, Request};
+use node::compute::{self, Blocks, Function, TaskOutput};
+use node::state_machine::{JobKind, JobOptions, JobState, Retention};
+use node::{BlockName, ComputeError, NodeConfig};
+use server::driver::{
+    ComputePool, DataDirectory, Launch, NodeHandle, RelayAddress, RunTask, Way, cores, launch,
+};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+use tempfile::TempDir;
+use testkit::cluster::PATIENCE;
+use testkit::{TestRelay, until};
+use words::Mode;
+
+/// `ROUNDS=100 cargo test -p wordraft --test servers cancel:: -- --nocapture` prints how long it takes until all members are free.
+fn rounds() -> usize {
+    std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(3)
+}
+
+/// Tasks that run in this process and would never end.
+static ENDLESS: AtomicUsize = AtomicUsize::new(0);
+
+fn count_for_ever(
+    _function: &Function,
+    inputs: &[BlockName],
+    blocks: &mut dyn Blocks,
+    _clock: &dyn Fn() -> Time,
+) -> Result<TaskOutput, ComputeError> {
+    ENDLESS.fetch_add(1, Ordering::SeqCst);
+    let end = loop {
+        if let Some(error) = inputs.iter().find_map(|name| blocks.read(*name).err()) {
+            break error;
+        }
+        std::thread::sleep(Duration::from_millis(1));
+    };
+    ENDLESS.fetch_sub(1, Ordering::SeqCst);
+    Err(end)
+}
+
+fn reduce_for_ever(
+    function: &Function,
+    inputs: &[BlockName],
+    blocks: &mut dyn Blocks,
+    clock: &dyn Fn() -> Time,
+) -> Result<TaskOutput, ComputeError> {
+    match function.key() {
+        Some(_) => compute::run(function, inputs, blocks, clock),
+        None => count_for_ever(function, inputs, blocks, clock),
+    }
+}
+
+async fn start(relay: &TestRelay, run_task: RunTask) -> (NodeHandle, TempDir) {
+    let data = tempfile::tempdir().expect("a directory for a test can be made");
+    let origin = format!("http://127.0.0.1:{}", relay.port());
+    let node = launch(Launch {
+        directory: DataDirectory::open(data.path()).expect("a directory of its own"),
+        way: Way::Remote(RelayAddress { origin, room: RoomName::default(), token: None, authority: None }),
+        name: None,
+        http: None,
+        domain: None,
+        threads: cores(),
+        pool: Arc::new(ComputePool::with(cores(), run_task).expect("threads")),
+        record: None,
+        voter: true,
+        config: NodeConfig::default(),
+        observer: false,
+    });
+    (node.await.expect("a node that starts"), data)
+}
+
+async fn add(node: &NodeHandle, text: String) -> DocumentId {
+    let open = Request::OpenUpload { name: String::new(), retention: Retention::Keep, document: None };
+    let upload = until("an upload", PATIENCE, async || match node.request(open.clone()).await {
+        Ok(Reply::UploadOpened { upload }) => Ok(upload),
+        other => Err(format!("{other:?}")),
+    });
+    let (upload, bytes) = (upload.await, Bytes::from(text));
+    let chunk = Request::UploadChunk { upload, position: 0, hash: Hash::of(&bytes), bytes };
+    node.request(chunk).await.expect("a chunk is stored");
+    match node.request(Request::FinishUpload { upload, origin: None }).await {
+        Ok(Reply::Document(document)) => document.id,
+        other => panic!("{other:?}"),
+    }
+}
+
+async fn submit(node: &NodeHandle, documents: &[DocumentId]) -> JobId {
+    let options = JobOptions { mode: Mode::Unicode, top: 1, verify: 1 };
+    match node
+        .request(Request::SubmitJob {
+            job: None,
+            documents: documents.to_vec(),
+            options,
+            kind: JobKind::Words,
+        })
+        .await
+    {
+        Ok(Reply::Job(job)) => job.id,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn a_cancelled_count_frees_all_members_in_the_middle_of_their_tasks() {
+    for (what, run_task) in [("counting", count_for_ever as RunTask), ("reducing", reduce_for_ever)] {
+        let relay = TestRelay::start(0).await;
+        let nodes =
+            [start(&relay, run_task).await, start(&relay, run_task).await, start(&relay, run_task).await];
+        let mut documents = Vec::new();
+        for number in 0..6 {
+            documents.push(add(&nodes[0].0, format!("text number {number}")).await);
+        }
+        for round in 0..rounds() {
+            let job = submit(&nodes[round % 3].0, &documents).await;
+            until("a task without an end", PATIENCE, async || match ENDLESS.load(Ordering::SeqCst) {
+                0 => Err("none yet"),
+                _ => Ok(()),
+            })
+            .await;
+            let cancelled = Instant::now();
+            nodes[(round + 1) % 3].0.request(Request::CancelJob { job }).await.expect("it is cancelled");
+            until("everybody to be free", PATIENCE, async || match ENDLESS.load(Ordering::SeqCst) {
+                0 => Ok(()),
+                tasks => Err(tasks),
+            })
+            .await;
+            println!("{what}: all are free after {:?}", cancelled.elapsed());
+            for (node, _) in &nodes {
+                let Ok(Reply::Job(job)) = node.request(Request::GetJob { job }).await else {
+                    panic!("no job")
+                };
+                assert!(matches!(job.state, JobState::Cancelled { .. }), "{job:?}");
+            }
+        }
+        for (node, _) in &nodes {
+            node.shutdown().await;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The last frames of a WebSocket. Close frames are answered: browsers and proxies report a failure otherwise.
+
+use crate::kit::{PATIENCE, TestRelay};
+use crate::peer::{Peer, Read, profile};
+use base::ids::RoomName;
+use futures_util::StreamExt as _;
+use node::NodeConfig;
+use node::program::Level;
+use node::wire::session::{ClientFrame, Kind, Profile, RelayFrame};
+use server::driver::{NodeOptions, RelayAddress, start_node};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpListener;
+use tokio::time::timeout;
+use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::protocol::CloseFrame;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
+use tokio_tungstenite::{WebSocketStream, accept_async};
+
+/// Closes a connection, and sees that the other side answers.
+async fn close<S: AsyncRead + AsyncWrite + Unpin>(socket: &mut WebSocketStream<S>) {
+    let code = CloseCode::Away;
+    socket.close(Some(CloseFrame { code, reason: "".into() })).await.unwrap();
+    let answer = async {
+        loop {
+            match socket.next().await {
+                Some(Ok(Message::Close(close))) => return close,
+                Some(Ok(_)) => {}
+                other => panic!("not answered: {other:?}"),
+            }
+        }
+    };
+    assert_eq!(timeout(PATIENCE, answer).await.expect("an answer").expect("a code").code, code);
+}
+
+#[tokio::test]
+async fn a_relay_answers_whoever_closes() {
+    let relay = TestRelay::start(0).await;
+    let (mut member, _) = Peer::enter(&relay, 1).await;
+    close(&mut member.socket).await;
+    close(&mut Peer::dial(&relay, 2).await.socket).await;
+}
+
+#[tokio::test]
+async fn a_node_answers_a_relay_that_closes() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let origin = format!("http://{}", listener.local_addr().unwrap());
+    let data = tempfile::tempdir().unwrap();
+    let node = start_node(NodeOptions {
+        relay: RelayAddress { origin, room: RoomName::default(), token: None, authority: None },
+        data: Some(data.path().to_owned()),
+        name: None,
+        http: None,
+        domain: None,
+        threads: Some(1),
+        record: None,
+        voter: true,
+        config: NodeConfig::default(),
+    });
+    let node = node.await.unwrap();
+    let (stream, _) = listener.accept().await.unwrap();
+    close(&mut accept_async(stream).await.unwrap()).await;
+    node.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_server_that_is_too_old_learns_of_the_option_that_would_help() {
+    let relay = TestRelay::start(0).await;
+    let (mut member, _) = Peer::enter(&relay, 1).await;
+    member.send(&ClientFrame::Profile(Profile { level: Level::PROGRAMS, ..profile("peer") })).await;
+    let mut server = Peer::dial_at(&relay, 2, "lobby").await;
+    let mut hello = server.hello_frame(None).await;
+    hello.profile.kind = Kind::Server;
+    server.send_bytes(ClientFrame::Hello(hello).encode_as(2)).await;
+    // It may join before the cluster's new level is known.
+    let refusal = loop {
+        match server.read().await {
+            Read::Frame(RelayFrame::Refused(refusal)) => break refusal,
+            Read::Frame(_) => {}
+            ended => panic!("no refusal: {ended:?}"),
+        }
+    };
+    assert!(refusal.to_string().contains("--level-max") && !refusal.is_temporary(), "{refusal}");
+}

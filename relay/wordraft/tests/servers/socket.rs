@@ -1,0 +1,429 @@
+//! The peers' socket, spoken by hand: who gets in, what is carried, and how it ends for those who misbehave.
+
+use crate::kit::{self, TestRelay};
+use crate::peer::{self, Peer, Read, cluster, profile};
+use base::limits;
+use bytes::Bytes;
+use futures_util::{SinkExt as _, StreamExt as _};
+use node::program::{Level, Program};
+use node::wire::SESSION_VERSION;
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Credential, Invitation, Permission};
+use node::wire::minute::Minute;
+use node::wire::pieces::{Cut, Lane, SIGN_OF_LIFE};
+use node::wire::session::{Claim, Class, ClientFrame, Frame, Hello, Presence, Profile, Refusal, RelayFrame};
+use server::socket::CLOSE_REFUSED;
+use tokio_tungstenite::connect_async;
+use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
+use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
+
+/// A refusal is a frame for this version of the protocol, and a text for every other.
+#[track_caller]
+fn assert_refused(frame: Read, close: Read, expected: &Refusal) {
+    assert_eq!(frame, Read::Frame(RelayFrame::Refused(expected.clone())));
+    let Read::Closed { code, reason } = close else { panic!("not closed: {close:?}") };
+    assert_eq!(code, CLOSE_REFUSED);
+    assert!(!reason.is_empty() && expected.to_string().starts_with(&reason), "{reason}");
+}
+
+#[tokio::test]
+async fn peers_meet_and_their_frames_arrive() {
+    let relay = TestRelay::start(0).await;
+    let (mut ada, _) = Peer::enter(&relay, 1).await;
+    let (mut ben, welcome) = Peer::enter(&relay, 2).await;
+    assert_eq!(welcome.present.iter().map(|peer| peer.node).collect::<Vec<_>>(), [ada.identity.id()]);
+    let Read::Frame(RelayFrame::Presence(Presence::Joined(joined))) = ada.read().await else { panic!() };
+    assert_eq!(joined.node, ben.identity.id());
+
+    let frame =
+        Frame { head: Bytes::from_static(b"head"), bulk: vec![7; limits::FRAME_BULK_BYTES_MAX].into() };
+    let to = ben.identity.id();
+    ada.send(&ClientFrame::Send { to, class: Class::Bulk, frame: frame.clone() }).await;
+    assert_eq!(ben.read().await, Read::Frame(RelayFrame::Deliver { from: ada.identity.id(), frame }));
+
+    drop(ben);
+    assert_eq!(ada.read().await, Read::Frame(RelayFrame::Presence(Presence::Left(to))));
+}
+
+#[tokio::test]
+async fn a_founder_hears_when_its_room_is_recorded_and_others_wait_for_that() {
+    let relay = TestRelay::start(0).await;
+    let mut ada = Peer::dial(&relay, 1).await;
+    let hello = Hello { claim: Claim::Fresh { proposed: cluster(7) }, ..ada.hello_frame(None).await };
+    ada.send(&ClientFrame::Hello(hello)).await;
+    let Read::Frame(RelayFrame::Welcome(welcome)) = ada.read().await else { panic!() };
+    assert!(welcome.founder && welcome.cluster == cluster(7));
+
+    let mut early = Peer::dial(&relay, 2).await;
+    assert_refused(early.hello(None).await, early.read().await, &Refusal::Founding);
+
+    ada.send(&ClientFrame::Founded).await;
+    assert_eq!(ada.read().await, Read::Frame(RelayFrame::Founded));
+    let mut other = Peer::dial(&relay, 3).await;
+    let Read::Frame(RelayFrame::Refused(refusal)) = other.hello(None).await else { panic!() };
+    assert_eq!(refusal, Refusal::OtherCluster { node: cluster(1), room: cluster(7) });
+}
+
+#[tokio::test]
+async fn garbage_is_refused_before_and_after_the_handshake() {
+    let relay = TestRelay::start(0).await;
+    let mut stranger = Peer::dial(&relay, 1).await;
+    assert!(matches!(stranger.read().await, Read::Frame(RelayFrame::Challenge { .. })));
+    stranger.send_bytes([&[SESSION_VERSION], b"GET / HTTP/1.1".as_slice()].concat()).await;
+    let refusal = Refusal::Protocol { reason: "the frame is malformed".to_owned() };
+    assert_refused(stranger.read().await, stranger.read().await, &refusal);
+
+    let (mut member, _) = Peer::enter(&relay, 1).await;
+    member.send_bytes(vec![SESSION_VERSION, 255, 255]).await;
+    assert_refused(member.read().await, member.read().await, &refusal);
+
+    let (mut other, _) = Peer::enter(&relay, 1).await;
+    other.socket.send(Message::text("hello")).await.unwrap();
+    let Read::Frame(RelayFrame::Refused(Refusal::Protocol { .. })) = other.read().await else { panic!() };
+}
+
+#[tokio::test]
+async fn pieces_come_together_and_one_out_of_order_ends_the_connection() {
+    let relay = TestRelay::start(0).await;
+    let (mut ada, _) = Peer::enter(&relay, 1).await;
+    let (mut ben, _) = Peer::enter(&relay, 2).await;
+    let Read::Frame(RelayFrame::Presence(Presence::Joined(_))) = ada.read().await else { panic!() };
+    let (to, class) = (ben.identity.id(), Class::Bulk);
+    let frame = Frame { head: Bytes::from_static(b"head"), bulk: vec![7; 100_000].into() };
+    let pieces = || {
+        let envelope = ClientFrame::Send { to, class, frame: Frame::default() }.encode();
+        let mut cut = Cut::new(Lane::Bulk, &envelope, frame.clone());
+        [(); 3].map(|()| cut.next(40_000))
+    };
+    for piece in pieces() {
+        ada.send_bytes(piece).await;
+    }
+    let from = ada.identity.id();
+    assert_eq!(ben.read().await, Read::Frame(RelayFrame::Deliver { from, frame: frame.clone() }));
+
+    let [first, _, last] = pieces();
+    ada.send_bytes(first).await;
+    ada.send_bytes(last).await;
+    let refusal = Refusal::Protocol { reason: "a piece is not the next of its frame".to_owned() };
+    assert_refused(ada.read().await, ada.read().await, &refusal);
+}
+
+/// Pages see no pings.
+#[tokio::test]
+async fn a_relay_shows_life_in_messages_to_those_who_know_them() {
+    let relay = TestRelay::start(0).await;
+    let (mut page, _) = Peer::enter(&relay, 1).await;
+    let mut earlier = Peer::dial_at(&relay, 2, "lobby").await;
+    let hello = earlier.hello_frame(None).await;
+    earlier.send_bytes(ClientFrame::Hello(hello).encode_as(2)).await;
+    let mut pings = 0;
+    while pings < 2 {
+        match earlier.socket.next().await {
+            Some(Ok(Message::Ping(_))) => pings += 1,
+            Some(Ok(Message::Binary(bytes))) => assert!(bytes.len() > 1),
+            other => panic!("{other:?}"),
+        }
+    }
+    let mut signs = 0;
+    while signs < 2 {
+        let message = page.socket.next().await;
+        signs += u32::from(matches!(message, Some(Ok(Message::Binary(bytes))) if *bytes == SIGN_OF_LIFE));
+    }
+}
+
+#[tokio::test]
+async fn a_message_over_the_limit_ends_the_connection_only() {
+    let relay = TestRelay::start(0).await;
+    let (mut big, _) = Peer::enter(&relay, 1).await;
+    let (mut watcher, _) = Peer::enter(&relay, 2).await;
+    // It may be cut before it has said everything.
+    let _ = big.socket.send(Message::Binary(vec![1; limits::SOCKET_MESSAGE_BYTES_MAX + 1].into())).await;
+    let left = watcher.read().await;
+    assert_eq!(left, Read::Frame(RelayFrame::Presence(Presence::Left(big.identity.id()))));
+}
+
+#[tokio::test]
+async fn another_version_is_told_both_versions_in_words() {
+    let relay = TestRelay::start(0).await;
+    let mut peer = Peer::dial(&relay, 1).await;
+    let mut hello = ClientFrame::Hello(peer.hello_frame(None).await).encode();
+    hello[0] = 9;
+    peer.send_bytes(hello).await;
+    assert_refused(
+        peer.read().await,
+        peer.read().await,
+        &Refusal::Version { relay: SESSION_VERSION, node: 9 },
+    );
+}
+
+#[tokio::test]
+async fn a_node_is_spoken_to_in_the_version_that_it_names() {
+    let relay = TestRelay::start(0).await;
+    for (place, version) in
+        [("lobby", 2), ("lobby?session=2", 2), ("lobby?session=3", 3), ("lobby?session=200", SESSION_VERSION)]
+    {
+        let mut peer = Peer::dial_at(&relay, 1, place).await;
+        let Some(Ok(Message::Binary(challenge))) = peer.socket.next().await else { panic!() };
+        assert_eq!(challenge[0], version, "{place}");
+    }
+}
+
+#[tokio::test]
+async fn programs_that_do_not_speak_the_clusters_level_are_told_to_be_updated() {
+    let relay = TestRelay::start(0).await;
+    let mut first = Peer::dial_at(&relay, 1, "lobby").await;
+    let hello = first.hello_frame(None).await;
+    first.send_bytes(ClientFrame::Hello(hello).encode_as(2)).await;
+    let Read::Frame(RelayFrame::Welcome(_)) = first.read().await else { panic!("the cluster is at level 1") };
+
+    let (mut newer, welcome) = Peer::enter(&relay, 2).await;
+    assert_eq!(welcome.present[0].profile.program, Program::first());
+    let Read::Frame(RelayFrame::Presence(Presence::Joined(_))) = first.read().await else { panic!() };
+    let reached = Profile { level: Level::PROGRAMS, ..profile("peer") };
+    newer.send(&ClientFrame::Profile(reached)).await;
+    let refusal = Refusal::Version { relay: SESSION_VERSION, node: 2 };
+    let mut said = first.read().await;
+    if matches!(said, Read::Frame(RelayFrame::Presence(_))) {
+        said = first.read().await;
+    }
+    assert_eq!(said, Read::Frame(RelayFrame::Refused(refusal)));
+    let Read::Closed { reason, .. } = first.read().await else { panic!("not closed") };
+    assert_eq!(
+        reason,
+        "the room's cluster is at level 2, this program speaks up to 1: update it, or reload the page (see --level-max)"
+    );
+    let left = newer.read().await;
+    assert_eq!(left, Read::Frame(RelayFrame::Presence(Presence::Left(first.identity.id()))));
+
+    let mut held_back = Peer::dial(&relay, 3).await;
+    let mut hello = held_back.hello_frame(None).await;
+    hello.profile.program = Program::up_to(Level::FIRST);
+    let refusal = Refusal::Level { room: Level::PROGRAMS, program: hello.profile.program.clone() };
+    assert!(refusal.is_for_old_nodes());
+    held_back.send(&ClientFrame::Hello(hello)).await;
+    assert_refused(held_back.read().await, held_back.read().await, &refusal);
+}
+
+async fn relay_with_secret() -> TestRelay {
+    TestRelay::start_with(0, |options, directory| {
+        let file = directory.join("mine");
+        std::fs::write(&file, "open sesame").unwrap();
+        options.secret_file = Some(file);
+    })
+    .await
+}
+
+/// The same credentials as for the HTTP API. Memcached's protocol has none; its port gives access to its own keys only.
+#[tokio::test]
+async fn the_socket_opens_to_links_that_contribute_or_manage() {
+    let relay = relay_with_secret().await;
+    assert!(relay.relay.link.ends_with("#open%20sesame"));
+    let come = async |session: &str, token: Option<Credential>| {
+        let mut peer = Peer::dial_at(&relay, 1, &format!("lobby{session}")).await;
+        let hello = Hello { token, ..peer.hello_frame(None).await };
+        peer.send(&ClientFrame::Hello(hello)).await;
+        let answer = peer.read().await;
+        (peer, answer)
+    };
+    let member = |secret| Some(Credential::Member(RoomToken::member(secret)));
+    let link = |room: &str, permission, until| {
+        let invitation =
+            Invitation::new(&RoomToken::member("open sesame"), &room.parse().unwrap(), permission, until);
+        Some(Credential::Invitation(invitation))
+    };
+    let over = Minute::from_text("20200101T0000Z").unwrap();
+    let refused = [
+        (None, Refusal::SecretNeeded),
+        (member("open barley"), Refusal::WrongSecret),
+        (link("attic", Permission::Manage, None), Refusal::WrongSecret),
+        (link("lobby", Permission::Manage, Some(over)), Refusal::Expired { until: over }),
+        (link("lobby", Permission::View, None), Refusal::OnlyWatches),
+    ];
+    for (token, refusal) in refused {
+        let (mut peer, answer) = come("?session=3", token.clone()).await;
+        assert_refused(answer, peer.read().await, &refusal);
+        if matches!(refusal, Refusal::Expired { .. } | Refusal::OnlyWatches) {
+            let (_, answer) = come("", token).await;
+            let known = Read::Frame(RelayFrame::Refused(Refusal::WrongSecret));
+            assert_eq!(answer, known, "version 2 has no word for it");
+        }
+    }
+    for token in [
+        link("lobby", Permission::Contribute, Some(Minute::LAST)),
+        link("lobby", Permission::Manage, None),
+        member("open sesame"),
+    ] {
+        let (_peer, answer) = come("?session=3", token).await;
+        assert!(matches!(answer, Read::Frame(RelayFrame::Welcome(_))), "{answer:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_identity_that_is_here_is_refused_until_it_has_gone() {
+    let relay = TestRelay::start(0).await;
+    let (mut first, _) = Peer::enter(&relay, 1).await;
+    for (version, refusal) in
+        [(SESSION_VERSION, Refusal::InUse { name: "peer".to_owned() }), (3, Refusal::AlreadyConnected)]
+    {
+        let mut second = Peer::dial_at(&relay, 1, &format!("lobby?session={version}")).await;
+        let hello = second.hello_frame(None).await;
+        second.send(&ClientFrame::Hello(hello)).await;
+        // Reading answers the relay's pings.
+        let answer = tokio::select! {
+            answer = second.read() => answer,
+            said = first.read() => panic!("{said:?}"),
+        };
+        assert_eq!(answer, Read::Frame(RelayFrame::Refused(refusal)), "version {version}");
+    }
+
+    drop(first);
+    Peer::enter(&relay, 1).await;
+}
+
+/// The first connection hangs: no word, no pong, and its end is never told.
+#[tokio::test]
+async fn a_connection_that_hangs_makes_way_within_seconds() {
+    let relay = TestRelay::start(0).await;
+    let (mut watcher, _) = Peer::enter(&relay, 9).await;
+    let (hung, _) = Peer::enter(&relay, 1).await;
+    assert!(matches!(watcher.read().await, Read::Frame(RelayFrame::Presence(Presence::Joined(_)))));
+    let before = std::time::Instant::now();
+    // The member reconnects before the relay has noticed, and has to wait.
+    let mut back = Peer::dial(&relay, 1).await;
+    let hello = back.hello_frame(None).await;
+    back.send(&ClientFrame::Hello(hello)).await;
+    // First shown as frozen, then as gone.
+    assert!(matches!(watcher.read().await, Read::Frame(RelayFrame::Presence(Presence::Changed(_)))));
+    let left = watcher.read().await;
+    assert_eq!(left, Read::Frame(RelayFrame::Presence(Presence::Left(hung.identity.id()))));
+    assert!(before.elapsed() >= limits::FROZEN_AFTER);
+    assert!(matches!(back.read().await, Read::Frame(RelayFrame::Welcome(_))));
+}
+
+#[tokio::test]
+async fn a_node_that_answers_pings_and_says_nothing_is_shown_hidden_until_it_speaks() {
+    let relay = TestRelay::start(0).await;
+    let (mut watcher, _) = Peer::enter(&relay, 9).await;
+    let (mut quiet, _) = Peer::enter(&relay, 1).await;
+    let id = quiet.identity.id();
+    assert!(matches!(watcher.read().await, Read::Frame(RelayFrame::Presence(Presence::Joined(_)))));
+    let (speak, spoken) = tokio::sync::oneshot::channel();
+    let task = tokio::spawn(async move {
+        // Reading answers pings.
+        let mut spoken = spoken;
+        loop {
+            tokio::select! {
+                // The watcher says nothing either.
+                read = quiet.read() => assert!(matches!(read, Read::Frame(RelayFrame::Presence(_)))),
+                _ = &mut spoken => break,
+            }
+        }
+        quiet.send(&ClientFrame::Profile(peer::profile("peer"))).await;
+        quiet
+    });
+    let hidden = async |watcher: &mut Peer| match watcher.read().await {
+        Read::Frame(RelayFrame::Presence(Presence::Changed(peer))) if peer.node == id => peer.profile.hidden,
+        other => panic!("{other:?}"),
+    };
+    assert!(hidden(&mut watcher).await);
+    speak.send(()).unwrap();
+    assert!(!hidden(&mut watcher).await);
+    task.await.unwrap();
+}
+
+#[tokio::test]
+async fn a_slow_reader_is_cut_and_nobody_else_notices() {
+    let relay = TestRelay::start(0).await;
+    let (slow, _) = Peer::enter(&relay, 1).await;
+    let (mut writer, _) = Peer::enter(&relay, 2).await;
+    let to = slow.identity.id();
+    let frame = Frame { head: vec![0; 1 << 20].into(), bulk: Bytes::new() };
+    // More than the queue and whatever the operating system holds back.
+    let mut sent = 0;
+    let left = loop {
+        tokio::select! {
+            biased;
+            read = writer.read(), if sent > 64 => break read,
+            () = async {}, if sent <= 64 => {
+                writer.send(&ClientFrame::Send { to, class: Class::Control, frame: frame.clone() }).await;
+                sent += 1;
+            }
+        }
+    };
+    let left = match left {
+        // It was silent for long before it was cut.
+        Read::Frame(RelayFrame::Presence(Presence::Changed(_))) => writer.read().await,
+        left => left,
+    };
+    assert_eq!(left, Read::Frame(RelayFrame::Presence(Presence::Left(to))));
+    let (_again, _) = Peer::enter(&relay, 1).await;
+}
+
+#[tokio::test]
+async fn pages_of_other_sites_and_rooms_that_cannot_be_are_turned_away() {
+    let relay = TestRelay::start(0).await;
+    let status = async |path: &str, origin: &str| {
+        let mut request = format!("ws://{}/ws/{path}", relay.relay.addr).into_client_request().unwrap();
+        request.headers_mut().insert("origin", origin.parse().unwrap());
+        match connect_async(request).await {
+            Ok(_) => 101,
+            Err(SocketError::Http(response)) => response.status().as_u16(),
+            Err(error) => panic!("{error}"),
+        }
+    };
+    assert_eq!(status("lobby", "https://evil.example").await, 403);
+    assert_eq!(status("lobby", "http://localhost:8080").await, 403, "another server on this machine");
+    let own = format!("http://{}", relay.relay.addr);
+    assert_eq!(status("lobby", &own).await, 101);
+    assert_eq!(status("Not_A_Room", &own).await, 404);
+}
+
+#[tokio::test]
+async fn a_request_that_opens_no_socket_gets_an_error_like_all_others() {
+    let relay = TestRelay::start(0).await;
+    // A relay on this machine only speaks without encryption; the library asks for a provider all the same.
+    let _installed = rustls::crypto::ring::default_provider().install_default();
+    for (path, status) in [("lobby", 400), ("Not_A_Room", 404), ("%ff", 400)] {
+        let answer = reqwest::get(format!("http://{}/ws/{path}", relay.relay.addr)).await.unwrap();
+        assert_eq!(answer.status(), status, "{path}");
+        let body: serde_json::Value = answer.json().await.unwrap();
+        assert!(body["error"]["code"].is_string() && body["error"]["hint"].is_string(), "{body}");
+    }
+}
+
+#[tokio::test]
+async fn strangers_have_few_places_and_members_do_not_mind() {
+    let relay = TestRelay::start(0).await;
+    let addr = relay.relay.addr;
+    let (mut member, _) = Peer::enter(&relay, 1).await;
+    let dial = async || connect_async(format!("ws://{addr}/ws/lobby").into_client_request().unwrap()).await;
+    let mut strangers = Vec::new();
+    let refused = loop {
+        assert!(strangers.len() < 10 * limits::HANDSHAKES_MAX, "nobody is refused");
+        match dial().await {
+            Ok((stranger, _)) => strangers.push(stranger),
+            Err(SocketError::Http(response)) => break response,
+            Err(error) => panic!("{error}"),
+        }
+    };
+    assert_eq!(refused.status(), 503);
+    assert!(strangers.len() >= limits::HANDSHAKES_MAX);
+    member.send(&ClientFrame::Profile(peer::profile("still here"))).await;
+    drop(strangers);
+    let freed = async {
+        while let Err(error) = dial().await {
+            assert!(matches!(error, SocketError::Http(_)), "{error}");
+        }
+    };
+    tokio::time::timeout(kit::PATIENCE, freed).await.expect("places become free");
+}
+
+#[tokio::test]
+async fn a_stopping_relay_says_so() {
+    let relay = TestRelay::start(0).await;
+    let (mut peer, _) = Peer::enter(&relay, 1).await;
+    let TestRelay { relay, directory: _directory } = relay;
+    relay.shutdown().await;
+    let frame = peer.read().await;
+    assert_refused(frame, peer.read().await, &Refusal::ShuttingDown);
+}
