@@ -1,6 +1,6 @@
-//! Counts the words of a file, or of what comes in: `cargo run -p wordraft-words --example count_file -- FILE`
+//! Counts the words of a file or of standard input: `cargo run -p wordraft-words --example count_file -- FILE`
 //!
-//! Each chunk is counted by itself, as another member would do it, and the partials are put together at the end.
+//! Each chunk is counted independently, as it would be in a cluster, and the partials are joined at the end.
 
 #![expect(clippy::disallowed_types, reason = "whoever uses the crate owns the files")]
 

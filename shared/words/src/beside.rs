@@ -4,7 +4,7 @@ use super::table::Table;
 use std::cmp::Ordering;
 
 impl Table {
-    /// Goes through all words of this table and another, in the order of their bytes, each with how often it is in both.
+    /// Calls `each` for every word in either table, in byte order, with its counts in `self` and `other` (an outer join).
     pub fn beside(&self, other: &Table, mut each: impl FnMut(&[u8], [u64; 2])) {
         let (mut here, mut there) = (self.entries(), other.entries());
         let (mut is_here, mut is_there) = (here.advance(), there.advance());

@@ -4,16 +4,16 @@ use super::cut::is_ascii_space;
 use super::unicode::wide_space;
 use std::borrow::Cow;
 
-/// Counts such words in a text that comes in pieces, without telling them apart.
+/// Counts whitespace-separated words, as word processors do, in a text that arrives in pieces. Keeps only the total.
 #[derive(Debug, Default)]
 pub(super) struct BySpace {
     words: u64,
     is_within: bool,
-    /// The end of a piece, if it may be the beginning of white space.
+    /// The end of the previous piece, if it could start a multi-byte whitespace character.
     cut: Vec<u8>,
 }
 
-/// Looked at together if they are ASCII.
+/// The block size of the ASCII fast path.
 const PART_BYTES: usize = 4096;
 
 impl BySpace {
@@ -45,13 +45,13 @@ impl BySpace {
         self.cut = cut.to_vec();
     }
 
-    /// Those of the text, if this was all of it.
+    /// Returns the total, assuming that the text ends here.
     pub fn words(&self) -> u64 {
         self.words + u64::from(!self.is_within && !self.cut.is_empty())
     }
 }
 
-/// Bytes at the end that may be the beginning of white space.
+/// Returns how many trailing bytes could start a multi-byte whitespace character.
 fn cut_off(text: &[u8]) -> usize {
     match text {
         [.., 0xc2 | 0xe1..=0xe3] => 1,

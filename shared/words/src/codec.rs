@@ -1,42 +1,77 @@
-//! What tables and partials share in their encoding: a header, varints, and the ways in which bytes can be wrong.
+//! Encoding primitives shared by tables and partials: the header, varints and decoding errors.
 //!
-//! Every value has one encoding only, so equal results are equal bytes and have equal hashes.
+//! The encoding is canonical, so equal results have equal bytes and equal hashes.
 
 use super::mode::{Mode, Rules, UNICODE_VERSION, UnicodeVersion};
 use base::limits;
 
-/// The version of the encodings in this folder.
+/// The format version of tables and partials.
 pub const ENCODING_VERSION: u8 = 2;
 
-/// Bytes that are no table or partial, or not one that this build can read.
+/// The bytes are not a table or partial that this build can read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
+    /// The input ends inside the named item.
     #[error("the bytes end in the middle of a {0}")]
     Truncated(&'static str),
+    /// This many bytes follow the end of the value.
     #[error("{0} bytes follow the end")]
     TrailingBytes(usize),
+    /// The [`ENCODING_VERSION`] differs.
     #[error("encoding version {theirs}, but this build reads version {ours}")]
-    Version { theirs: u8, ours: u8 },
+    Version {
+        /// The version in the input.
+        theirs: u8,
+        /// The version of this build.
+        ours: u8,
+    },
+    /// The [`UNICODE_VERSION`] differs.
     #[error(
         "counted by Unicode {theirs}, and cannot be put together with what this build counts by Unicode {ours}"
     )]
-    Unicode { theirs: UnicodeVersion, ours: UnicodeVersion },
+    Unicode {
+        /// The version in the input.
+        theirs: UnicodeVersion,
+        /// The version of this build.
+        ours: UnicodeVersion,
+    },
+    /// The header does not announce the expected kind of value, which is named here.
     #[error("these bytes are no {0}")]
     Kind(&'static str),
+    /// The words were counted in a different mode.
     #[error("counted in the mode {theirs} instead of {ours}")]
-    Mode { theirs: Mode, ours: Mode },
+    Mode {
+        /// The mode in the input.
+        theirs: Mode,
+        /// The expected mode.
+        ours: Mode,
+    },
+    /// The header's mode byte is unknown.
     #[error("byte {0} names no mode")]
     UnknownMode(u8),
+    /// A varint is overlong or exceeds 64 bits.
     #[error("a number is not in its shortest form or exceeds 64 bits")]
     Number,
+    /// The words are not in strictly ascending byte order.
     #[error("words are not in strictly ascending order")]
     Order,
+    /// A word or an edge is not in its canonical encoding.
     #[error("a word is not encoded the one way it has to be")]
     NotCanonical,
+    /// An entry has a count of 0.
     #[error("a word stands there with a count of 0")]
     NoCount,
+    /// A length exceeds its limit.
     #[error("{what} of {bytes} bytes, but {max} are allowed")]
-    TooLong { what: &'static str, bytes: u64, max: usize },
+    TooLong {
+        /// The kind of item.
+        what: &'static str,
+        /// Its declared length.
+        bytes: u64,
+        /// The limit.
+        max: usize,
+    },
+    /// The totals in the trailer do not match the entries.
     #[error("the totals at the end do not fit the words before them")]
     Totals,
 }
@@ -73,7 +108,7 @@ pub(super) fn header(kind: Kind, rules: Rules) -> [u8; HEADER_BYTES] {
     header
 }
 
-/// What is put together with counts of this build has to be of its version.
+/// Checks that counts of this Unicode version can be merged with those of this build.
 pub(super) fn check_unicode(theirs: UnicodeVersion) -> Result<(), DecodeError> {
     match theirs == UNICODE_VERSION {
         true => Ok(()),
@@ -81,15 +116,15 @@ pub(super) fn check_unicode(theirs: UnicodeVersion) -> Result<(), DecodeError> {
     }
 }
 
-/// A word as it stands in a table.
+/// A front-coded table entry.
 pub(super) struct EncodedEntry<'a> {
     pub suffix: &'a [u8],
-    /// Bytes of the word before it that come before the suffix.
+    /// The length of the prefix shared with the previous word.
     pub shared: usize,
     pub count: u64,
 }
 
-/// Takes bytes from the front of what is there.
+/// Reads values from the front of a byte slice.
 #[derive(Clone, Debug)]
 pub(super) struct Decoder<'a> {
     rest: &'a [u8],
@@ -157,7 +192,7 @@ impl<'a> Decoder<'a> {
         Err(DecodeError::Number)
     }
 
-    /// The length of something that is bounded.
+    /// Reads a length of at most `max`.
     #[inline(always)]
     pub(super) fn length(&mut self, what: &'static str, max: usize) -> Result<usize, DecodeError> {
         let bytes = self.varint(what)?;
@@ -168,7 +203,7 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    /// `None`: the table's totals follow.
+    /// Reads an entry, or returns `None` at the table's trailer.
     #[inline(always)]
     pub(super) fn entry(&mut self) -> Result<Option<EncodedEntry<'a>>, DecodeError> {
         let suffix_bytes = self.length("word", limits::WORD_BYTES_MAX)?;
@@ -180,7 +215,7 @@ impl<'a> Decoder<'a> {
         Ok(Some(EncodedEntry { suffix, shared, count: self.varint("count")? }))
     }
 
-    /// One side of a piece that awaits its neighbour.
+    /// Reads one length-prefixed edge of a partial.
     pub(super) fn open_edge(&mut self) -> Result<&'a [u8], DecodeError> {
         let bytes = self.length("open edge", limits::OPEN_EDGE_BYTES_MAX)?;
         self.take(bytes, "open edge")

@@ -1,4 +1,4 @@
-//! Where a text may be cut: the two sides, counted apart, give the same words as the whole.
+//! Safe cuts and chunking. A cut is safe if counting the two sides separately gives the same words as counting the whole.
 
 use super::by_space::BySpace;
 use super::hyphens::may_go_on;
@@ -11,23 +11,22 @@ pub(super) const fn is_ascii_space(byte: u8) -> bool {
     matches!(byte, 0x09..=0x0D | 0x20)
 }
 
-/// Whether the place between two bytes is a safe cut in *every* mode.
+/// Whether the position between two bytes is a safe cut in *every* mode.
 ///
-/// UAX #29 breaks after LF whatever comes next (WB3a), and between a space and an ASCII letter or digit, whose
-/// Word_Break classes are joined by no rule. Both bytes are characters of their own in any text, however
-/// broken its UTF-8 may be. After a space alone the cut is not safe: a combining mark would belong to the space.
+/// UAX #29 always breaks after LF (WB3a), and no rule joins a space to an ASCII letter or digit. These bytes are
+/// whole characters even in invalid UTF-8. A space alone is not enough: a combining mark would attach to it.
 pub(super) const fn is_cut_in_every_mode(before: u8, after: u8) -> bool {
     before == b'\n' || (before == b' ' && after.is_ascii_alphanumeric())
 }
 
-/// What follows a byte at the end of what is known. It makes no cut on its own account.
+/// Stands in for the byte after the end of the input. It never creates a cut.
 const UNKNOWN: u8 = 0;
 
 /// In the mode `words` a cut depends on this many bytes before the line feed.
 pub(super) const LOOK_BACK: usize = 2;
 
-/// Whether `text[at]`, which may be its end, is behind a safe cut in this mode. The modes that know no other separator than white
-/// space can be cut after any ASCII one. What stands before `text` makes no cut in it.
+/// Whether there is a safe cut just before `text[at]`; `at` may be `text.len()`. The modes that split only at
+/// whitespace can cut after any ASCII whitespace. A cut that depends on bytes outside `text` is not reported.
 pub fn is_cut(mode: Mode, text: &[u8], at: usize) -> bool {
     let Some((&before, line)) = text[..at].split_last() else { return false };
     match mode {
@@ -40,7 +39,7 @@ pub fn is_cut(mode: Mode, text: &[u8], at: usize) -> bool {
     }
 }
 
-/// The first safe cut of a piece for this mode; its own end is one if that needs no look at what follows.
+/// Returns the first safe cut of a piece. Its end qualifies if it is safe whatever follows.
 pub(super) fn first_cut(mode: Mode, piece: &[u8]) -> Option<usize> {
     (1..=piece.len()).find(|&at| is_cut(mode, piece, at))
 }
@@ -50,13 +49,13 @@ pub(super) fn last_cut(mode: Mode, piece: &[u8]) -> Option<usize> {
     (1..=piece.len()).rfind(|&at| is_cut(mode, piece, at))
 }
 
-/// Where the first chunk of a text ends: at the first cut of at least `target` bytes that is safe in every mode,
-/// or after `max` bytes if there is none. `None`: not to be told before more of the text is known.
+/// Returns the end of a text's first chunk: the first cut at or after `target` that is safe in every mode, or `max`
+/// if there is none. Returns `None` if more input is needed.
 pub fn safe_cut(text: &[u8], target: usize, max: usize) -> Option<usize> {
     safe_cut_from(text, target.max(1), target, max)
 }
 
-/// The same, when all places before `from` have been looked at.
+/// Like [`safe_cut`], but skips the positions before `from`, which were already checked.
 fn safe_cut_from(text: &[u8], from: usize, target: usize, max: usize) -> Option<usize> {
     let known = text.len().min(max);
     (from.max(target).max(1)..=known)
@@ -64,10 +63,10 @@ fn safe_cut_from(text: &[u8], from: usize, target: usize, max: usize) -> Option<
         .or((text.len() >= max).then_some(max))
 }
 
-/// Cuts a stream into chunks. Where the cuts lie depends on the text alone, not on how it arrives.
+/// Splits a stream into chunks. The boundaries depend only on the text, not on how it arrives.
 ///
-/// Feed it with [`push`](Chunker::push), take what is complete with [`next_chunk`](Chunker::next_chunk), and end
-/// with [`finish`](Chunker::finish). It holds less than one chunk and what was pushed last.
+/// Feed it with [`push`](Chunker::push), drain it with [`next_chunk`](Chunker::next_chunk), and end with
+/// [`finish`](Chunker::finish). It buffers less than one chunk plus the last push.
 #[derive(Debug)]
 pub struct Chunker {
     buffer: BytesMut,
@@ -84,29 +83,30 @@ impl Default for Chunker {
 }
 
 impl Chunker {
-    /// Chunks of the size that documents are stored in.
+    /// Creates a chunker with the chunk size of stored documents.
     pub fn new() -> Chunker {
         Chunker::with_sizes(limits::CHUNK_BYTES, limits::CHUNK_BYTES_MAX)
     }
 
-    /// Chunks of another size; `max` is at least `target`, and both at least one byte.
+    /// Creates a chunker with custom sizes in bytes. `target` is raised to at least 1, and `max` to at least `target`.
     pub fn with_sizes(target: usize, max: usize) -> Chunker {
         let target = target.max(1);
         let by_space = BySpace::default();
         Chunker { buffer: BytesMut::new(), looked_at: 0, target, max: max.max(target), by_space }
     }
 
+    /// Appends the next bytes of the text.
     pub fn push(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
         self.by_space.add(bytes);
     }
 
-    /// Of the text so far, words as word processors count them: what stands between white space.
+    /// Returns the number of whitespace-separated words so far, which is what word processors report.
     pub fn words_by_space(&self) -> u64 {
         self.by_space.words()
     }
 
-    /// The next chunk, if its end is certain by now.
+    /// Returns the next chunk, or `None` if more input is needed.
     pub fn next_chunk(&mut self) -> Option<Bytes> {
         match safe_cut_from(&self.buffer, self.looked_at, self.target, self.max) {
             Some(at) => {
@@ -114,14 +114,14 @@ impl Chunker {
                 Some(self.buffer.split_to(at).freeze())
             }
             None => {
-                // The last place was seen without the byte that follows it.
+                // The last position is checked again once the next byte is known.
                 self.looked_at = self.buffer.len();
                 None
             }
         }
     }
 
-    /// The rest of the text, once `next_chunk` has nothing more. `None` when nothing is left.
+    /// Returns the rest of the text, if any. Call this after draining `next_chunk`.
     pub fn finish(&mut self) -> Option<Bytes> {
         self.looked_at = 0;
         self.next_chunk().or_else(|| (!self.buffer.is_empty()).then(|| self.buffer.split().freeze()))

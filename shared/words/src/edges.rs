@@ -1,22 +1,33 @@
-//! The two ends of a piece of text that cannot be counted before their neighbours are known.
+//! The open edges of a piece: the bytes at each end that cannot be counted until the neighbouring piece is known.
 
 use super::codec::{self, DecodeError, Decoder, Kind};
 use super::cut::{LOOK_BACK, first_cut, is_cut, last_cut};
 use super::mode::{Mode, Rules};
 use base::limits;
 
-/// A count that cannot go on.
+/// An error that ends a count.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CountError {
+    /// The text runs too long without a safe cut.
     #[error(
         "the text has a stretch of more than {max} bytes without a place to cut it in: {}; \
          put line ends into it, or leave it out", where_cuts_are(*mode)
     )]
-    Uncut { mode: Mode, max: usize },
+    Uncut {
+        /// The mode, which determines the safe cuts.
+        mode: Mode,
+        /// The limit in bytes.
+        max: usize,
+    },
+    /// A word is too long to be part of an n-gram.
     #[error(
         "the text has a word of more than {max} bytes, which is too long for counts of words in a row; leave it out"
     )]
-    LongWord { max: usize },
+    LongWord {
+        /// The limit in bytes.
+        max: usize,
+    },
+    /// Partials of two different modes were joined.
     #[error("partials of the modes {0} and {1} cannot be joined")]
     Modes(Mode, Mode),
 }
@@ -30,14 +41,18 @@ const fn where_cuts_are(mode: Mode) -> &'static str {
     }
 }
 
-/// What stays open of a piece. It depends on the bytes of the piece alone, so it does not matter by which joins the
-/// piece came to be.
+/// The uncounted ends of a piece. They depend only on its bytes, not on the joins that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Edges {
     /// A piece without a safe cut, perhaps empty.
     Open(Vec<u8>),
-    /// The bytes before the first and after the last safe cut. `head` is never empty.
-    Cut { head: Vec<u8>, tail: Vec<u8> },
+    /// A piece with at least one safe cut.
+    Cut {
+        /// The bytes before the first safe cut. Never empty.
+        head: Vec<u8>,
+        /// The bytes after the last safe cut.
+        tail: Vec<u8>,
+    },
 }
 
 impl Edges {
@@ -53,7 +68,7 @@ impl Edges {
         Ok((edges, &piece[first..last]))
     }
 
-    /// The bytes in which nothing has been counted yet.
+    /// Returns the number of uncounted bytes.
     pub fn bytes(&self) -> usize {
         match self {
             Edges::Open(open) => open.len(),
@@ -61,7 +76,7 @@ impl Edges {
         }
     }
 
-    /// Puts `next` behind this piece. What the joint closes goes to `closed`.
+    /// Appends `next`, and passes any text that becomes closed to `closed`.
     pub(super) fn join(
         self,
         mode: Mode,
@@ -131,7 +146,7 @@ impl Edges {
         out
     }
 
-    /// Reads and checks edges, and gives back what is behind them.
+    /// Decodes and validates edges. Also returns the remaining bytes.
     pub(super) fn decode(bytes: &[u8]) -> Result<(Mode, Edges, &[u8]), DecodeError> {
         let mut decoder = Decoder::new(bytes);
         let Rules { mode, unicode } = decoder.header(Kind::Partial)?;
@@ -160,8 +175,8 @@ impl Edges {
     }
 }
 
-/// The first and the last safe cut that show only when two pieces are put together: at the joint, or shortly behind it. They are
-/// places in `right` before `end`.
+/// Returns the first and last safe cut that appear only when two pieces are joined, at the joint or just after it.
+/// Both are offsets into `right`, less than `end`.
 fn joint(mode: Mode, left: &[u8], right: &[u8], end: usize) -> Option<(usize, usize)> {
     let before = &left[left.len().saturating_sub(LOOK_BACK + 1)..];
     let around = [before, &right[..right.len().min(LOOK_BACK + 1)]].concat();
@@ -171,7 +186,7 @@ fn joint(mode: Mode, left: &[u8], right: &[u8], end: usize) -> Option<(usize, us
     Some((first, cuts.next_back().unwrap_or(first)))
 }
 
-/// What follows a cut, with something before it that a cut may be behind.
+/// Returns the end of `tail`, preceded by a line feed that represents the cut before it.
 fn behind_cut(tail: &[u8]) -> Vec<u8> {
     [b"\n", &tail[tail.len().saturating_sub(LOOK_BACK + 1)..]].concat()
 }
@@ -187,7 +202,7 @@ fn check_length(mode: Mode, bytes: usize) -> Result<(), CountError> {
     if bytes > max { Err(CountError::Uncut { mode, max }) } else { Ok(()) }
 }
 
-/// A stretch that is too long is an error wherever it lies; else the answer would depend on the cuts.
+/// Enforces the limit between cuts inside a piece too. Otherwise the result would depend on the chunk boundaries.
 fn check_stretches(mode: Mode, piece: &[u8]) -> Result<(), CountError> {
     let mut rest = piece;
     while rest.len() > limits::OPEN_EDGE_BYTES_MAX {

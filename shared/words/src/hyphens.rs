@@ -1,9 +1,9 @@
-//! Words that a hyphen cuts at the end of a line.
+//! Dehyphenation: rejoins words that are hyphenated at a line end.
 //!
-//! `repre-` and `sentatives` are one word if `representatives` stands elsewhere in the text, which is known only when all of it is
-//! counted. Until then a table has both parts, like any words, and besides an entry for each such pair: a line feed, the one part, a
-//! line feed, the other. No word has a line feed in it, so these entries are among the first of a table, and merge as words do.
-//! [`CutWords`] takes them out, and tells what they change.
+//! `repre-` and `sentatives` count as one word if `representatives` occurs elsewhere in the text, which is known only
+//! when the count is complete. Until then, a table holds both parts as ordinary words, plus a *pair* entry
+//! `\nrepre\nsentatives`. No word contains a line feed, so pairs sort near the start of a table, and merge like
+//! words. [`CutWords`] collects them and computes the corrections.
 
 use super::cut::is_ascii_space;
 use super::seen::for_each_seen;
@@ -15,21 +15,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
-/// A part is looked for in so many bytes beside the hyphen.
+/// How far from the hyphen to search for each part.
 pub(super) const PART_BYTES_MAX: usize = 256;
-/// What cuts a word: the hyphen of the keyboard, the soft one, and Unicode's own.
+/// Hyphen-minus, soft hyphen and U+2010 HYPHEN.
 pub(super) const HYPHENS: [&[u8]; 3] = [b"-", "\u{ad}".as_bytes(), "\u{2010}".as_bytes()];
 const MARK: u8 = b'\n';
 
-/// Whether a word may go on behind a line that ends so.
+/// Whether a word may continue on the next line.
 pub(super) fn may_go_on(line: &[u8]) -> bool {
     let line = line.strip_suffix(b"\r").unwrap_or(line);
     // Nothing before the line feed: the line began in an earlier piece.
     line.is_empty() || HYPHENS.iter().any(|hyphen| line.last() == hyphen.last())
 }
 
-/// Gives the entry of each pair of parts in a text that is complete or cut at safe places. `ends`: of lines, all that have a hyphen
-/// among them.
+/// Calls `entry` with each pair in a closed text. `ends` holds offsets of line feeds, including all that follow a hyphen.
 pub(super) fn for_each_pair(text: &[u8], ends: Vec<usize>, mut entry: impl FnMut(&[u8])) {
     // A part between two hyphens belongs to the first.
     let mut taken = None;
@@ -64,7 +63,7 @@ fn part_before(text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>)> {
     Some((hyphen - last.len(), only_word(last)?)).filter(|_| is_part)
 }
 
-/// The word that begins a line, in lower case.
+/// Returns the first word of a line, if it starts with a lowercase letter.
 fn part_after(text: &[u8], line: usize) -> Option<Vec<u8>> {
     let near = &text[line..text.len().min(line + PART_BYTES_MAX)];
     let end = match near.iter().position(|&byte| is_ascii_space(byte)) {
@@ -86,7 +85,7 @@ fn only_word(segment: &str) -> Option<Vec<u8>> {
     words.pop().filter(|_| words.is_empty())
 }
 
-/// The entry of a pair whose parts are written otherwise. None: one of them is no word then.
+/// Maps both parts of a pair entry through `part`. Returns `None` if either is dropped.
 pub(super) fn respell_pair<'a>(
     entry: &'a [u8],
     part: impl Fn(&'a [u8]) -> Option<Cow<'a, [u8]>>,
@@ -96,12 +95,12 @@ pub(super) fn respell_pair<'a>(
     Some([&[MARK][..], &before, &[MARK], &after].concat())
 }
 
-/// Whether an entry of a table is no word.
+/// Whether a table entry is a [hyphenation pair](CutWords) rather than a word.
 pub fn is_pair(entry: &[u8]) -> bool {
     entry.first() == Some(&MARK)
 }
 
-/// The pairs of a text, by the words that they may be.
+/// The pairs of word parts around a text's line-end hyphens, keyed by the word that each would form.
 #[derive(Debug, Default)]
 pub struct CutWords {
     pairs: BTreeMap<Vec<u8>, Vec<Pair>>,
@@ -115,7 +114,7 @@ struct Pair {
 }
 
 impl CutWords {
-    /// Takes an entry of a table if it is a pair. False: there are none behind it.
+    /// Records a table entry if it is a pair. Returns false once no later entry can be one.
     pub fn take(&mut self, entry: &[u8], count: u64) -> bool {
         let Some(parts) = entry.strip_prefix(&[MARK]) else { return entry.first() < Some(&MARK) };
         let mut parts = parts.splitn(2, |&byte| byte == MARK).map(<[u8]>::to_vec);
@@ -126,21 +125,22 @@ impl CutWords {
         true
     }
 
+    /// Whether there are no pairs.
     pub fn is_empty(&self) -> bool {
         self.pairs.is_empty()
     }
 
-    /// What the pairs may be, in order.
+    /// Returns the words that the pairs would form, in byte order.
     pub fn wholes(&self) -> impl Iterator<Item = &[u8]> {
         self.pairs.keys().map(Vec::as_slice)
     }
 
-    /// Words of which some occurrences may be parts of others.
+    /// Returns the parts of all pairs: the words whose counts may decrease.
     pub fn parts(&self) -> BTreeSet<&[u8]> {
         self.pairs.values().flatten().flat_map(|pair| [pair.before.as_slice(), &pair.after]).collect()
     }
 
-    /// How many more of which words there are, when these stand elsewhere in the text.
+    /// Returns the change in each word's count, given the joined words that occur elsewhere in the text.
     pub fn changes(&self, standing: &BTreeSet<Vec<u8>>) -> BTreeMap<Vec<u8>, i64> {
         let mut changes = BTreeMap::new();
         for (whole, pairs) in self.pairs.iter().filter(|(whole, _)| standing.contains(*whole)) {
@@ -154,14 +154,14 @@ impl CutWords {
     }
 }
 
-/// The pairs in a table.
+/// Collects the hyphenation pairs of a table.
 pub fn cut_words(table: &Table) -> CutWords {
     let (mut cut, mut entries) = (CutWords::default(), table.entries());
     while entries.next_entry().is_some_and(|entry| cut.take(entry.word, entry.count)) {}
     cut
 }
 
-/// The table of a whole text, in which no pair is left.
+/// Resolves and removes the pairs in the table of a complete text.
 pub(super) fn settle(table: Table) -> Table {
     let cut = cut_words(&table);
     if cut.is_empty() {

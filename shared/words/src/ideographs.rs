@@ -1,8 +1,8 @@
-//! Chinese and Japanese: of all ways to take a run apart into words of the dictionary, the one that costs least. A word costs the less
-//! the more often it is used.
+//! Chinese and Japanese word segmentation: finds the cheapest way to split a run into dictionary words, by dynamic
+//! programming. Frequent words cost less.
 //!
-//! The dictionary and its costs are ICU's, and so is the rule for Katakana (`CjkBreakEngine` in `dictbe.cpp`, ICU 78): browsers and
-//! most programs come to the same words.
+//! The dictionary, its costs and the Katakana rule are ICU's (`CjkBreakEngine` in `dictbe.cpp`, ICU 78), so the
+//! results match those of browsers and most other programs.
 
 use super::joints::Joints;
 use icu_collections::char16trie::{Char16TrieIterator, TrieResult};
@@ -15,9 +15,9 @@ const DICTIONARY: &DataMarkerAttributes = DataMarkerAttributes::from_str_or_pani
 
 /// No word of the dictionary is longer.
 const WORD_LETTERS_MAX: usize = 20;
-/// Of a letter that is no word there.
+/// The cost of a character that is not in the dictionary.
 const UNKNOWN_COST: u32 = 255;
-/// Of a run of Katakana, by its length: it spells a foreign word, which no dictionary need have.
+/// The cost of a Katakana run, by length. Such runs spell loanwords, which the dictionary may lack.
 const KATAKANA_COSTS: [u32; 9] = [8192, 984, 408, 240, 204, 252, 300, 372, 480];
 /// Longer runs are several words.
 const KATAKANA_LETTERS_MAX: usize = 19;
@@ -26,47 +26,46 @@ type Words = Char16TrieIterator<'static>;
 
 pub struct Ideographs {
     dictionary: Words,
-    /// What the dictionary says to each of the [`LETTERS`] at the beginning of a word. That is the longest way in it: all others part
-    /// from there.
+    /// The trie state after each of the [`LETTERS`]. The root has the most branches, so this saves the slowest step.
     beginnings: Vec<Beginning>,
-    /// By a hash of the two letters: these, and a [`Pair`].
+    /// A direct-mapped cache. Each slot packs two characters and their [`Pair`].
     pairs: Vec<AtomicU64>,
     joints: Joints,
 }
 
 #[derive(Clone)]
 struct Beginning {
-    /// Of the letter as a word.
+    /// The cost of the character as a word by itself.
     cost: u32,
     words: Words,
 }
 
-/// What the dictionary has behind two letters at the beginning of a word. Most pairs come again and again, and few have more.
+/// The result of looking up a two-character prefix. Most prefixes recur often, and few lead to longer words.
 enum Pair {
     More,
     Nothing,
-    /// These two alone, for so much.
+    /// A word with this cost, and no longer ones.
     Word(u32),
 }
 
 const PAIRS_LOG2: u32 = 16;
 
-/// Kana and nearly all ideographs of today.
+/// Kana and nearly all modern ideographs.
 const LETTERS: std::ops::RangeInclusive<char> = '\u{3040}'..='\u{9fff}';
 
-/// A place in a run, and the best way to it.
+/// A position in a run, with the cheapest path to it.
 #[derive(Clone, Copy)]
 struct Place {
-    /// What stands behind it, and where that begins.
+    /// The character at this position, and its byte offset.
     letter: char,
     start: usize,
     cost: u32,
-    /// Where the word before it begins, and the one behind it ends.
+    /// The start of the preceding word and the end of the following one.
     from: usize,
     to: usize,
 }
 
-/// Most runs have no more places.
+/// Most runs fit in a stack array of this size.
 const FEW_PLACES: usize = 24;
 
 impl Ideographs {
@@ -84,8 +83,7 @@ impl Ideographs {
         Ideographs { dictionary, beginnings, pairs, joints }
     }
 
-    /// Whether a word ends between two letters, whatever stands around them. The letters are some of which a character alone tells
-    /// all.
+    /// Whether there is a word boundary between two plain ideographs or kana, whatever the context.
     pub fn part_between(&self, before: char, after: char) -> bool {
         let (Ok(one), Ok(other)) = (u16::try_from(before as u32), u16::try_from(after as u32)) else {
             return false;
@@ -93,7 +91,7 @@ impl Ideographs {
         !(self.joints.has(one, other) || is_katakana(before) && is_katakana(after))
     }
 
-    /// Calls `word` with each word of a run that has nothing but such letters.
+    /// Calls `word` with each word of a run of ideographs and kana.
     pub fn part<'a>(&self, run: &'a str, word: &mut impl FnMut(&'a str)) {
         let end = Place { letter: ' ', start: run.len(), cost: u32::MAX, from: 0, to: 0 };
         let (mut few, mut many) = ([end; FEW_PLACES], Vec::new());
@@ -127,7 +125,8 @@ impl Ideographs {
         }
     }
 
-    /// Takes each word that may begin at the first place, which is `from`.
+    /// Extends the best path with every word that can start at the slice's first position, whose index in the run is
+    /// `from`.
     fn go_on(&self, places: &mut [Place], from: usize, after_katakana: bool) {
         let Place { letter: first, cost, .. } = places[0];
         places[1].reach(from, cost + self.beginning(first).cost);

@@ -1,15 +1,16 @@
-//! Between which letters a dictionary has no word: there one always ends.
+//! The character bigrams that occur in dictionary words. Any other two adjacent characters have a word boundary
+//! between them, so the engine can split long runs without a dictionary lookup.
 
-/// A trie as ICU writes it (`ucharstrie.h`): nodes are units of 16 bits. The lowest bits of the first unit of a node say what follows: a
-/// branch, or some letters in a row.
+/// ICU's trie format (`ucharstrie.h`) consists of 16-bit units. The low bits of a node's first unit give its type: a
+/// branch below this value, a linear match from it upwards.
 const IN_A_ROW: u16 = 0x30;
-/// From here on a node has a value, of the word up to there.
+/// A first unit of at least this value also carries the value of the word that ends there.
 const WITH_VALUE: u16 = 0x40;
 const IS_LAST: u16 = 0x8000;
-/// Branches to more letters are cut into halves.
+/// Larger branches are split in half for binary search.
 const LISTED_MAX: usize = 5;
 
-/// Pairs of letters that stand side by side in some word, by hashes: a few others are taken for such.
+/// A hashed bit set of bigrams. It has a few false positives, and no false negatives.
 pub struct Joints {
     bits: Vec<u64>,
 }
@@ -23,7 +24,7 @@ impl Joints {
         joints
     }
 
-    /// Whether some word may go on from one letter to the other.
+    /// Whether some word may contain this bigram.
     #[inline(always)]
     pub fn has(&self, before: u16, after: u16) -> bool {
         let (unit, bit) = place(before, after);
@@ -90,7 +91,8 @@ fn place(before: u16, after: u16) -> (usize, u32) {
     (hash as usize / 64, hash % 64)
 }
 
-/// A number of one to three units, and where it ends. From `longer` on the first unit says that there are two or three.
+/// Reads a number of one to three units, and returns it with its end. `longer` holds the first-unit thresholds for
+/// two and three units.
 fn distance(trie: &[u16], at: usize, longer: [u16; 2]) -> (usize, usize) {
     let first = match longer[0] < 0x8000 {
         true => trie[at] & !IS_LAST,

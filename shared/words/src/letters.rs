@@ -1,4 +1,4 @@
-//! How many words begin with which letter.
+//! Word counts by initial letter.
 
 use super::unicode::lowercase_of;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
@@ -14,11 +14,13 @@ const KEYS: [&str; 27] = [
 ];
 const OTHER: usize = KEYS.len() - 1;
 
-/// Words under one letter.
+/// The counts of the words with one initial letter.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct LetterCount {
+    /// The number of words (tokens).
     pub total: u64,
+    /// The number of distinct words (types).
     pub unique: u64,
 }
 
@@ -46,6 +48,7 @@ impl Letters {
         KEYS.into_iter().zip(self.0)
     }
 
+    /// Returns the counts for a key from `a` to `z`, or `other`.
     pub fn get(&self, key: &str) -> Option<LetterCount> {
         KEYS.iter().position(|&known| known == key).map(|at| self.0[at])
     }
@@ -60,7 +63,7 @@ impl AddAssign for Letters {
     }
 }
 
-/// Which of the letters a word stands under.
+/// Returns the index in `KEYS` of a word's initial letter.
 pub(super) fn key_of(word: &[u8]) -> usize {
     match word.first() {
         Some(first @ (b'a'..=b'z' | b'A'..=b'Z')) => return usize::from(first.to_ascii_lowercase() - b'a'),
@@ -76,7 +79,7 @@ pub(super) fn key_of(word: &[u8]) -> usize {
     }
 }
 
-/// Under which key words stand that begin with these characters. None: others behind it decide.
+/// The precomputed key for each first character, or `None` if later characters decide.
 static FIRST: LazyLock<Vec<Option<u8>>> = LazyLock::new(|| {
     let key = |first: char| {
         let mut word = [0; 4];
@@ -107,7 +110,8 @@ pub(super) fn first_base(word: &[u8]) -> Option<char> {
     })
 }
 
-/// Case folding as far as it leads into `a` to `z`: where it differs from lower case, only ß is left after NFKD.
+/// Case folding, exact only for results in `a` to `z`. After NFKD, ß is the only such letter where it differs from
+/// lower-casing.
 fn fold(character: char) -> char {
     match character {
         'ß' | 'ẞ' => 's',

@@ -1,9 +1,9 @@
-//! Counts the words of texts, in pieces that can be put together again.
+//! Fast, exact word and n-gram counting. A text can be cut anywhere, counted in pieces and merged again. No IO.
 //!
 //! ```
 //! use words::{Mode, Partial, Summary};
 //!
-//! // Two members have a part of the text each, and neither sees all of the word that the cut goes through.
+//! // The cut falls inside "raft", so neither piece contains the whole word.
 //! let one = Partial::of(Mode::Unicode, b"The boat\nand the ra")?;
 //! let other = Partial::of(Mode::Unicode, b"ft.\nTHE END\n")?;
 //!
@@ -15,48 +15,47 @@
 //! # Ok::<(), words::CountError>(())
 //! ```
 //!
-//! The example `count_file` does this with a file of any size. A text that is in one place is counted faster by [`count_all`], or
-//! by a [`Lane`] for each thread.
+//! The example `count_file` does this with a file of any size. Within one process, [`count_all`] is faster, as is one
+//! [`Lane`] per thread. [`Sequences`] counts n-grams.
 //!
 //! # What a word is
 //!
-//! Four rules, of which a count names one ([`Mode`]). For the last three there is a reference that somebody else wrote.
+//! Each count uses one of four tokenization rules ([`Mode`]). The last three have third-party reference implementations.
 //!
-//! - `words`: those of `unicode` as a reader sees them. Each different one is composed (NFC), its apostrophes and ligatures are
-//!   written in one way, and what is invisible is left out (see `seen`). A word that a hyphen cuts at the end of a line is one if
-//!   it stands elsewhere in the text (see `hyphens`). Where a language has no spaces between words, dictionaries tell them apart
-//!   (see `unspaced`).
-//!   Readers may want some of it otherwise: see [`WordOptions`].
-//! - `unicode`: the word segments of UAX #29 that hold a letter or a number (Alphabetic, or of the category N), each
-//!   lower-cased with the full mapping of Unicode. So `can't`, `3,4` and `e.g` are words, `___` and `-` are not, and
-//!   every ideograph is one of its own. Here the standard alone decides: the crate `unicode-segmentation` agrees
-//!   except where a zero width joiner stands before a pictograph (see `segment`).
-//! - `whitespace`: what stands between characters with the property White_Space, lower-cased in the same way.
-//! - `ascii`: what stands between the bytes 09 to 0D and 20, with `A` to `Z` lower-cased and all other bytes as they
-//!   are. It asks for no encoding at all.
+//! - `words`: the words of `unicode`, normalised so that words that look the same are the same. They are composed
+//!   (NFC), apostrophes and ligatures are unified, and invisible characters are removed (see `normalise`). A word
+//!   hyphenated at a line end is rejoined if it occurs elsewhere in the text (see `hyphens`). Languages written
+//!   without spaces are segmented with dictionaries (see `unspaced`). [`WordOptions`] adds further rules.
+//! - `unicode`: the UAX #29 word segments that contain a letter or a number (Alphabetic, or category N), lower-cased
+//!   with Unicode's full mapping. So `can't`, `3,4` and `e.g` are words, `___` and `-` are not, and every ideograph
+//!   is a word. This follows the standard exactly; the `unicode-segmentation` crate agrees, except where a zero width
+//!   joiner precedes a pictograph (see `segment`).
+//! - `whitespace`: the text is split at White_Space characters, and lower-cased in the same way.
+//! - `ascii`: the text is split at the bytes 09 to 0D and 20, and only `A` to `Z` are lower-cased. No encoding is assumed.
 //!
-//! All but the last read any bytes as UTF-8 in which U+FFFD stands for each invalid sequence. Only `words` normalises: for the
-//! others, `é` and `e` with an accent are two words. What depends on Unicode depends on [`UNICODE_VERSION`], and not on the compiler: members
-//! that were built by different ones find the same words. A table by another version can be read, but what is put together has to
-//! be of one.
+//! All modes but `ascii` decode the input as UTF-8, replacing each invalid sequence with U+FFFD. Only `words`
+//! normalises: in the others, `é` and `e` with a combining accent are different words. Character properties are those
+//! of [`UNICODE_VERSION`], not the compiler's, so members built with different compilers agree. A table of another
+//! Unicode version can be read, but only merged with tables of that version.
 //!
 //! # Why cuts are safe
 //!
-//! A text is cut into chunks, and chunks are counted by whoever has them. After a line feed every rule breaks,
-//! whatever stands on either side; so it does between a space and an ASCII letter or digit. Between two such places
-//! lies a text that can be counted as if it were alone. [`Chunker`] cuts there and nowhere else if it can.
+//! A text is cut into chunks, which different threads or machines count. Every mode has a word boundary after a line
+//! feed, and between a space and an ASCII letter or digit, whatever the context. These positions are *safe cuts*. The
+//! text between two of them is *closed*: it can be counted in isolation. [`Chunker`] uses safe cuts whenever it can.
 //!
-//! It cannot in a text without such places. Then a chunk ends wherever it is full, and the bytes from its last
-//! safe cut to its end, and from its beginning to its first, remain uncounted as its open [`Edges`]. They are counted
-//! when the neighbour's edge is put to them. A stretch without a cut of more than `OPEN_EDGE_BYTES_MAX` ends the count
-//! with an error, wherever the chunks happen to end.
+//! If there is none, a chunk ends when it is full. The bytes before a chunk's first safe cut and after its last one
+//! are its open [`Edges`], and are counted once they are joined with the neighbour's edge. More than
+//! `OPEN_EDGE_BYTES_MAX` bytes without a safe cut are an error, regardless of where the chunks end.
 //!
 //! # How partials merge
 //!
-//! A [`Partial`] is the [`Table`] of the closed text of a piece, and its edges. Both depend on the bytes of the piece
-//! alone; so joining neighbours is associative, the partial of a whole is equal to any joining of its parts, and all
-//! members arrive at the same bytes. When a document is whole, [`Partial::close`] counts the last two edges.
-//! Tables of documents then merge in any order, and a [`Summary`] is read off the result in one pass.
+//! A [`Partial`] holds a piece's edges and the [`Table`] of its closed text. Both depend only on the bytes of the
+//! piece, so joining is associative and every member computes the same bytes, however the text was split. Once a
+//! document is complete, [`Partial::close`] counts its two outer edges. Tables of documents merge in any order, and a
+//! [`Summary`] takes one pass over the result.
+
+#![warn(missing_docs)]
 
 mod beside;
 mod by_space;

@@ -1,7 +1,6 @@
-//! Counting a whole text in one process, with a table per thread instead of one per chunk.
+//! Counts a text within one process, with one table per thread instead of one per chunk.
 //!
-//! Every thread owns a [`Lane`] and gives it chunks as they come. What a lane cannot decide about a chunk, its
-//! edges, goes to the [`Seam`] that all share. The pieces may arrive there in any order.
+//! Each thread feeds chunks to its own [`Lane`], and passes their open edges, in any order, to a shared [`Seam`].
 
 use super::edges::{CountError, Edges};
 use super::engine::{ALONE, Found, Pool, Sums, Tally};
@@ -10,7 +9,7 @@ use super::partial::Partial;
 use super::table::Table;
 use std::collections::BTreeMap;
 
-/// The count of one thread. Those of others are never in its cache lines.
+/// Counts the chunks of one thread. It is aligned to avoid false sharing.
 #[derive(Debug)]
 #[repr(align(128))]
 pub struct Lane {
@@ -19,21 +18,22 @@ pub struct Lane {
 }
 
 impl Lane {
+    /// Creates an empty counter.
     pub fn new(mode: Mode) -> Lane {
         Lane { mode, tally: Tally::new(mode) }
     }
 
-    /// A lane that does not tell words apart: only [`Seam::sums`] may be asked for at the end.
+    /// Creates a counter that keeps only totals. Its results can only be read with [`Seam::sums`].
     pub fn of_sums(mode: Mode) -> Lane {
         Lane { mode, tally: Tally::of_sums(mode) }
     }
 
-    /// What its words take in memory, about.
+    /// Returns the approximate memory used by its words.
     pub fn memory_bytes(&self) -> usize {
         self.tally.memory_bytes()
     }
 
-    /// Counts what is closed in a chunk and returns what is not.
+    /// Counts the closed text of a chunk, and returns its open edges.
     pub fn count(&mut self, chunk: &[u8]) -> Result<Edges, CountError> {
         let (edges, closed) = Edges::of(self.mode, chunk)?;
         self.tally.count(closed);
@@ -41,8 +41,10 @@ impl Lane {
     }
 }
 
-/// Joins the edges of all chunks, numbered from 0 in the order of the text. Holds those that wait for an earlier
-/// one, and one stretch of text between two cuts.
+/// Joins and counts the edges of all chunks, which are numbered from 0 in text order. It buffers edges that arrive
+/// early, and the open text since the last cut.
+///
+/// The methods that consume it panic if there is a gap in the chunk numbers.
 #[derive(Debug)]
 pub struct Seam {
     mode: Mode,
@@ -53,11 +55,12 @@ pub struct Seam {
 }
 
 impl Seam {
+    /// Creates a merger that has seen no chunks.
     pub fn new(mode: Mode) -> Seam {
         Seam::with(mode, Tally::new(mode))
     }
 
-    /// A seam for [lanes of sums](Lane::of_sums).
+    /// Creates a merger for [counters that keep only totals](Lane::of_sums).
     pub fn of_sums(mode: Mode) -> Seam {
         Seam::with(mode, Tally::of_sums(mode))
     }
@@ -66,7 +69,7 @@ impl Seam {
         Seam { mode, joined: Edges::Open(Vec::new()), next: 0, waiting: BTreeMap::new(), tally }
     }
 
-    /// Takes the edges of chunk `index`. Every chunk is given once.
+    /// Adds the edges of chunk `index`. Each chunk must be added exactly once.
     pub fn add(&mut self, index: u64, edges: Edges) -> Result<(), CountError> {
         self.waiting.insert(index, edges);
         while let Some(edges) = self.waiting.remove(&self.next) {
@@ -77,24 +80,24 @@ impl Seam {
         Ok(())
     }
 
-    /// The table of the text, when every chunk has been given.
+    /// Ends the text and returns its table.
     pub fn finish(self, lanes: Vec<Lane>) -> Table {
         self.find(ALONE, lanes).into_table(ALONE)
     }
 
-    /// The words of the text, when every chunk has been given. There is something to do for as many threads as there are lanes.
+    /// Ends the text and returns its unsorted counts. Runs one task per counter on `pool`.
     pub fn find(mut self, pool: Pool<'_>, lanes: Vec<Lane>) -> Found {
         self.close();
         self.into_found(lanes, true, pool)
     }
 
-    /// The same for a text of which others have counted a part: [words that are cut](super::CutWords) are still in parts.
+    /// Like [`Self::finish`] for one part of a text: [hyphenated words](super::CutWords) stay unresolved.
     pub fn finish_part(mut self, lanes: Vec<Lane>) -> Table {
         self.close();
         self.into_found(lanes, false, ALONE).into_table(ALONE)
     }
 
-    /// The sums of the text, when every chunk has been given.
+    /// Ends the text and returns its totals.
     pub fn sums(mut self, lanes: &[Lane]) -> Sums {
         self.close();
         let mut sums = self.tally.sums();
@@ -102,13 +105,13 @@ impl Seam {
         sums
     }
 
-    /// The partial of a text that goes on before or after.
+    /// Returns a partial whose outer edges are still open.
     pub fn into_partial(mut self, lanes: Vec<Lane>) -> Partial {
         let edges = std::mem::replace(&mut self.joined, Edges::Open(Vec::new()));
         Partial::from_parts(edges, self.into_found(lanes, false, ALONE).into_table(ALONE))
     }
 
-    /// The last words end here.
+    /// Counts the two outer edges.
     fn close(&mut self) {
         self.assert_complete();
         let joined = std::mem::replace(&mut self.joined, Edges::Open(Vec::new()));

@@ -1,19 +1,20 @@
-//! Many tables as one, word by word, with one word of each in memory.
+//! A streaming k-way merge of sorted tables. Only the current word of each table has to be in memory.
 
 use super::reader::Cursor;
 use super::short::number;
 use serde::{Deserialize, Serialize};
 
-/// The words from `from` on that come before `to`. The default are all words.
+/// A half-open range of words in byte order. The default range contains all words.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WordRange {
+    /// The inclusive lower bound.
     pub from: Vec<u8>,
-    /// None: to the last word.
+    /// The exclusive upper bound, if any.
     pub to: Option<Vec<u8>>,
 }
 
 impl WordRange {
-    /// All words, cut in front of each of these, which ascend.
+    /// Partitions all words into consecutive ranges at the given ascending boundaries.
     pub fn cut_at(words: impl IntoIterator<Item = Vec<u8>>) -> Vec<WordRange> {
         let mut ranges = vec![WordRange::default()];
         for word in words {
@@ -25,27 +26,32 @@ impl WordRange {
         ranges
     }
 
+    /// Whether the word is in the range.
     pub fn contains(&self, word: &[u8]) -> bool {
         self.from.as_slice() <= word && !self.is_behind(word)
     }
 
-    /// Whether this word and all after it are outside.
+    /// Whether the word is at or past the upper bound.
     pub fn is_behind(&self, word: &[u8]) -> bool {
         self.to.as_ref().is_some_and(|to| to.as_slice() <= word)
     }
 
+    /// Whether the range has no lower bound.
     pub fn is_first(&self) -> bool {
         self.from.is_empty()
     }
 
+    /// Whether the range has no upper bound.
     pub fn is_last(&self) -> bool {
         self.to.is_none()
     }
 }
 
-/// A table that stands at one of its words.
+/// A cursor over a sorted table, as an input to [`Merge`].
 pub trait Stream {
+    /// Returns the current word.
     fn word(&self) -> &[u8];
+    /// Returns the current word's count.
     fn count(&self) -> u64;
 }
 
@@ -59,19 +65,19 @@ impl Stream for Cursor<'_> {
     }
 }
 
-/// A tournament: a stream that has moved on meets only those that lost to others on its way up (Knuth, The Art of Computer
-/// Programming, volume 3, section 5.4.1).
+/// Merges sorted streams with a tree of losers (Knuth, The Art of Computer Programming, volume 3, section 5.4.1).
+/// When a stream advances, only the matches on its path to the root are replayed.
 #[derive(Debug)]
 pub struct Merge<S> {
     streams: Vec<S>,
-    /// Who lost match `n`, in which the winners of `2 * n` and `2 * n + 1` met. From the number of streams on, these are the
-    /// streams. At 0 is who lost none.
+    /// Index `n` holds the loser of the match between the winners of `2 * n` and `2 * n + 1`. Indices from
+    /// `streams.len()` upwards denote the streams, and index 0 holds the overall winner.
     players: Vec<Player>,
     word: Vec<u8>,
 }
 
 impl<S: Stream> Merge<S> {
-    /// Of streams that stand at their first words.
+    /// Starts a merge. Each stream must be positioned at its first word.
     pub fn new(streams: Vec<S>) -> Merge<S> {
         let count = streams.len();
         let mut winners = vec![Player::GONE; count];
@@ -86,8 +92,8 @@ impl<S: Stream> Merge<S> {
         Merge { streams, players, word: Vec::new() }
     }
 
-    /// The next word and how often it is in all streams together. `visit` sees each stream that has it, the first ones first, and
-    /// `advance` moves it on; false means that it is at its end.
+    /// Returns the next word and its total count. For each stream that has the word, in order, calls `visit` and then
+    /// `advance`, which returns false at the end of the stream.
     pub fn next<E>(
         &mut self,
         mut advance: impl FnMut(&mut S) -> Result<bool, E>,
@@ -120,7 +126,7 @@ impl<S: Stream> Merge<S> {
     }
 }
 
-/// Whose word comes first, and the other one.
+/// Plays a match, and returns the winner (the smaller word) and the loser.
 #[inline(always)]
 fn meet<S: Stream>(streams: &[S], one: Player, other: Player) -> (Player, Player) {
     let is_first = if one.is_cut() && one.has_prefix_of(other) {
@@ -132,8 +138,8 @@ fn meet<S: Stream>(streams: &[S], one: Player, other: Player) -> (Player, Player
     if is_first { (one, other) } else { (other, one) }
 }
 
-/// Where a stream stands: the first bytes of its word, how many there are, and which stream it is. As numbers, players are in
-/// the order of their words, unless these are cut.
+/// Packs a stream's word prefix, word length and index, so that integer order is word order unless two truncated
+/// prefixes tie.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Player(u128);
 
@@ -141,7 +147,7 @@ impl Player {
     const PREFIX_BYTES: usize = 12;
     const STREAM_BITS: u32 = 24;
 
-    /// Of a stream at its end: behind all others.
+    /// An exhausted stream, which sorts last.
     const GONE: Player = Player(u128::MAX);
 
     fn new(word: &[u8], stream: usize) -> Player {
@@ -159,7 +165,7 @@ impl Player {
         (self.0 ^ other.0) >> Player::STREAM_BITS == 0
     }
 
-    /// Whether there is more of the word.
+    /// Whether the word is longer than the prefix.
     fn is_cut(self) -> bool {
         (self.0 >> Player::STREAM_BITS) as u8 as usize == Player::PREFIX_BYTES + 1
     }

@@ -1,4 +1,4 @@
-//! What counts as a word, and which tables of Unicode the answer rests on.
+//! Tokenization modes and the Unicode version. Together they define what counts as a word.
 
 use super::options::WordOptions;
 use serde::de::Error as _;
@@ -7,21 +7,27 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::LazyLock;
 
-/// The rule by which a text falls into words. As a text it is its name, behind which `words` may have options: `words,no-numbers`.
+/// The rule that splits a text into words. Its string form is its name; `words` may be followed by options, as in
+/// `words,no-numbers`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Mode {
+    /// UAX #29 word segments, lower-cased.
     Unicode,
+    /// Split at Unicode whitespace, and lower-cased.
     Whitespace,
+    /// Split at ASCII whitespace, with only ASCII letters lower-cased.
     Ascii,
+    /// Like `Unicode`, with normalisation, dehyphenation and dictionary segmentation.
     #[default]
     Words,
+    /// Like `Words`, with further options.
     WordsWith(WordOptions),
 }
 
-/// In front of the bits of options, in a byte.
+/// Marks a mode byte whose low bits are options.
 const WITH_OPTIONS: u8 = 0x10;
 
-/// By the bits of options, for the mode `words` with them: its name, and what it does.
+/// The name and recipe of `words` with each set of options, indexed by the option bits.
 static WITH: LazyLock<Vec<[String; 2]>> = LazyLock::new(|| {
     let texts = |options: WordOptions| {
         let join = |first: &str, between: &str, more: &mut dyn Iterator<Item = &'static str>| {
@@ -38,9 +44,10 @@ static WITH: LazyLock<Vec<[String; 2]>> = LazyLock::new(|| {
 });
 
 impl Mode {
-    /// Those that need no options.
+    /// All modes without options.
     pub const ALL: [Mode; 4] = [Mode::Unicode, Mode::Whitespace, Mode::Ascii, Mode::Words];
 
+    /// Returns the mode's name, including its options.
     pub fn as_str(self) -> &'static str {
         match self {
             Mode::Unicode => "unicode",
@@ -51,12 +58,13 @@ impl Mode {
         }
     }
 
-    /// Whether a whole sentence may count as a word: many languages are written without spaces.
+    /// Whether the mode splits only at spaces. In a language written without them, a whole sentence then counts as
+    /// one word.
     pub fn needs_spaces(self) -> bool {
         matches!(self, Mode::Whitespace | Mode::Ascii)
     }
 
-    /// What is done, in one line, for whoever compares its numbers with those of others.
+    /// Describes the rules in one line, to help users compare results with those of other tools.
     pub fn recipe(self) -> &'static str {
         match self {
             Mode::Unicode => "words by UAX #29 of Unicode 17, lower-cased",
@@ -70,7 +78,7 @@ impl Mode {
         }
     }
 
-    /// The same for [sequences](super::Sequences) of words.
+    /// Like [`Self::recipe`], for [n-grams](super::Sequences).
     pub fn recipe_in_a_row(self) -> String {
         self.recipe().replace("cut words joined if they stand elsewhere", "cut words in two parts")
     }
@@ -85,13 +93,13 @@ impl Mode {
         self.options().is_some_and(|own| own.has(option))
     }
 
-    /// The mode `words` with this option as well, or without it if it has it.
+    /// Returns the mode `words` with the current options and this one toggled.
     pub fn toggled(self, option: WordOptions) -> Mode {
         let own = self.options().map_or(0, WordOptions::bits);
         WordOptions::from_bits(own ^ option.bits()).map_or(Mode::Words, Mode::WordsWith)
     }
 
-    /// Whether its options write letters otherwise than the mode `words` does.
+    /// Whether its options replace letters (Turkish casing or accent removal).
     pub fn changes_letters(self) -> bool {
         self.has(WordOptions::TURKISH) || self.has(WordOptions::NO_ACCENTS)
     }
@@ -107,8 +115,8 @@ impl Mode {
         }
     }
 
-    /// In the header of tables, and wherever no person reads. What `words` means depends on its dictionaries, too: with others it is
-    /// another byte, and another [recipe](Mode::recipe), so that members who have different ones put nothing together.
+    /// The binary encoding, as used in table headers. `words` also depends on its dictionaries: changing them
+    /// requires a new byte and a new [recipe](Mode::recipe), so that members never merge incompatible counts.
     pub(super) const fn to_byte(self) -> u8 {
         match self {
             Mode::Unicode => 0,
@@ -131,13 +139,14 @@ impl fmt::Display for Mode {
     }
 }
 
-/// A text that names no mode.
+/// The string is not the name of a mode.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "\"{text}\" is not a mode: expected words, unicode, whitespace or ascii. Options go behind words, as in \"words,no-numbers\": \
      elision, turkish, no-accents, no-numbers"
 )]
 pub struct ParseModeError {
+    /// The first 40 characters of the input.
     pub text: String,
 }
 
@@ -192,8 +201,8 @@ impl utoipa::PartialSchema for Mode {
 #[cfg(feature = "schema")]
 impl utoipa::ToSchema for Mode {}
 
-/// The versions of Unicode behind an answer. Builds with different ones may disagree, so this is part of every
-/// table's header and belongs into every key under which a count is remembered.
+/// The Unicode versions used for a count. Different versions may give different results, so this is part of every
+/// table header, and must be part of every cache key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct UnicodeVersion {
     /// Where words begin and end: Word_Break and Extended_Pictographic.
@@ -202,10 +211,10 @@ pub struct UnicodeVersion {
     pub letters: (u8, u8, u8),
 }
 
-/// What this release counts with, whatever compiler built it. A test holds it against the tables that come with the dependencies.
+/// The version that this release uses, whichever compiler built it. A test checks it against the dependencies' tables.
 pub const UNICODE_VERSION: UnicodeVersion = UnicodeVersion { segments: (17, 0, 0), letters: (17, 0, 0) };
 
-/// By what a table or partial was counted. Only what has the same rules can be put together.
+/// The rules used to count a table or partial. Only counts with equal rules can be merged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Rules {
     pub mode: Mode,
@@ -213,7 +222,6 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    /// What is counted here.
     pub const fn of_this_build(mode: Mode) -> Rules {
         Rules { mode, unicode: UNICODE_VERSION }
     }
@@ -222,6 +230,7 @@ impl Rules {
 impl UnicodeVersion {
     pub(super) const ENCODED_BYTES: usize = 6;
 
+    /// Encodes the versions as in a table header.
     pub const fn to_bytes(self) -> [u8; Self::ENCODED_BYTES] {
         let UnicodeVersion { segments: s, letters: l } = self;
         [s.0, s.1, s.2, l.0, l.1, l.2]

@@ -1,4 +1,4 @@
-//! What a reader may want otherwise in the mode `words`. Each different word goes through this once, after all else.
+//! Optional rules of the mode `words`. They run last, once per distinct word; only Turkish casing runs on the text first.
 
 use super::letters::first_base;
 use super::places::STAND_INS;
@@ -6,11 +6,11 @@ use super::unicode::is_alphabetic;
 use std::borrow::Cow;
 use unicode_normalization::UnicodeNormalization;
 
-/// One choice at least.
+/// A non-empty set of options for the mode `words`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WordOptions(u8);
 
-/// What may be asked for: its name, and what it does.
+/// An option with its name and description.
 struct Choice {
     option: WordOptions,
     name: &'static str,
@@ -32,7 +32,7 @@ const CHOICES: [Choice; 4] = [
     Choice { option: WordOptions::NO_NUMBERS, name: "no-numbers", recipe: "without numbers" },
 ];
 
-/// What stands before an apostrophe where it is no word of its own: French, then Italian and Catalan.
+/// Elided forms that are dropped before an apostrophe: French, then Italian and Catalan.
 const ELIDED: &[&str] = &[
     "c", "d", "j", "l", "m", "n", "s", "t", "qu", "jusqu", "lorsqu", "puisqu", "quoiqu", "agl", "all",
     "anch", "bell", "ch", "coll", "com", "cos", "dagl", "dall", "degl", "dell", "dov", "gl", "mezz", "negl",
@@ -40,10 +40,15 @@ const ELIDED: &[&str] = &[
 ];
 
 impl WordOptions {
+    /// Drops French, Italian and Catalan elisions: `l'école` counts as `école`.
     pub const ELISION: WordOptions = WordOptions(1);
+    /// Uses Turkish casing, and drops suffixes after an apostrophe: `İstanbul'da` counts as `istanbul`.
     pub const TURKISH: WordOptions = WordOptions(2);
+    /// Removes accents, and Hebrew and Arabic vowel marks.
     pub const NO_ACCENTS: WordOptions = WordOptions(4);
+    /// Ignores words that contain no letter.
     pub const NO_NUMBERS: WordOptions = WordOptions(8);
+    /// All options together.
     pub const ALL: WordOptions = WordOptions(15);
 
     pub(super) fn from_bits(bits: u8) -> Option<WordOptions> {
@@ -54,13 +59,13 @@ impl WordOptions {
         self.0
     }
 
-    /// Of names with commas between them.
+    /// Parses a comma-separated list of names.
     pub(super) fn named(names: &str) -> Option<WordOptions> {
         let bit = |name| CHOICES.iter().find(|choice| choice.name == name).map(|choice| choice.option.0);
         names.split(',').try_fold(0, |bits, name| Some(bits | bit(name)?)).and_then(WordOptions::from_bits)
     }
 
-    /// Each choice by itself.
+    /// Iterates over the individual options.
     pub fn each() -> impl Iterator<Item = WordOptions> {
         CHOICES.iter().map(|choice| choice.option)
     }
@@ -74,11 +79,12 @@ impl WordOptions {
         CHOICES.iter().filter(move |choice| self.has(choice.option)).map(|choice| choice.name)
     }
 
+    /// Describes each option in this set.
     pub fn recipes(self) -> impl Iterator<Item = &'static str> {
         CHOICES.iter().filter(move |choice| self.has(choice.option)).map(|choice| choice.recipe)
     }
 
-    /// What has to change before anything is lower-cased: that would make one letter of two.
+    /// Applies Turkish casing. This must precede ordinary lower-casing, which would conflate dotted and dotless I.
     pub(super) fn text(self, text: &[u8]) -> Cow<'_, [u8]> {
         const DOTTED: &[u8] = "İ".as_bytes();
         const DOT: &[u8] = "\u{307}".as_bytes();
@@ -96,7 +102,7 @@ impl WordOptions {
                     rest = behind;
                     continue;
                 }
-                // With another mark above, it is one letter with that.
+                // An I with any other combining mark keeps its ordinary casing.
                 None if first == b'I' && !matches!(behind, [0xcc, ..] | [0xcd, ..0xb0, ..]) => {
                     spelled.extend_from_slice("ı".as_bytes());
                 }
@@ -107,9 +113,9 @@ impl WordOptions {
         Cow::Owned(spelled)
     }
 
-    /// What a word of the mode `words` is instead. None: nothing that counts.
+    /// Applies the options to a normalised word. Returns `None` if the word is dropped.
     pub(super) fn word(self, word: &[u8]) -> Option<Cow<'_, [u8]>> {
-        // Not every word is a text: one may have come with a table.
+        // A word read from a table may not be valid UTF-8.
         let Ok(mut text) = std::str::from_utf8(word) else { return Some(Cow::Borrowed(word)) };
         if self.has(WordOptions::NO_NUMBERS) && !text.contains(is_alphabetic) {
             return None;
@@ -118,7 +124,7 @@ impl WordOptions {
             text = without_elided(text);
         }
         if self.has(WordOptions::TURKISH) {
-            // It stands between a name and its ending.
+            // An apostrophe separates a proper name from its suffix.
             text = text.split_once('\'').map_or(text, |(name, _)| name);
             if text.is_empty() {
                 return None;
@@ -160,7 +166,7 @@ fn without_accents(word: &str) -> String {
     letters.nfc().collect()
 }
 
-/// Accents of all scripts with upper case; the vowels of Hebrew and Arabic. In the scripts of India, vowels are no accents.
+/// Matches the accents of cased scripts, and Hebrew and Arabic vowel marks, but not Indic vowel signs.
 const fn is_accent(letter: char) -> bool {
     matches!(
         letter,

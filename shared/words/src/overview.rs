@@ -1,4 +1,4 @@
-//! What a report says of a text, out of its words in any order.
+//! Computes the figures of a report from words in any order, which avoids sorting the vocabulary.
 
 use super::letters::Letters;
 use super::table::{Table, Totals};
@@ -6,19 +6,23 @@ use super::top::CountedWord;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+/// The main figures of a count. Unlike a [`Summary`](crate::Summary), it holds whole words, and any number of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overview {
+    /// The totals of the text.
     pub totals: Totals,
-    /// By count, highest first, then in the order of their bytes.
+    /// The most frequent words, by descending count and then in byte order.
     pub top: Vec<CountedWord>,
-    /// The highest count, first in byte order; none in a text without words.
+    /// The most frequent word, if any. Ties go to the first in byte order.
     pub max: Option<CountedWord>,
-    /// The lowest count, first in byte order; none in a text without words.
+    /// The least frequent word, if any. Ties go to the first in byte order.
     pub min: Option<CountedWord>,
+    /// The counts by initial letter.
     pub letters: Letters,
 }
 
 impl Overview {
+    /// Computes the overview of a table, with the `top` most frequent words.
     pub fn of(table: &Table, top: usize) -> Overview {
         let (mut seen, mut entries) = (OverviewBuilder::new(top), table.entries());
         while let Some(entry) = entries.next_entry() {
@@ -28,14 +32,14 @@ impl Overview {
     }
 }
 
-/// Words that have been looked at, each once.
+/// Accumulates an overview. Each distinct word must be added exactly once.
 #[derive(Debug)]
 pub(super) struct OverviewBuilder {
     total: u64,
     unique: u64,
     letters: Letters,
     kept_max: usize,
-    /// The last one of the most frequent words comes first.
+    /// A min-heap of the most frequent words.
     kept: BinaryHeap<Reverse<(u64, Reverse<Vec<u8>>)>>,
     least: Option<(u64, Vec<u8>)>,
 }
@@ -67,7 +71,7 @@ impl OverviewBuilder {
         }
     }
 
-    /// Takes in what others have looked at, which has other words.
+    /// Merges a builder that saw a disjoint set of words.
     pub fn absorb(&mut self, others: OverviewBuilder) {
         self.total = self.total.saturating_add(others.total);
         self.unique += others.unique;

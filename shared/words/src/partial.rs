@@ -7,8 +7,7 @@ use super::hyphens::settle;
 use super::mode::Mode;
 use super::table::Table;
 
-/// What is known about a contiguous piece of a document: the words that lie wholly in it, and the bytes at its two
-/// ends that await their neighbours.
+/// The count of a contiguous piece of a document: a table of its closed text, and its open edges.
 ///
 /// Joining is associative, down to the encoding: `of(a).join(of(b))` is `of(ab)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,13 +22,13 @@ impl Partial {
         Partial::by(Ability::best(), mode, piece)
     }
 
-    /// The same with one ability instead of the best; whatever it is, the partial has the same bytes.
+    /// Like [`Self::of`], with a specific instruction set. The result is the same for all of them.
     pub fn by(ability: Ability, mode: Mode, piece: &[u8]) -> Result<Partial, CountError> {
         let (edges, closed) = Edges::of(mode, piece)?;
         Ok(Partial { edges, table: count_closed(ability, mode, closed) })
     }
 
-    /// The piece without bytes: joining it changes nothing.
+    /// Returns the partial of an empty piece, which is the identity for joins.
     pub fn empty(mode: Mode) -> Partial {
         Partial { edges: Edges::Open(Vec::new()), table: Table::empty(mode) }
     }
@@ -38,6 +37,7 @@ impl Partial {
         Partial { edges, table }
     }
 
+    /// Returns the mode in which the piece was counted.
     pub fn mode(&self) -> Mode {
         self.table.mode()
     }
@@ -54,13 +54,13 @@ impl Partial {
         lines
     }
 
-    /// Puts the piece that follows in the document behind this one.
+    /// Appends the piece that follows this one in the document.
     pub fn join(self, next: Partial) -> Result<Partial, CountError> {
         let mode = self.mode();
         Partial::join_all(mode, [self, next])
     }
 
-    /// Joins neighbours in the order of the document, all at once: each word is written once, not once per joint.
+    /// Joins consecutive pieces in one merge, so each word is written once rather than once per join.
     pub fn join_all(mode: Mode, pieces: impl IntoIterator<Item = Partial>) -> Result<Partial, CountError> {
         let mut joints = Tally::new(mode);
         let mut edges = Edges::Open(Vec::new());
@@ -76,7 +76,7 @@ impl Partial {
         Ok(Partial { edges, table: Table::merge(mode, &tables) })
     }
 
-    /// The counts of the document, when the piece is all of it.
+    /// Treats the piece as a complete document, and returns its table.
     pub fn close(self) -> Table {
         let mode = self.mode();
         let mut ends = Tally::new(mode);
@@ -84,28 +84,30 @@ impl Partial {
         settle(Table::merge(mode, &[self.table, ends.into_table()]))
     }
 
-    /// The words that lie wholly in it.
+    /// Returns the table of the closed text, without the edges.
     pub fn table(&self) -> &Table {
         &self.table
     }
 
+    /// Discards the edges, and returns the table of the closed text.
     pub fn into_table(self) -> Table {
         self.table
     }
 
+    /// Encodes the edges, followed by the table.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = self.encode_edges();
         out.extend_from_slice(self.table.as_bytes());
         out
     }
 
-    /// What is in front of the table.
+    /// Encodes only the header and edges, which precede the table.
     pub fn encode_edges(&self) -> Vec<u8> {
         self.edges.encode(self.mode())
     }
 
-    /// Reads and checks a partial. It has to be of this build's [version of Unicode](super::UNICODE_VERSION): what is open at its
-    /// ends is still to be counted.
+    /// Decodes and validates a partial. It must have this build's [Unicode version](super::UNICODE_VERSION), because
+    /// its edges are still to be counted.
     pub fn decode(bytes: &[u8]) -> Result<Partial, DecodeError> {
         let (mode, edges, rest) = Partial::decode_edges(bytes)?;
         let table = Table::decode(rest)?;
@@ -119,7 +121,7 @@ impl Partial {
         Ok(Partial { edges, table })
     }
 
-    /// Reads and checks what is in front of the table, and gives back the rest.
+    /// Decodes and validates the header and edges. Also returns the remaining bytes.
     pub fn decode_edges(bytes: &[u8]) -> Result<(Mode, Edges, &[u8]), DecodeError> {
         Edges::decode(bytes)
     }

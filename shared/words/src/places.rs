@@ -1,4 +1,4 @@
-//! Where the words of a text stand in it.
+//! Tokenization with byte offsets, for searches. Queries use the same tokenizer, so they match words exactly as counted.
 
 use super::cut::is_cut_in_every_mode;
 use super::mode::Mode;
@@ -10,8 +10,8 @@ use super::unspaced::runs;
 use std::borrow::Cow;
 use std::ops::{Range, RangeInclusive};
 
-/// Calls `each` with every word of a text that is complete or cut at [safe places](crate::is_cut), in the form in which it is
-/// counted, and with the bytes that it has in the text. A word that a hyphen cuts at the end of a line comes as its two parts.
+/// Calls `each` with the normalised form and byte range of every word. The text must be complete or cut at [safe
+/// cuts](crate::is_cut). A word hyphenated at a line end is reported as two words.
 pub fn for_each_place(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
     let Some(options) = mode.options() else { return for_each_plain(mode, text, each) };
     let mut scratch = Vec::new();
@@ -23,29 +23,29 @@ pub fn for_each_place(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range
         };
         match options.text(&text[at.clone()]) {
             Cow::Borrowed(_) => give(word),
-            // A word with an I is always one.
+            // A word that contains an I is never split further.
             Cow::Owned(raw) => for_each_seen(&String::from_utf8_lossy(&raw), &mut scratch, give),
         }
     });
 }
 
-/// Letters of a script in which words are parted by spaces, and which have one form each. Where somebody writes a part of a word, one of
-/// them stands for what is open.
+/// Letters that replace wildcards while a query is tokenized. Their script (Vai) uses spaces and has one form per
+/// letter, so they pass through unchanged.
 pub const STAND_INS: RangeInclusive<char> = '\u{a500}'..='\u{a60b}';
 
-/// What somebody writes, as a table has it: in lower case, with one space between the words of a phrase.
+/// Normalises a word or phrase to its form in a table: lower-cased, with single spaces between words.
 pub fn as_counted(mode: Mode, written: &str) -> Vec<u8> {
     let mut words = Vec::new();
     for_each_place(mode, written.as_bytes(), |word, _| words.push(word.to_vec()));
     words.join(&b' ')
 }
 
-/// The same for the beginning of a word or phrase.
+/// Like [`as_counted`], for a prefix of a word or phrase.
 pub fn prefix_as_counted(mode: Mode, written: &str) -> Vec<u8> {
     let open = STAND_INS.start().to_string();
     let mut prefix = as_counted(mode, &format!("{written}{open}"));
     match prefix.strip_suffix(open.as_bytes()).map(<[u8]>::len) {
-        // In a number, a sign may stand only before another digit.
+        // Punctuation in a number joins only digits, so the placeholder may have been split off.
         Some(length) if !prefix[..length].ends_with(b" ") || written.ends_with(' ') => {
             prefix.truncate(length);
             prefix
@@ -54,7 +54,7 @@ pub fn prefix_as_counted(mode: Mode, written: &str) -> Vec<u8> {
     }
 }
 
-/// The same without options.
+/// Tokenizes in a mode without options.
 fn for_each_plain(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
     let scratch = &mut Vec::new();
     if mode == Mode::Ascii {
@@ -67,7 +67,7 @@ fn for_each_plain(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usi
             in_part(mode, text, line, scratch, &mut each);
             continue;
         }
-        // Beside a foreign letter most words have none.
+        // Even in a non-ASCII line, most words can take the ASCII fast path.
         for part in line.chunk_by(|before, after| !is_cut_in_every_mode(*before, *after)) {
             in_part(mode, text, part, scratch, &mut each);
         }
@@ -109,7 +109,7 @@ fn in_part(
     }
 }
 
-/// Where a part of a text is in it.
+/// Returns the byte range of `part`, which must be a subslice of `text`.
 pub(super) fn within(text: &str, part: &str) -> Range<usize> {
     bytes_within(text.as_bytes(), part.as_bytes())
 }
@@ -119,10 +119,10 @@ fn bytes_within(text: &[u8], part: &[u8]) -> Range<usize> {
     start..start + part.len()
 }
 
-/// Bytes as the text that they are read as.
+/// Lossily decoded text that can map its offsets back to the original bytes.
 struct Part<'a> {
     text: Cow<'a, str>,
-    /// The places behind all invalid sequences, in the text and in the bytes.
+    /// The end of each invalid sequence, as an offset in the decoded text and in the original bytes.
     behind_invalid: Vec<(usize, usize)>,
 }
 

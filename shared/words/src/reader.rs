@@ -1,11 +1,11 @@
-//! Reads tables, out of memory or block by block as they come.
+//! Table readers: [`Cursor`] for a validated table in memory, [`TableReader`] for untrusted bytes that arrive in blocks.
 
 use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind};
 use super::mode::{Mode, Rules};
 use super::table::{Entry, Totals, is_restart};
 use base::limits;
 
-/// Where a reader stands in a table.
+/// The section of the table being read.
 #[derive(Clone, Debug)]
 enum Stage {
     Header,
@@ -13,7 +13,7 @@ enum Stage {
     End(Totals),
 }
 
-/// The words read so far, in as much as the next one depends on them.
+/// The state needed to decode and validate the next entry.
 #[derive(Clone, Debug)]
 struct Position {
     stage: Stage,
@@ -94,7 +94,7 @@ impl Position {
         }
         if let Some((unique, total)) = &mut self.sums {
             *unique += 1;
-            // As the writer does it: tables that are merged may have come with any counts.
+            // Saturate, as the writer does: merged tables may hold arbitrary counts.
             *total = total.saturating_add(count);
         }
         (self.count, self.entry_offset) = (count, self.offset);
@@ -112,7 +112,7 @@ impl Position {
     }
 }
 
-/// Goes through the words of a table in memory, which was checked when it was made.
+/// Iterates over an in-memory table, which is already validated.
 #[derive(Clone, Debug)]
 pub struct Cursor<'a> {
     table: &'a [u8],
@@ -123,7 +123,7 @@ pub struct Cursor<'a> {
 }
 
 impl<'a> Cursor<'a> {
-    /// The bytes are those of a table that was written or checked here.
+    /// `table` must have been written or validated by this crate.
     pub(super) fn over_checked(table: &'a [u8]) -> Cursor<'a> {
         let entries = Decoder::new(&table[codec::HEADER_BYTES..]);
         Cursor { table, entries, word: Vec::new(), count: 0, offset: 0 }
@@ -162,10 +162,10 @@ impl Position {
     }
 }
 
-/// Reads a table that comes in blocks, cut anywhere. Holds one block and one word.
+/// Reads a table that arrives in arbitrary blocks, buffering one block and one word.
 ///
-/// [`push`](TableReader::push) a block, take all entries with [`next_entry`](TableReader::next_entry), and so on;
-/// at the end [`finish`](TableReader::finish) tells whether the table was complete.
+/// [`push`](TableReader::push) a block, drain it with [`next_entry`](TableReader::next_entry), and repeat. Finally,
+/// [`finish`](TableReader::finish) checks that the table was complete.
 #[derive(Debug)]
 pub struct TableReader {
     buffer: Vec<u8>,
@@ -180,28 +180,30 @@ impl Default for TableReader {
 }
 
 impl TableReader {
+    /// Creates a reader at the start of a table.
     pub fn new() -> TableReader {
         TableReader { buffer: Vec::new(), used: 0, position: Position::new() }
     }
 
-    /// Reads from the middle of a table: from a landmark, or the entry of a word that a summary shows only in part.
+    /// Creates a reader at `offset`, which must be the entry of a landmark or of a word that a summary truncates.
     pub fn resume_at(offset: u64) -> TableReader {
         let position = Position { stage: Stage::Entries, offset, sums: None, ..Position::new() };
         TableReader { buffer: Vec::new(), used: 0, position }
     }
 
+    /// Appends the next block.
     pub fn push(&mut self, block: &[u8]) {
         self.buffer.drain(..self.used);
         self.used = 0;
         self.buffer.extend_from_slice(block);
     }
 
-    /// The next word. `None`: the next block is needed, or the table is at its end.
+    /// Returns the next entry, or `None` if another block is needed or the table has ended.
     pub fn next_entry(&mut self) -> Result<Option<Entry<'_>>, DecodeError> {
         Ok(self.advance()?.then(|| self.position.as_entry()))
     }
 
-    /// Moves on to the next word, if it is there.
+    /// Moves to the next entry. Returns false if another block is needed or the table has ended.
     pub fn advance(&mut self) -> Result<bool, DecodeError> {
         match self.position.step(&self.buffer[self.used..]) {
             Ok((used, found)) => {
@@ -218,12 +220,12 @@ impl TableReader {
         self.position.as_entry()
     }
 
-    /// Whether all that was pushed has been read.
+    /// Whether all pushed bytes have been read.
     pub fn is_drained(&self) -> bool {
         self.used == self.buffer.len()
     }
 
-    /// The mode in which the words were counted, once the header is there.
+    /// Returns the table's mode, once the header has been read.
     pub fn mode(&self) -> Option<Mode> {
         self.position.rules.map(|rules| rules.mode)
     }
@@ -233,7 +235,7 @@ impl TableReader {
         matches!(self.position.stage, Stage::End(_))
     }
 
-    /// What stands at the end of the table.
+    /// Returns the table's totals. Fails if the table is truncated or has trailing bytes.
     pub fn finish(&self) -> Result<Totals, DecodeError> {
         match (&self.position.stage, self.buffer.len() - self.used) {
             (Stage::End(totals), 0) => Ok(*totals),
@@ -242,7 +244,7 @@ impl TableReader {
         }
     }
 
-    /// Goes through a whole table.
+    /// Validates a complete table.
     pub(super) fn check(bytes: &[u8]) -> Result<(Rules, Totals), DecodeError> {
         let mut position = Position::new();
         let mut rest = bytes;

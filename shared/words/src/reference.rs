@@ -1,4 +1,4 @@
-//! The same rules, told by others or written for clearness alone.
+//! Reference implementations for differential tests. They use third-party code, or favour clarity over speed.
 
 use super::cut::is_ascii_space;
 use super::hyphens::{HYPHENS, PART_BYTES_MAX};
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_segmentation::UnicodeSegmentation;
 
-/// Bits of text that matter to some rule, valid and not.
+/// Text fragments that exercise the tokenization rules, including invalid UTF-8.
 pub const FRAGMENTS: &[&[u8]] = &[
     b"a",
     b"B",
@@ -78,7 +78,7 @@ pub const FRAGMENTS: &[&[u8]] = &[
 /// The table of a text.
 pub fn table(mode: Mode, text: &[u8]) -> Table {
     let mut counts: BTreeMap<Vec<u8>, u64> = BTreeMap::new();
-    // No word of any mode goes on after a line feed, and the plain rules below are slow on long lines.
+    // No word spans a line feed, and the naive rules below are slow on long lines.
     for word in text.split_inclusive(|&byte| byte == b'\n').flat_map(|line| words(mode, line)) {
         *counts.entry(word).or_default() += 1;
     }
@@ -92,7 +92,7 @@ pub fn table(mode: Mode, text: &[u8]) -> Table {
     writer.into_table(text.len() as u64, text.iter().filter(|&&byte| byte == b'\n').count() as u64)
 }
 
-/// Parts at the end of a line and at the beginning of the next are one word if that stands elsewhere.
+/// Rejoins words hyphenated at a line end, if the joined word occurs elsewhere.
 fn join_cut_words(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
     let text = &*mode.options().map_or(text.into(), |options| options.text(text));
     let segments_of = |part: Option<&[u8]>| -> Option<Vec<String>> {
@@ -155,7 +155,7 @@ pub fn words(mode: Mode, text: &[u8]) -> Vec<Vec<u8>> {
     }
 }
 
-/// A dictionary sees all letters that stand together.
+/// Concatenates adjacent segments of unspaced scripts, so that the dictionary sees whole runs.
 fn in_runs(segments: Vec<&str>) -> Vec<String> {
     let mut runs: Vec<String> = Vec::new();
     for segment in segments {
@@ -167,7 +167,7 @@ fn in_runs(segments: Vec<&str>) -> Vec<String> {
     runs
 }
 
-/// The definition of the mode `words`: each segment by itself.
+/// Defines the mode `words`: each segment is normalised separately.
 fn words_as_seen(segments: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<Vec<u8>> {
     let mut words = Vec::new();
     for segment in segments {
@@ -193,8 +193,9 @@ fn python_words(text: &[u8]) -> Vec<Vec<u8>> {
     words
 }
 
-/// After a joiner and a pictograph, unicode-segmentation forgets what stood before: letters that are pictographs too
-/// (ℹ, Ⓜ, 🅰 ...) no longer join what follows, and an infix before the joiner is not taken back.
+/// Whether `unicode-segmentation` may deviate from the standard on this text. After a joiner and a pictograph it
+/// loses its context: letters that are also pictographs (ℹ, Ⓜ, 🅰) no longer join what follows, and it does not
+/// backtrack over an infix before the joiner.
 pub fn crate_departs(text: &str) -> bool {
     let mut before = ' ';
     text.chars().any(|character| {
@@ -204,7 +205,7 @@ pub fn crate_departs(text: &str) -> bool {
     })
 }
 
-/// UAX #29 section 4.1.1, rule by rule for every place, with all of the text in view.
+/// Applies UAX #29, section 4.1.1, literally: every rule at every position.
 pub fn segments(text: &str) -> Vec<&str> {
     let characters: Vec<(usize, char)> = text.char_indices().collect();
     let mut starts: Vec<usize> = (0..characters.len())

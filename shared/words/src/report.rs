@@ -1,4 +1,4 @@
-//! A count as people and programs read it: one JSON object, or CSV.
+//! The output formats of a count: a JSON report, and CSV.
 
 use super::letters::Letters;
 use super::mode::Mode;
@@ -10,45 +10,55 @@ use base::ids::{JobId, NodeId};
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
-/// What `wordraft count --json` prints and the HTTP interface answers.
+/// The result of a count, as printed by `wordraft count --json` and returned by the HTTP API.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct CountReport {
-    /// `null` for a count that ran without a cluster.
+    /// The job's id, or `null` for a count that ran without a cluster.
     pub job: Option<JobId>,
+    /// The rule that split the text into words.
     pub mode: Mode,
-    /// Words of each entry, where it is more than one: then all numbers of words are numbers of sequences.
+    /// The n-gram length, if more than 1. All word counts then refer to n-grams.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<u8>,
     /// What the mode does, in one line.
     #[serde(default)]
     pub recipe: String,
-    /// Members that were to count each part and agree, where it is more than one.
+    /// How many members had to count each part and agree, if more than 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verify: Option<u8>,
-    /// Ids of documents; names of files for a count that ran without a cluster.
+    /// The document ids, or the file names for a count that ran without a cluster.
     pub documents: Vec<String>,
+    /// The size of the texts in bytes.
     pub bytes: u64,
+    /// The number of line feeds.
     pub lines: u64,
+    /// The number of words (tokens).
     pub total: u64,
-    /// Words as word processors count them: what stands between white space. Told in the mode `words`, where it is known.
+    /// The number of whitespace-separated words, as word processors count them. Only in the mode `words`, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total_by_space: Option<u64>,
+    /// The number of distinct words (types).
     pub unique: u64,
-    /// `null` in a text without words, as `min`.
+    /// The most frequent word, or `null` if there are no words.
     pub max: Option<ReportWord>,
+    /// The least frequent word, or `null` if there are no words.
     pub min: Option<ReportWord>,
+    /// The most frequent words, by descending count.
     pub top: Vec<ReportWord>,
+    /// The counts by initial letter.
     pub letters: Letters,
+    /// How long the count took.
     pub seconds: f64,
+    /// The members that did the counting.
     pub workers: Vec<ReportWorker>,
-    /// In a count of several documents.
+    /// The totals of each document, if there are several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub per_document: Vec<ReportDocument>,
 }
 
 impl CountReport {
-    /// The report of a summary. `top` holds the words to show; those of the summary if none are given.
+    /// Builds a report from a summary. `top`, if given, replaces the summary's most frequent words.
     pub fn new(
         mode: Mode,
         documents: Vec<String>,
@@ -81,7 +91,7 @@ impl CountReport {
         }
     }
 
-    /// The same where entries are so many words in a row. `None`: words by themselves.
+    /// Marks the report as a count of n-grams of this length. `None` means single words.
     pub fn of_sequences(self, words: Option<u8>) -> CountReport {
         let recipe = match words {
             None => self.recipe,
@@ -90,7 +100,7 @@ impl CountReport {
         CountReport { sequence: words, recipe, ..self }
     }
 
-    /// The report of a text that was counted here.
+    /// Builds the report of a local count.
     pub fn of(mode: Mode, documents: Vec<String>, overview: &Overview) -> CountReport {
         let Overview { totals, top, max, min, letters } = overview;
         let summary = Summary { totals: *totals, letters: letters.clone(), ..Summary::default() };
@@ -102,21 +112,24 @@ impl CountReport {
     }
 }
 
-/// A word in JSON, which knows no bytes.
+/// A word and its count.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ReportWord {
+    /// The word, with U+FFFD in place of invalid UTF-8.
     pub word: String,
-    /// The bytes, where they are not UTF-8 and `word` shows U+FFFD for them.
+    /// The word's bytes in hexadecimal, if they are not valid UTF-8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hex: Option<String>,
-    /// Bytes of the whole word, where only its beginning is shown.
+    /// The full length in bytes, if `word` is truncated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub length: Option<u64>,
+    /// How often the word occurs.
     pub count: u64,
 }
 
 impl ReportWord {
+    /// Converts a word, and fills in `hex` if needed.
     pub fn new(word: &[u8], count: u64) -> ReportWord {
         let hex = std::str::from_utf8(word).is_err().then(|| HEXLOWER.encode(word));
         ReportWord { word: String::from_utf8_lossy(word).into_owned(), hex, length: None, count }
@@ -136,32 +149,42 @@ impl From<&SummaryWord> for ReportWord {
     }
 }
 
-/// What one member did for the count.
+/// One member's share of the work.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ReportWorker {
+    /// The member's id.
     pub node: NodeId,
+    /// The member's name.
     pub name: String,
     /// `tab` or `server`.
     pub kind: String,
+    /// The number of bytes it counted.
     pub bytes: u64,
+    /// The number of tasks it completed.
     pub tasks: u64,
 }
 
-/// What one document has of the whole.
+/// The totals of one document.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ReportDocument {
+    /// The document's id.
     pub id: String,
-    /// `null` for a document that has been deleted since.
+    /// The document's name, or `null` if it has since been deleted.
     pub name: Option<String>,
+    /// The size in bytes.
     pub bytes: u64,
+    /// The number of line feeds.
     pub lines: u64,
+    /// The number of words (tokens).
     pub total: u64,
+    /// The number of distinct words (types).
     pub unique: u64,
 }
 
 impl ReportDocument {
+    /// Builds the entry from a document's totals.
     pub fn new(id: String, name: Option<String>, totals: Totals) -> ReportDocument {
         let Totals { total, unique, bytes, lines } = totals;
         ReportDocument { id, name, bytes, lines, total, unique }
@@ -171,7 +194,7 @@ impl ReportDocument {
 /// The first line of a table in CSV.
 pub const CSV_HEADER: &[u8] = b"word,count\n";
 
-/// Writes a line of CSV (RFC 4180, but with `\n`). The word stands there byte for byte.
+/// Appends a CSV line (RFC 4180, but ending in `\n`). The word's bytes are preserved, even if they are not UTF-8.
 pub fn put_csv_line(out: &mut Vec<u8>, word: &[u8], count: u64) {
     if word.iter().any(|byte| matches!(byte, b'"' | b',' | b'\n' | b'\r')) {
         out.push(b'"');

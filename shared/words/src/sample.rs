@@ -1,8 +1,8 @@
-//! Text made up by rule, for trying things out: a function of its arguments alone, the same natively and in a tab.
+//! Deterministic synthetic text for demos, tests and benchmarks.
 //!
-//! Words follow Zipf's law (the word of rank *r* comes about 1/*r* times as often as the first) and are drawn from
-//! several scripts, in sentences, lines and paragraphs. Whole numbers decide everything: floating point would not be
-//! the same everywhere.
+//! Words from several scripts follow Zipf's law (rank *r* is about 1/*r* as frequent as rank 1), and form sentences,
+//! lines and paragraphs. Only integer arithmetic is used, so the output is identical on every platform, including
+//! Wasm.
 
 mod vocabulary;
 mod zipf;
@@ -13,13 +13,14 @@ use std::borrow::Cow;
 use vocabulary::Vocabulary;
 use zipf::Zipf;
 
-/// What a sample is made from.
+/// The parameters that determine a sample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SampleOptions {
-    /// Length of the text, exactly.
+    /// The exact length of the text.
     pub bytes: u64,
+    /// The seed of the random generator.
     pub seed: u64,
-    /// Different words to draw from, at most [`base::limits::SAMPLE_WORDS_MAX`].
+    /// The vocabulary size, at most [`base::limits::SAMPLE_WORDS_MAX`].
     pub words: u32,
 }
 
@@ -29,7 +30,7 @@ impl Default for SampleOptions {
     }
 }
 
-/// Stands between words now and then: no words themselves, and hard on a careless tokenizer.
+/// Symbols that occasionally appear between words, to challenge tokenizers.
 const ORNAMENTS: [&str; 8] = ["🙂", "👩‍👩‍👧‍👦", "🇺🇳", "👍🏽", "❤️", "—", "…", "§"];
 
 /// Sentences end in one of these; the first is the usual one.
@@ -46,6 +47,7 @@ pub struct Sample {
 }
 
 impl Sample {
+    /// Builds the vocabulary and starts a text.
     pub fn new(options: SampleOptions) -> Sample {
         let words = options.words.clamp(1, base::limits::SAMPLE_WORDS_MAX);
         let mut rng = Rng::from_u64(options.seed);
@@ -67,7 +69,7 @@ impl Sample {
         Some(&self.line)
     }
 
-    /// Appends lines until `buffer` holds `bytes` or the text is complete; tells whether there may be more.
+    /// Appends lines until `buffer` holds at least `bytes` or the text ends. Returns whether more may follow.
     pub fn fill(&mut self, buffer: &mut Vec<u8>, bytes: usize) -> bool {
         while buffer.len() < bytes {
             match self.next_line() {
@@ -140,7 +142,7 @@ impl Sample {
         self.line.push_str(&word);
     }
 
-    /// As many of the words as there is room for, dots up to the last byte, and a line end.
+    /// Keeps the words that fit, and pads the line with dots to the exact length.
     fn write_last_line(&mut self) {
         let room = self.bytes_left as usize - 1;
         let mut end = room.min(self.line.len());

@@ -1,7 +1,7 @@
-//! Words as their readers see them: what looks the same is the same word, however it is spelled in bytes.
+//! Normalisation for the mode `words`: words that look the same count as the same, however they are encoded.
 //!
-//! The mode `words` finds the segments of the mode `unicode`, or several of them together, and puts each different one through
-//! this, once for all its occurrences.
+//! The engine counts raw UAX #29 segments, or runs of them, and normalises each distinct one once at the end. The
+//! cost therefore depends on the vocabulary, not on the length of the text.
 
 use super::engine::{Class, Kind};
 use super::places::within;
@@ -13,12 +13,12 @@ use std::sync::LazyLock;
 use unicode_normalization::char::canonical_combining_class;
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
-/// Calls `word` with what a segment is to its readers: nearly always one word. `scratch` is room to work in.
+/// Calls `word` with each normalised word of a segment; nearly always there is one. `scratch` is a reusable buffer.
 pub(super) fn for_each_seen(segment: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
     for_each_seen_at(segment, scratch, |seen, _| word(seen));
 }
 
-/// The same, with where in the segment each word stands.
+/// Like [`for_each_seen`], with each word's byte range in the segment.
 pub(super) fn for_each_seen_at(
     segment: &str,
     scratch: &mut Vec<u8>,
@@ -46,8 +46,8 @@ pub(super) fn for_each_seen_at(
     for_each_in_run(segment, scratch, word);
 }
 
-/// Whether a segment, of which the ASCII letters are lower-cased, is what its readers see. That takes no look at whether it is UTF-8:
-/// what is not is left to others.
+/// A quick check that a segment, with its ASCII letters already lower-cased, needs no normalisation. It does not
+/// validate UTF-8.
 pub(super) fn is_seen(segment: &[u8]) -> bool {
     let mut rest = segment;
     let bits = |byte: &u8| u32::from(byte % 64);
@@ -80,13 +80,13 @@ const HANGUL: std::ops::RangeInclusive<u32> = '가' as u32..='힣' as u32;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Letter {
-    /// Most words have no others: such a word is one, and only its case may change.
+    /// Needs only lower-casing, and never splits a word. Most words contain nothing more complex.
     Itself,
-    /// The same, if it is in lower case or has none.
+    /// Like `Itself`, but already lowercase or caseless.
     Lowercase,
-    /// It may be a word by itself, though it has come together with others.
+    /// May be a separate word within a run.
     Alone,
-    /// It may be written in another way beside others, or always.
+    /// May be rewritten, always or in some contexts.
     Other,
 }
 
@@ -102,7 +102,7 @@ impl Letter {
     }
 
     fn find(letter: char) -> Letter {
-        // A virama is the only mark of its class: there is no other order for it.
+        // Viramas (class 9) have a combining class of their own, so they are never reordered.
         let stays = |letter: char| {
             matches!(canonical_combining_class(letter), 0 | 9)
                 && is_nfc_quick(std::iter::once(letter)) == IsNormalized::Yes
@@ -134,7 +134,7 @@ fn for_each_in_run(run: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8],
     };
     match plain(run) {
         None => part_run(run, |part| spelled(part, within(run, part))),
-        // An apostrophe or a space may part where the character before it joined.
+        // Segment again: a substituted apostrophe or space may split where the original character joined.
         Some(Plain { text, origins }) => {
             let origin = |at: usize| origins.get(at).copied().unwrap_or(run.len());
             runs(&text, |run| {
@@ -147,12 +147,11 @@ fn for_each_in_run(run: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8],
     }
 }
 
-/// Whether a text may have more or fewer words than segments. Only a narrow space, one of the apostrophes and dictionaries can do
-/// that.
+/// Whether normalisation may change the number of words. Only U+202F, U+02BC and dictionary segmentation can.
 pub(super) fn may_change_number(text: &[u8]) -> bool {
     const PART_BYTES: usize = 4096;
     let is_one = |pair: &[u8]| (pair == [0x80, 0xaf]) | (pair == [0xca, 0xbc]);
-    // Without a way out in the middle, the compiler takes many bytes at a time.
+    // The loop has no early exit, so that the compiler can vectorise it.
     let has_one = |start| {
         let part: &[u8] = &text[start..text.len().min(start + PART_BYTES + 1)];
         part.windows(2).fold(false, |found, pair| found | is_one(pair))
@@ -162,11 +161,11 @@ pub(super) fn may_change_number(text: &[u8]) -> bool {
 
 struct Plain {
     text: String,
-    /// Of each byte: where in the segment the character begins that it is of.
+    /// For each byte of `text`, the offset of its source character in the segment.
     origins: Vec<usize>,
 }
 
-/// The segment without what cannot be seen, and with one character for all that look alike. `None`: it is that already.
+/// Removes invisible characters and unifies look-alikes. Returns `None` if the segment has neither.
 fn plain(segment: &str) -> Option<Plain> {
     if !segment.chars().any(|character| !matches!(seen(character), Seen::Itself)) {
         return None;
@@ -177,7 +176,7 @@ fn plain(segment: &str) -> Option<Plain> {
         match seen(character) {
             Seen::Itself => plain.push(character),
             Seen::As(text) => plain.push_str(text),
-            // Persian and the scripts of India spell with joiners.
+            // Joiners are part of the spelling in Persian and Indic scripts.
             Seen::Joiner => {
                 if let (Some(before), Some(after)) = beside()
                     && is_joined(before)
@@ -208,7 +207,7 @@ enum Seen {
 fn seen(character: char) -> Seen {
     match character {
         '\u{2bc}' | '\u{2019}' | '\u{ff07}' => Seen::As("'"),
-        // Soft hyphens, marks of direction, word joiners, variants of one character.
+        // Soft hyphens, directional marks, word joiners and variation selectors.
         '\u{ad}'
         | '\u{34f}'
         | '\u{61c}'
@@ -231,7 +230,7 @@ fn seen(character: char) -> Seen {
     }
 }
 
-/// Of a script in which letters change their shapes beside each other.
+/// Whether the character's script uses contextual shaping.
 fn is_joined(character: char) -> bool {
     matches!(
         character,

@@ -1,6 +1,6 @@
-//! Word boundaries of UAX #29, decided in one pass with a few characters of memory.
+//! UAX #29 word boundaries, found in one pass with a few characters of context.
 //!
-//! The rules are those of section 4.1.1 of the annex, named WB3 to WB999 as there.
+//! The rules WB3 to WB999 are those of section 4.1.1 of the annex.
 
 use super::unicode::is_alphanumeric;
 use icu_properties::props::{ExtendedPictographic, WordBreak};
@@ -13,7 +13,7 @@ pub(super) static CLASSES: CodePointMapDataBorrowed<'static, WordBreak> =
 pub(super) static PICTOGRAPHS: CodePointSetDataBorrowed<'static> =
     CodePointSetData::new::<ExtendedPictographic>();
 
-/// Calls `word` with every segment of `text` that holds a letter or a number, as it stands there.
+/// Calls `word` with every segment of `text` that contains a letter or a number, unmodified.
 pub(super) fn unicode_words<'a>(text: &'a str, mut word: impl FnMut(&'a str)) {
     segments(text, |segment, is_word| {
         if is_word {
@@ -40,7 +40,7 @@ pub(super) fn segments<'a>(text: &'a str, mut each: impl FnMut(&'a str, bool)) {
     }
 }
 
-/// What the rules may look back at.
+/// The left context of the rules.
 #[derive(Default)]
 struct Context {
     /// The character before, whatever it is (WB3 to WB4).
@@ -92,7 +92,7 @@ impl Context {
     }
 }
 
-/// WB6, WB7b, WB12: an infix joins only what stands on both its sides. WB7a: a quote after a Hebrew letter always.
+/// WB6, WB7b, WB12: an infix needs matching characters on both sides. WB7a: a quote after a Hebrew letter always joins.
 fn opens_infix(left: WordBreak, class: WordBreak, rest: &str) -> bool {
     if left == WordBreak::HebrewLetter && class == WordBreak::SingleQuote {
         return true;
@@ -108,7 +108,7 @@ fn is_newline(class: WordBreak) -> bool {
     matches!(class, WordBreak::CR | WordBreak::LF | WordBreak::Newline)
 }
 
-/// What WB4 lets disappear behind the character before it.
+/// Whether WB4 attaches this class to the previous character.
 fn is_hidden(class: WordBreak) -> bool {
     matches!(class, WordBreak::Extend | WordBreak::Format | WordBreak::ZWJ)
 }
@@ -140,7 +140,7 @@ fn is_infix(before: WordBreak, infix: WordBreak, after: WordBreak) -> bool {
     }
 }
 
-/// WB5, WB8 to WB10, WB13 to WB13b: pairs that stay together whatever stands around them.
+/// WB5, WB8 to WB10, WB13 to WB13b: pairs that join in any context.
 fn joins(left: WordBreak, right: WordBreak) -> bool {
     let run = |class| is_letter(class) || class == WordBreak::Numeric;
     let katakana = |class| class == WordBreak::Katakana;

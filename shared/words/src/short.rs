@@ -1,10 +1,10 @@
 //! Few bytes as a number, read at once: one after the other, they would first have to be put together in memory.
 
-/// Up to 16 bytes; the first one is the lowest, and what is missing is 0.
+/// Loads up to 16 bytes as a zero-padded little-endian integer. Overlapping loads avoid assembling it in memory.
 #[inline(always)]
 pub fn number(bytes: &[u8]) -> u128 {
     let length = bytes.len();
-    // What the first and the last bytes have in common is the same in both.
+    // Overlapping bytes are equal in both loads, so OR is harmless.
     if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {
         let (first, last) = (u64::from_le_bytes(*first), u64::from_le_bytes(*last));
         u128::from(first) | u128::from(last) << (8 * (length - 8))

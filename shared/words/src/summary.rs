@@ -1,4 +1,4 @@
-//! What a result says at a glance, small enough for a log entry whatever the text was.
+//! The main figures of a count, bounded in size so that they always fit in a log entry.
 
 use super::letters::Letters;
 use super::table::{Entry, Table, Totals};
@@ -7,15 +7,16 @@ use base::limits;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 
-/// A word as far as a summary shows it.
+/// A word in a summary, truncated if it is long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SummaryWord {
-    /// The word, or its first `SUMMARY_WORD_BYTES_MAX` bytes or few less, so that no character is parted.
+    /// The word, truncated at a character boundary to at most `SUMMARY_WORD_BYTES_MAX` bytes.
     pub prefix: Vec<u8>,
     /// Bytes of the whole word.
     pub length: u64,
+    /// How often the word occurs.
     pub count: u64,
-    /// Where its entry begins in the table. A word that is cut here can be read from there with
+    /// The offset of its entry in the table. A truncated word can be read from there with
     /// [`TableReader::resume_at`](super::TableReader::resume_at).
     pub table_offset: u64,
 }
@@ -49,13 +50,15 @@ fn shown(word: &[u8]) -> &[u8] {
 /// The figures of a count. The default is the summary of an empty text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary {
+    /// The totals of the text.
     pub totals: Totals,
-    /// The highest count, first in byte order; none in a text without words.
+    /// The most frequent word, if any. Ties go to the first in byte order.
     pub max: Option<SummaryWord>,
-    /// The lowest count, first in byte order; none in a text without words.
+    /// The least frequent word, if any. Ties go to the first in byte order.
     pub min: Option<SummaryWord>,
-    /// By count, highest first, then by word in byte order.
+    /// The most frequent words, by descending count and then in byte order.
     pub top: Vec<SummaryWord>,
+    /// The counts by initial letter.
     pub letters: Letters,
 }
 
@@ -70,8 +73,8 @@ impl Summary {
         builder.finish(table.totals())
     }
 
-    /// Puts the summary of the range of words that follows behind this one. `offset` is where that range begins in the
-    /// table, and `top` how many words both were asked for.
+    /// Appends the summary of the next word range, which starts at `offset` in the table. Both summaries must have
+    /// been built with this `top`.
     pub fn append(&mut self, mut next: Summary, offset: u64, top: usize) {
         for word in next.max.iter_mut().chain(&mut next.min).chain(&mut next.top) {
             word.table_offset = word.table_offset.saturating_add(offset);
@@ -84,7 +87,7 @@ impl Summary {
             self.min = next.min;
         }
         self.top.append(&mut next.top);
-        // Of equal counts, what came first stays first.
+        // The sort is stable, so ties stay in byte order.
         self.top.sort_by_key(|word| Reverse(word.count));
         self.top.truncate(top.min(limits::SUMMARY_TOP_MAX));
         self.letters += next.letters;
@@ -92,7 +95,7 @@ impl Summary {
     }
 }
 
-/// Makes a summary while a table streams by.
+/// Builds a summary from a stream of table entries.
 #[derive(Clone, Debug)]
 pub struct SummaryBuilder {
     max: Option<SummaryWord>,
@@ -102,7 +105,7 @@ pub struct SummaryBuilder {
 }
 
 impl SummaryBuilder {
-    /// `top` is bounded by `SUMMARY_TOP_MAX`.
+    /// Creates a builder that keeps the `top` most frequent words, at most `SUMMARY_TOP_MAX`.
     pub fn new(top: usize) -> SummaryBuilder {
         SummaryBuilder {
             max: None,

@@ -1,16 +1,16 @@
-//! The counts of a text: each word once, in the order of its bytes.
+//! The frequency table: each distinct word with its count, sorted in byte order and front-coded.
 //!
-//! A table is held as its encoding, in memory, in a store and on the wire alike. That is a third of what separate
-//! words would take, and two tables are equal exactly when their bytes are.
+//! A table has the same encoding in memory, on disk and on the wire. It takes a third of the space of separate words,
+//! and two tables are equal exactly when their bytes are.
 //!
 //! ```text
 //! table  = header entry* 0 unique total bytes lines          numbers are varints
 //! entry  = length-of-suffix shared-with-word-before suffix count
 //! ```
 //!
-//! A word shares nothing with the one before it, and can so be read on its own, if it is the first, a landmark, or longer
-//! than a summary shows. That is a property of the word alone, so a table that is written in ranges which begin at
-//! landmarks has the same bytes as one that is written in one go.
+//! A word is stored in full, as a restart point, if it is the first, a [landmark](is_landmark), or longer than a
+//! summary shows. Landmarks depend only on the word, so ranges that start at landmarks can be written independently,
+//! and concatenate to the same bytes as a table written in one pass.
 
 use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind};
 use super::merge::Merge;
@@ -21,15 +21,15 @@ use base::limits;
 use std::convert::Infallible;
 use std::ops::AddAssign;
 
-/// One word in so many is a landmark.
+/// On average, one word in 64 is a landmark.
 const LANDMARK_DISTANCE_LOG2: u32 = 6;
 
 /// The sums over a table.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Totals {
-    /// Words, each as often as it occurs.
+    /// The number of words (tokens).
     pub total: u64,
-    /// Words, each once.
+    /// The number of distinct words (types).
     pub unique: u64,
     /// Bytes of the text.
     pub bytes: u64,
@@ -38,7 +38,7 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// What stands behind the last word of a table.
+    /// Encodes the trailer that follows a table's last entry.
     pub fn end_of_table(&self) -> Vec<u8> {
         let mut end = Vec::new();
         for number in [0, self.unique, self.total, self.bytes, self.lines] {
@@ -60,13 +60,15 @@ impl AddAssign for Totals {
 /// A word of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry<'a> {
+    /// The normalised word. It may not be valid UTF-8.
     pub word: &'a [u8],
+    /// How often the word occurs.
     pub count: u64,
     /// Where the entry begins, in bytes from the beginning of the table.
     pub offset: u64,
 }
 
-/// A complete table, checked.
+/// A complete, validated frequency table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Table {
     rules: Rules,
@@ -80,26 +82,27 @@ impl Table {
         TableWriter::new(mode).into_table(0, 0)
     }
 
+    /// Returns the mode in which the words were counted.
     pub fn mode(&self) -> Mode {
         self.rules.mode
     }
 
-    /// By what it was counted: a stored table may be older than this build.
+    /// Returns the Unicode version used for the count. A stored table may be older than this build.
     pub fn unicode(&self) -> UnicodeVersion {
         self.rules.unicode
     }
 
+    /// Returns the totals of the text.
     pub fn totals(&self) -> Totals {
         self.totals
     }
 
-    /// The words in the order of their bytes.
+    /// Returns a cursor over the entries, in byte order.
     pub fn entries(&self) -> Cursor<'_> {
         Cursor::over_checked(&self.encoded)
     }
 
-    /// The words in front of which it may be cut, and where their entries begin. They stand there whole: no other word has to be
-    /// put together for them.
+    /// Returns the [landmarks](is_landmark) and their offsets. They are stored in full, so no other word is reconstructed.
     pub fn landmarks(&self) -> impl Iterator<Item = (&[u8], u64)> {
         let mut entries = Decoder::new(&self.encoded[codec::HEADER_BYTES..]);
         std::iter::from_fn(move || {
@@ -118,6 +121,7 @@ impl Table {
         &self.encoded
     }
 
+    /// Converts the table into its encoding, without copying.
     pub fn encode(self) -> Vec<u8> {
         self.encoded
     }
@@ -128,11 +132,11 @@ impl Table {
         Ok(Table { rules, totals, encoded: bytes.to_vec() })
     }
 
-    /// The table of several texts together.
+    /// Merges tables by adding their counts.
     ///
     /// # Panics
     ///
-    /// Unless all are of this mode, and of one [version of Unicode](Table::unicode).
+    /// If a table has a different mode, or their [Unicode versions](Table::unicode) differ.
     pub fn merge(mode: Mode, tables: &[Table]) -> Table {
         let Some(first) = tables.first() else { return Table::empty(mode) };
         for Table { rules, .. } in tables {
@@ -157,7 +161,7 @@ impl Table {
     }
 }
 
-/// Whether a table may be cut in front of this word. A hash of the word alone decides, the same everywhere.
+/// Whether a table can be split before this word. This depends only on a platform-independent hash of the word.
 pub fn is_landmark(word: &[u8]) -> bool {
     const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
     if word.len() > limits::LANDMARK_BYTES_MAX {
@@ -172,7 +176,7 @@ pub fn is_landmark(word: &[u8]) -> bool {
     fold(fold(state, number(rest) as u64), 0) >> (u64::BITS - LANDMARK_DISTANCE_LOG2) == 0
 }
 
-/// How many first bytes two words have in common. Most differ among the first sixteen, which are compared at once.
+/// Returns the length of the common prefix. Most words differ in the first 16 bytes, which are compared at once.
 fn common_bytes(one: &[u8], other: &[u8]) -> usize {
     const AT_ONCE: usize = 16;
     let shorter = one.len().min(other.len());
@@ -184,12 +188,12 @@ fn common_bytes(one: &[u8], other: &[u8]) -> usize {
     AT_ONCE + rest.take_while(|(one, other)| one == other).count()
 }
 
-/// Whether a word must stand on its own wherever it is.
+/// Whether a word is always stored in full.
 pub(super) fn is_restart(word: &[u8]) -> bool {
     word.len() > limits::SUMMARY_WORD_BYTES_MAX || is_landmark(word)
 }
 
-/// Writes a table word by word. What is ready can be taken away at any time, so that it never grows large.
+/// Writes a table entry by entry. The output can be drained at any time to bound memory use.
 #[derive(Debug)]
 pub struct TableWriter {
     rules: Rules,
@@ -201,12 +205,12 @@ pub struct TableWriter {
 }
 
 impl TableWriter {
-    /// Of words that are counted by this build.
+    /// Starts a table with this build's Unicode version.
     pub fn new(mode: Mode) -> TableWriter {
         TableWriter::by(Rules::of_this_build(mode))
     }
 
-    /// Of words from this table, and others that were counted like it.
+    /// Starts a table with the mode and Unicode version of `table`.
     pub fn like(table: &Table) -> TableWriter {
         TableWriter::by(table.rules)
     }
@@ -222,12 +226,16 @@ impl TableWriter {
         }
     }
 
-    /// Writes what follows from a landmark on: where it lies in the table, others know.
+    /// Starts a range that begins at a landmark. It has no header, and offsets are relative to the range.
     pub fn in_the_middle(mode: Mode) -> TableWriter {
         TableWriter { out: Vec::new(), ..TableWriter::new(mode) }
     }
 
-    /// Adds a word that comes after all words so far, with a count that is not 0. Returns where its entry begins.
+    /// Appends an entry and returns its offset.
+    ///
+    /// # Panics
+    ///
+    /// If the word does not sort after the previous one, or the count is 0.
     pub fn push(&mut self, word: &[u8], count: u64) -> u64 {
         let common = common_bytes(&self.previous, word);
         assert!(
@@ -252,7 +260,7 @@ impl TableWriter {
         offset
     }
 
-    /// Takes in what was written [in the middle](TableWriter::in_the_middle) behind this.
+    /// Appends the next range, written with [`TableWriter::in_the_middle`].
     pub(super) fn append(&mut self, next: TableWriter) {
         self.out.extend_from_slice(&next.out);
         self.previous = next.previous;
@@ -260,31 +268,31 @@ impl TableWriter {
         self.total = self.total.saturating_add(next.total);
     }
 
-    /// Bytes that wait to be taken.
+    /// Returns the number of buffered bytes.
     pub fn ready_bytes(&self) -> usize {
         self.out.len()
     }
 
-    /// Takes the first so many bytes of what waits, or all of it.
+    /// Removes and returns up to `bytes_max` buffered bytes.
     pub fn take_block(&mut self, bytes_max: usize) -> Vec<u8> {
         let rest = self.out.split_off(bytes_max.min(self.out.len()));
         self.taken_bytes += self.out.len() as u64;
         std::mem::replace(&mut self.out, rest)
     }
 
-    /// Of the words so far, in a text of so many bytes and line feeds.
+    /// Returns the totals so far, given the text's bytes and line feeds.
     pub fn totals(&self, bytes: u64, lines: u64) -> Totals {
         Totals { total: self.total, unique: self.unique, bytes, lines }
     }
 
-    /// Closes the table of a text of so many bytes and line feeds; returns its last block.
+    /// Writes the trailer, given the text's bytes and line feeds. Returns the last block and the totals.
     pub fn finish(mut self, bytes: u64, lines: u64) -> (Vec<u8>, Totals) {
         let totals = self.totals(bytes, lines);
         self.out.extend_from_slice(&totals.end_of_table());
         (self.out, totals)
     }
 
-    /// Closes a table of which nothing was taken.
+    /// Finishes a table from which no block was taken.
     pub(super) fn into_table(self, bytes: u64, lines: u64) -> Table {
         assert_eq!(self.taken_bytes, 0, "a table in memory is whole");
         let rules = self.rules;

@@ -1,4 +1,4 @@
-//! From the bytes of a complete text to its words, lower-cased, one after the other.
+//! The scalar tokenizer. It handles any input, and is the fallback for text that the SIMD engine cannot segment.
 
 use super::cut::is_ascii_space;
 use super::mode::Mode;
@@ -8,8 +8,7 @@ use super::unicode::{lowercase_of, push_lowercase, split_at_white_space};
 use super::unspaced::runs;
 use std::sync::LazyLock;
 
-/// Calls `word` with every word of a text that is complete or cut at safe places. `scratch` is room for the word,
-/// kept by the caller so that no word costs an allocation.
+/// Calls `word` with every normalised word of a closed text. `scratch` is reused to avoid an allocation per word.
 pub(super) fn for_each_word(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
     let Some(options) = mode.options() else { return for_each_plain(mode, text, scratch, word) };
     for_each_plain(Mode::Words, &options.text(text), scratch, |raw| {
@@ -19,12 +18,12 @@ pub(super) fn for_each_word(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut 
     });
 }
 
-/// The same without options.
+/// Tokenizes in a mode without options.
 fn for_each_plain(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
     if mode == Mode::Ascii {
         return split_at_ascii_space(text, |raw| word(ascii_lowercase(raw, scratch)));
     }
-    // Lines fall apart in every mode, so each may take the way that suits it.
+    // Every mode breaks at line feeds, so the ASCII fast path is chosen per line.
     for line in text.split_inclusive(|&byte| byte == b'\n') {
         match (mode, line.is_ascii()) {
             (Mode::Unicode | Mode::Words, true) => {
@@ -46,7 +45,7 @@ fn for_each_plain(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl
     }
 }
 
-/// What the words of the mode `words` are made of, each different one [once](super::seen).
+/// Calls `run` with the lower-cased runs of the mode `words`, which are [normalised](super::seen) later.
 pub(super) fn for_each_run(text: &[u8], scratch: &mut Vec<u8>, mut run: impl FnMut(&[u8])) {
     for line in text.split_inclusive(|&byte| byte == b'\n') {
         match line.is_ascii() {
@@ -84,7 +83,7 @@ const fn runs_on(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte == b'_'
 }
 
-/// WB6, WB7, WB11, WB12. `at` is never the first byte of the line: a run stands before it.
+/// WB6, WB7, WB11, WB12. `at` is never 0, because a run precedes it.
 fn is_ascii_infix(line: &[u8], at: usize) -> bool {
     let (before, Some(&after)) = (line[at - 1], line.get(at + 1)) else { return false };
     let letters = before.is_ascii_alphabetic() && after.is_ascii_alphabetic();
@@ -104,8 +103,8 @@ pub(super) fn ascii_lowercase<'a>(raw: &[u8], scratch: &'a mut Vec<u8>) -> &'a [
     scratch
 }
 
-/// Whether lower case may change a word of which the ASCII letters are lower-cased. The first byte of a character tells for most
-/// scripts that they have no case; with the second one, nearly every other letter is known.
+/// Whether lower-casing may change a word's non-ASCII letters. The lead byte rules out most caseless scripts, and a
+/// bit set decides two-byte characters exactly.
 pub(super) fn has_uppercase(word: &[u8]) -> bool {
     static UPPERCASE: LazyLock<[u64; 32]> = LazyLock::new(|| {
         let mut letters = [0; 32];

@@ -1,12 +1,11 @@
-//! The most frequent words, and all words by frequency: by count, highest first, then by the order of their bytes.
+//! Ranks words by descending count, with ties in byte order: either the top k, or all of them.
 
 use super::reader::Cursor;
 use super::table::{Entry, Table};
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
-/// Keeps the first `limit` of what is offered, in the order of counts. Offers come in the order of words, so of equal
-/// counts the earlier one stays in front.
+/// Keeps the `limit` items with the highest counts. Ties go to the earlier offer, so a table's entries stay in byte order.
 #[derive(Clone, Debug)]
 pub struct Top<W> {
     limit: usize,
@@ -48,11 +47,12 @@ impl<W> PartialEq for Candidate<W> {
 impl<W> Eq for Candidate<W> {}
 
 impl<W> Top<W> {
+    /// Creates an empty ranking of at most `limit` items.
     pub fn new(limit: usize) -> Top<W> {
         Top { limit, offered: 0, kept: BinaryHeap::new() }
     }
 
-    /// Offers the next word; `word` is made only if it is kept for now.
+    /// Offers an item. `word` is called only if the item enters the ranking.
     pub fn offer(&mut self, count: u64, word: impl FnOnce() -> W) {
         let place = self.offered;
         self.offered += 1;
@@ -65,7 +65,7 @@ impl<W> Top<W> {
         }
     }
 
-    /// The words that stayed, first one first.
+    /// Returns the kept items, highest count first.
     pub fn finish(self) -> Vec<W> {
         self.kept.into_sorted_vec().into_iter().map(|Reverse(candidate)| candidate.word).collect()
     }
@@ -74,12 +74,14 @@ impl<W> Top<W> {
 /// A whole word with its count.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CountedWord {
+    /// The normalised word.
     pub word: Vec<u8>,
+    /// How often the word occurs.
     pub count: u64,
 }
 
 impl Top<CountedWord> {
-    /// Offers the next entry of a table, be it in memory or from a [`TableReader`](super::TableReader).
+    /// Offers the next entry of a table.
     pub fn add(&mut self, entry: Entry<'_>) {
         self.offer(entry.count, || CountedWord { word: entry.word.to_vec(), count: entry.count });
     }
@@ -103,10 +105,12 @@ pub struct ByCount {
 }
 
 impl ByCount {
+    /// Creates an empty list.
     pub fn new() -> ByCount {
         ByCount::default()
     }
 
+    /// Reads and sorts the remaining entries of a cursor.
     pub fn of(entries: &mut Cursor<'_>) -> ByCount {
         let mut all = ByCount::new();
         while let Some(entry) = entries.next_entry() {
@@ -122,11 +126,12 @@ impl ByCount {
         self.arena.extend_from_slice(entry.word);
     }
 
-    /// Puts what was added in order.
+    /// Sorts by descending count. Ties keep their insertion order.
     pub fn sort(&mut self) {
         self.words.sort_unstable_by_key(|&(count, start, _)| (Reverse(count), start));
     }
 
+    /// Iterates over the words and counts in their current order.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], u64)> {
         self.words.iter().map(|&(count, start, bytes)| (&self.arena[start..start + bytes], count))
     }

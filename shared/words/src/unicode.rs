@@ -1,7 +1,7 @@
-//! The properties of characters, and lower case.
+//! Character properties and case mapping, from ICU4X.
 //!
-//! The tables come with the dependencies. Those of the standard library change with the compiler, and members that were built by
-//! different ones have to count alike; `clippy.toml` bans them from this crate.
+//! The standard library's tables change with the compiler, but members built with different compilers must agree on
+//! every count. `clippy.toml` therefore bans them in this crate.
 
 use icu_casemap::{CaseMapper, CaseMapperBorrowed};
 use icu_properties::props::{Alphabetic, CaseIgnorable, Cased, GeneralCategory, GeneralCategoryGroup};
@@ -58,7 +58,7 @@ pub(crate) const fn is_white_space(character: char) -> bool {
     )
 }
 
-/// How many bytes the first character of a text has, if it is white space beyond ASCII; else 0.
+/// Returns the byte length of the first character if it is non-ASCII whitespace, and 0 otherwise.
 #[inline(always)]
 pub(crate) const fn wide_space(text: &[u8]) -> usize {
     match text {
@@ -69,12 +69,11 @@ pub(crate) const fn wide_space(text: &[u8]) -> usize {
     }
 }
 
-/// What stands between white space.
 pub(crate) fn split_at_white_space(text: &str) -> impl Iterator<Item = &str> {
     text.split(is_white_space).filter(|word| !word.is_empty())
 }
 
-/// The lower case of a character that stands for itself: a single one.
+/// Returns the simple (one-to-one, context-free) lowercase mapping of a character.
 pub fn lowercase_of(character: char) -> char {
     match LOWERCASE.get(character as usize) {
         Some(lower) => *lower,
@@ -82,16 +81,16 @@ pub fn lowercase_of(character: char) -> char {
     }
 }
 
-/// Of the letters that most texts with case have: Latin, Greek, Cyrillic, Armenian.
+/// A lookup table for the common cased scripts: Latin, Greek, Cyrillic and Armenian.
 static LOWERCASE: LazyLock<Vec<char>> =
     LazyLock::new(|| ('\0'..'\u{590}').map(|letter| CASES.simple_lowercase(letter)).collect());
 
-/// A text in upper case, by the full mapping of Unicode for no language in particular.
+/// Upper-cases a text with Unicode's full, language-neutral mapping.
 pub(crate) fn uppercase(text: &str) -> Cow<'_, str> {
     CASES.uppercase_to_string(text, &NO_LANGUAGE.parse().expect("it is a language tag"))
 }
 
-/// A letter that has an upper case, and is not in it.
+/// Whether the character is cased, and unchanged by lower-casing.
 pub(crate) fn is_lowercase(character: char) -> bool {
     match character.is_ascii() {
         true => character.is_ascii_lowercase(),
@@ -99,10 +98,10 @@ pub(crate) fn is_lowercase(character: char) -> bool {
     }
 }
 
-/// Appends a text in lower case, by the full mapping of Unicode for no language in particular.
+/// Appends a text, lower-cased with Unicode's full, language-neutral mapping.
 pub(crate) fn push_lowercase(text: &str, out: &mut Vec<u8>) {
     for (at, character) in text.char_indices() {
-        // These two alone become more than one character, or look at their neighbours.
+        // Only these two expand or depend on their context.
         let lower = match character {
             'İ' => {
                 out.push(b'i');
@@ -115,7 +114,7 @@ pub(crate) fn push_lowercase(text: &str, out: &mut Vec<u8>) {
     }
 }
 
-/// Final_Sigma, table 3-17 of the standard: the nearest character that is not case-ignorable is cased before it, but not behind it.
+/// Final_Sigma (table 3-17 of the standard): skipping case-ignorable characters, a cased one precedes and none follows.
 fn is_final(before: &str, after: &str) -> bool {
     let is_seen = |character: &char| !CASE_IGNORABLE.contains(*character);
     let is_cased = |character: char| CASED.contains(character);

@@ -1,7 +1,7 @@
-//! Words of scripts that put no spaces between them: Chinese, Japanese, Thai, Lao, Khmer, Burmese. Dictionaries tell them apart.
+//! Dictionary segmentation for scripts written without spaces: Chinese, Japanese, Thai, Lao, Khmer and Burmese.
 //!
-//! They are megabytes, so a Wasm module has them only if it calls [`load_dictionaries`]. What is counted depends on them: their
-//! version belongs to what `words` means, as Unicode's does.
+//! The dictionaries take megabytes, so they are linked into a Wasm module only if it calls [`load_dictionaries`].
+//! Like the Unicode version, their version is part of the definition of the mode `words`.
 
 use super::ideographs::Ideographs;
 use super::segment::segments;
@@ -13,13 +13,14 @@ use std::sync::OnceLock;
 static DICTIONARIES: OnceLock<Dictionaries> = OnceLock::new();
 
 struct Dictionaries {
-    /// Of Chinese and Japanese.
+    /// Chinese and Japanese.
     ideographs: Ideographs,
-    /// Of Thai, Lao, Khmer and Burmese.
+    /// Thai, Lao, Khmer and Burmese.
     others: WordSegmenterBorrowed<'static>,
 }
 
-/// Makes the dictionaries part of this module.
+/// Loads the segmentation dictionaries. Native builds do this on demand; in Wasm, call it before counting a text that
+/// [needs them](lacks_dictionaries).
 pub fn load_dictionaries() {
     DICTIONARIES.get_or_init(|| Dictionaries {
         ideographs: Ideographs::new(),
@@ -27,7 +28,7 @@ pub fn load_dictionaries() {
     });
 }
 
-/// Whether a text may have words that only a dictionary tells apart, and there is none.
+/// Whether the text may need dictionaries that are not loaded, so that counting it could panic. Always false outside Wasm.
 pub fn lacks_dictionaries(text: &[u8]) -> bool {
     cfg!(target_family = "wasm") && DICTIONARIES.get().is_none() && may_be_unspaced(text)
 }
@@ -38,14 +39,14 @@ fn dictionaries() -> &'static Dictionaries {
     DICTIONARIES.get().expect("whoever counts has asked whether they are there")
 }
 
-/// Whether a word ends between two [plain ideographs](is_plain_ideograph), as far as that is known without the others around them.
+/// Whether two [plain ideographs](is_plain_ideograph) are known to have a word boundary between them in any context.
 pub(super) fn part_between(before: char, after: char) -> bool {
     #[cfg(not(target_family = "wasm"))]
     load_dictionaries();
     DICTIONARIES.get().is_some_and(|dictionaries| dictionaries.ideographs.part_between(before, after))
 }
 
-/// Chinese and Japanese letters that stay as they are: only the dictionary is left to be asked.
+/// Matches Chinese and Japanese characters that need segmentation but no normalisation.
 pub(super) const fn is_plain_ideograph(letter: char) -> bool {
     matches!(letter, '\u{4e00}'..='\u{9fff}' | '\u{3041}'..='\u{3096}' | '\u{30a1}'..='\u{30fa}' | '\u{30fc}')
 }
@@ -68,12 +69,12 @@ pub(super) fn part_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
     }
 }
 
-/// The same for a text of nothing but [ideographs](Ideographs).
+/// Like [`part_run`], for a text of plain ideographs only.
 pub(super) fn part_ideographs<'a>(text: &'a str, mut word: impl FnMut(&'a str)) {
     dictionaries().ideographs.part(text, &mut word);
 }
 
-/// Calls `run` with every word by UAX #29, but with those that only a dictionary tells apart still together.
+/// Calls `run` with every UAX #29 word, but keeps adjacent words of unspaced scripts together for the dictionary.
 pub(super) fn runs<'a>(text: &'a str, mut run: impl FnMut(&'a str)) {
     let (mut start, mut end) = (0, 0);
     segments(text, |segment, is_word| {
@@ -101,7 +102,7 @@ pub(super) fn is_unspaced(segment: &str) -> bool {
     segment.starts_with(is_letter) && !segment.contains(has_other)
 }
 
-/// Of Thai, Lao, Khmer or Burmese.
+/// Matches Thai, Lao, Khmer and Burmese among the unspaced scripts.
 const fn is_south_eastern(letter: char) -> bool {
     matches!(letter, '\u{e01}'..='\u{17dd}')
 }
@@ -124,7 +125,7 @@ const fn is_letter(letter: char) -> bool {
     )
 }
 
-/// Whether there may be such letters in a text. It looks at the first two bytes of each.
+/// Whether the text may contain an unspaced script, judging by the first two bytes of each character.
 pub(super) fn may_be_unspaced(text: &[u8]) -> bool {
     const PART_BYTES: usize = 4096;
     let is_one = |first: u8, second: u8| {
@@ -134,7 +135,7 @@ pub(super) fn may_be_unspaced(text: &[u8]) -> bool {
             | (first == 0xef) & (second >= 0xa4)
             | (first == 0xf0) & (second >= 0xa0)
     };
-    // Without a way out in the middle, the compiler takes many bytes at a time.
+    // The loop has no early exit, so that the compiler can vectorise it.
     let has_one = |start| {
         let part: &[u8] = &text[start..text.len().min(start + PART_BYTES + 1)];
         part.windows(2).fold(false, |found, pair| found | is_one(pair[0], pair[1]))

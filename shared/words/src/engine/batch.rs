@@ -1,4 +1,4 @@
-//! Where the words of a stretch of text begin and end.
+//! Finds the word boundaries in one batch of text, using a bit mask for each 64-byte block.
 
 use super::Sums;
 use super::kinds::Kinds;
@@ -8,39 +8,39 @@ use crate::cut::{first_cut, last_cut};
 use crate::mode::Mode;
 use crate::unicode::{is_alphanumeric, wide_space};
 
-/// Bytes that are looked at together: all that is known about them stays in the nearest caches.
+/// Small enough that a batch's working set stays in the fastest CPU caches.
 pub const BATCH_BYTES: usize = 16 << 10;
 
-/// The text of a batch, with room for a last block.
+/// The ASCII-lower-cased text of a batch, padded by one block.
 pub type Lower = [u8; BATCH_BYTES + LANES];
 
-/// What goes the plain way is no less, so that a text which is hard everywhere is not looked at again and again.
+/// The minimum length passed to the scalar tokenizer, so that consistently difficult text is not rescanned repeatedly.
 const PLAIN_BYTES: usize = 1 << 10;
 
-/// A stretch of text with its ASCII letters in lower case, and the edges of its words.
+/// A piece of text with its ASCII letters lower-cased, and its word boundaries.
 #[derive(Debug)]
 pub struct Batch {
     lower: Box<Lower>,
     edges: Edges,
-    /// Only their number is wanted: neither edges nor lower case.
+    /// If set, only totals are computed; boundaries and lower-cased text are not stored.
     pub is_for_sums: bool,
     pub total: u64,
     pub by_space: u64,
     pub lines: u64,
-    /// There may be a byte 0 within a word.
+    /// Whether a word may contain a NUL byte.
     pub has_zeros: bool,
-    /// Where words begin with neither letter nor number. By UAX #29 they are none if nothing of the kind follows.
+    /// The offsets of runs that start with neither a letter nor a number. They are words only if they contain one.
     pub doubtful: Vec<u16>,
-    /// Where lines end behind what may be a [hyphen](crate::hyphens::HYPHENS), if words may be cut there.
+    /// The offsets of line feeds that may follow a [hyphen](crate::hyphens::HYPHENS), in modes that dehyphenate.
     pub cut_lines: Vec<u16>,
     pub(super) kinds: Kinds,
 }
 
-/// How a text begins.
+/// How the start of a text is to be processed.
 pub enum Front {
-    /// With a batch of so many bytes, which is filled now.
+    /// The batch now holds this many bytes.
     Batch(usize),
-    /// With so many bytes that ask for more than a batch can tell.
+    /// This many bytes need the scalar tokenizer.
     Plain(usize),
 }
 
@@ -60,7 +60,7 @@ impl Batch {
         }
     }
 
-    /// Takes in as much as it can of a closed text that is not empty.
+    /// Fills the batch from the start of a non-empty closed text.
     pub fn fill(&mut self, ability: Ability, mode: Mode, text: &[u8]) -> Front {
         let mut taken = match text.get(..BATCH_BYTES) {
             None => text.len(),
@@ -89,14 +89,14 @@ impl Batch {
         self.edges.places[..self.edges.count].as_chunks().0
     }
 
-    /// Drops what turns out to be no word.
+    /// Drops the doubtful runs that contain no letter or number.
     pub fn settle_doubts(&mut self) {
         let doubtful = std::mem::take(&mut self.doubtful);
         let mut next = doubtful.iter().peekable();
         self.retain(|start, word| next.next_if_eq(&&start).is_none() || has_alphanumeric(word));
     }
 
-    /// Keeps only some of the words. They are given with where they begin.
+    /// Filters the words. `is_kept` receives each word's offset and bytes.
     pub fn retain(&mut self, mut is_kept: impl FnMut(u16, &[u8]) -> bool) {
         let (words, _) = self.edges.places[..self.edges.count].as_chunks_mut();
         let mut kept = 0;
@@ -110,7 +110,7 @@ impl Batch {
         self.edges.count = 2 * kept;
     }
 
-    /// Notes the words of a block: the bit of each word's first byte, and that of the byte after each word's last one.
+    /// Records the words of a block. `starts` marks each word's first byte, and `ends` the byte after its last.
     #[inline(always)]
     pub(super) fn note<S: Simd>(&mut self, simd: S, at: usize, block: S::Block, starts: u64, ends: u64) {
         self.lines += u64::from(block.is(b'\n').count_ones());
@@ -129,30 +129,30 @@ fn has_alphanumeric(word: &[u8]) -> bool {
     std::str::from_utf8(word).is_ok_and(|word| word.chars().any(is_alphanumeric))
 }
 
-/// Room that costs nothing before it is used: most tallies see little text.
+/// Allocates zeroed memory, which costs nothing until it is touched. Most tallies see little text.
 pub fn zeros<T: Copy + Default, const N: usize>() -> Box<[T; N]> {
     let zeros = vec![T::default(); N].into_boxed_slice();
     zeros.try_into().unwrap_or_else(|_| unreachable!("it has N items"))
 }
 
-/// Bytes at the beginning of a text up to the first cut that comes after so many of them.
+/// Returns the first safe cut at or after `known`, or the length of the text.
 fn stretch(mode: Mode, text: &[u8], known: usize) -> usize {
-    // Of two bytes with a cut between them, one may be known.
+    // A cut also depends on the byte before it.
     let from = known.saturating_sub(1);
     first_cut(mode, &text[from..]).map_or(text.len(), |cut| from + cut)
 }
 
-/// Where words begin and end in a batch, by turns.
+/// Alternating start and end offsets of the words in a batch.
 #[derive(Debug)]
 struct Edges {
     places: Box<[u16; EDGES_MAX]>,
     count: usize,
 }
 
-/// Two neighbouring words take three bytes at least, such as `a` and `²`. Some places are written that are none.
+/// Two adjacent words take at least three bytes, as in `a²`. The padding absorbs excess SIMD writes.
 const EDGES_MAX: usize = BATCH_BYTES / 3 * 4 + 2 * LANES;
 
-/// Where the set bits of a byte are; what follows them means nothing.
+/// The indices of the set bits of each byte value. The remaining entries are unspecified.
 pub static SET_BITS: [[u8; 8]; 256] = {
     let mut places = [[0; 8]; 256];
     let mut byte = 0;
@@ -169,7 +169,7 @@ pub static SET_BITS: [[u8; 8]; 256] = {
 };
 
 impl Edges {
-    /// Notes the set bits, the first of which stands for the byte `at`.
+    /// Records the offsets of the set bits. Bit 0 corresponds to byte `at`.
     #[inline(always)]
     fn note<S: Simd>(&mut self, simd: S, starts: u64, ends: u64, at: usize) {
         if starts & ends != 0 {
@@ -179,7 +179,7 @@ impl Edges {
         self.count += simd.places(starts | ends, at as u16, places.expect("a batch has no more words"));
     }
 
-    /// The same where a word may begin at the end of another.
+    /// The slow path, for blocks in which one word starts where another ends.
     #[inline(never)]
     fn note_each(&mut self, starts: u64, ends: u64, at: usize) {
         for place in ones(starts | ends) {
@@ -194,7 +194,7 @@ impl Edges {
 pub fn places(bits: u64, base: u16, places: &mut [u16; PLACES]) -> usize {
     let upto = ones_up_to_each_byte(bits);
     for part in 0..8 {
-        // Eight, whether there are so many or not: what is too much is written over.
+        // Always write eight offsets; the next iteration overwrites the excess.
         let from = (upto << 8 >> (8 * part)) as u8 as usize;
         let set = &SET_BITS[(bits >> (8 * part)) as u8 as usize];
         let base = base + 8 * part as u16;
@@ -214,7 +214,7 @@ fn ones_up_to_each_byte(bits: u64) -> u64 {
     ((fours + (fours >> 4)) & (0x0f * ONES)).wrapping_mul(ONES)
 }
 
-/// Something that bits cannot tell, at the byte `at` or right behind it.
+/// The bit masks cannot segment the text at or just after byte `at`.
 #[derive(Clone, Copy, Debug)]
 pub struct Hard {
     pub at: usize,
@@ -243,8 +243,7 @@ impl Job for Marking<'_> {
     }
 }
 
-/// Where the blocks of a text begin. The last block is filled up with spaces, and is there even if nothing is left, to close a
-/// word at the end.
+/// Returns the block offsets. There is always a final, space-padded block, which terminates the last word.
 #[inline(always)]
 pub fn blocks(text: &[u8]) -> impl Iterator<Item = usize> {
     (0..text.len() / LANES + 1).map(|block| block * LANES)
@@ -262,7 +261,7 @@ pub fn block<S: Simd>(simd: S, text: &[u8], at: usize) -> S::Block {
     }
 }
 
-/// Words as what stands between white space.
+/// Splits a batch at whitespace.
 #[inline(always)]
 fn spaces<S: Simd>(simd: S, mode: Mode, text: &[u8], batch: &mut Batch) -> Result<(), Hard> {
     let (mut open, mut zeros, mut gaps) = (0, 0, Gaps::default());
@@ -284,20 +283,20 @@ fn spaces<S: Simd>(simd: S, mode: Mode, text: &[u8], batch: &mut Batch) -> Resul
     Ok(())
 }
 
-/// White space, block by block.
+/// Computes the whitespace masks of consecutive blocks.
 #[derive(Default)]
 pub struct Gaps {
-    /// Of a character that lies across two blocks, what is in the next one.
+    /// The bytes of a whitespace character that carry over into the next block.
     reach: u64,
 }
 
 impl Gaps {
-    /// `is_wide`: there may be some beyond ASCII.
+    /// Non-ASCII whitespace is recognised only if `is_wide` is set.
     #[inline(always)]
     pub fn find<B: Block>(&mut self, text: &[u8], at: usize, block: B, is_wide: bool) -> u64 {
         let mut gaps = block.spaces() | std::mem::take(&mut self.reach);
         if is_wide {
-            // It begins with no other bytes. The last one is frequent in Japanese, but not with this behind it.
+            // These are its only lead bytes. 0xE3 is common in Japanese, so the second byte is checked too.
             let ideographic = block.is(0xE3) & (block.is(0x80) >> 1 | 1 << 63);
             for place in ones(block.is(0xC2) | block.within(0xE1, 0xE2) | ideographic) {
                 let bits = (1u64 << wide_space(&text[at + place as usize..])) - 1;
@@ -309,7 +308,7 @@ impl Gaps {
     }
 }
 
-/// What a text comes to in the mode `ascii`, where that takes one look at each byte.
+/// Computes a text's totals in the mode `ascii`, in a single pass.
 pub struct Summing<'a>(pub &'a [u8]);
 
 impl Job for Summing<'_> {
@@ -344,7 +343,7 @@ pub fn count_lines(text: &[u8]) -> u64 {
     Ability::best().run(Summing(text)).lines
 }
 
-/// The places of set bits, the lowest first.
+/// Iterates over the indices of the set bits, lowest first.
 #[inline(always)]
 pub fn ones(mut bits: u64) -> impl Iterator<Item = u32> {
     std::iter::from_fn(move || {
@@ -354,11 +353,11 @@ pub fn ones(mut bits: u64) -> impl Iterator<Item = u32> {
     })
 }
 
-/// The characters of a text that need not be UTF-8.
+/// Decodes characters on demand, validating UTF-8 only when needed.
 #[derive(Debug)]
 pub struct Characters<'a> {
     bytes: &'a [u8],
-    /// The text from a place on, once there was need to look whether it is UTF-8.
+    /// The validated suffix of the text, with its offset.
     text: Option<(usize, &'a str)>,
 }
 
@@ -368,12 +367,12 @@ impl<'a> Characters<'a> {
         Characters { bytes, text: None }
     }
 
-    /// Makes sure that what follows is UTF-8. The block at `at` is the first one that is not all ASCII, or a later one.
+    /// Validates the text from `at` onwards, once. The first call must not be past the first non-ASCII block.
     #[inline(always)]
     pub fn check(&mut self, at: usize) -> Result<(), Hard> {
         if self.text.is_none() {
             let rest = &self.bytes[at..];
-            // It is the quicker one of the two, and says only whether all is well.
+            // `basic` is faster, but only `compat` reports the position of an error.
             let text = simdutf8::basic::from_utf8(rest)
                 .or_else(|_| simdutf8::compat::from_utf8(rest))
                 .map_err(|error| Hard { at: at + error.valid_up_to() })?;
@@ -382,7 +381,7 @@ impl<'a> Characters<'a> {
         Ok(())
     }
 
-    /// The character that begins at a place.
+    /// Returns the character that starts at this offset.
     #[inline(always)]
     pub fn at(&self, place: usize) -> Option<char> {
         let byte = *self.bytes.get(place)?;

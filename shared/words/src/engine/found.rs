@@ -1,4 +1,5 @@
-//! What the tallies of one text have counted, before anybody puts it in order: a report needs no order.
+//! The combined, unsorted counts of all threads. A report needs no order, so sorting is deferred until a table is
+//! requested.
 
 use super::vocabulary::Vocabulary;
 use super::{Sums, Tally, Words};
@@ -7,16 +8,16 @@ use crate::mode::Mode;
 use crate::overview::{Overview, OverviewBuilder};
 use crate::table::Totals;
 
-/// A part of some work, to be done by any thread.
+/// A unit of work that can run on any thread.
 pub type Task<'a> = Box<dyn FnOnce() + Send + 'a>;
 
-/// Does several tasks, at the same time if it can, and returns when all are done.
+/// Runs tasks, possibly in parallel, and returns when all are done. The caller supplies it: this crate starts no threads.
 pub type Pool<'a> = &'a dyn Fn(Vec<Task<'_>>);
 
-/// One after the other.
+/// A [`Pool`] that runs its tasks in order on the calling thread.
 pub const ALONE: Pool<'static> = &|tasks| tasks.into_iter().for_each(|task| task());
 
-/// The words of a text, or of several together. Each thread has counted some of it, so a word may be in several lists.
+/// The unsorted word counts of one or more texts. There is one map per thread, so a word may be in several.
 #[derive(Debug)]
 pub struct Found {
     pub(super) mode: Mode,
@@ -25,7 +26,7 @@ pub struct Found {
 }
 
 impl Found {
-    /// `is_whole`: there is no more of the text, and parts of [words that are cut](crate::hyphens) can be joined.
+    /// If `is_whole` is set, the text is complete, and [hyphenated words](crate::hyphens) are resolved.
     pub(crate) fn of(mode: Mode, tallies: Vec<Tally>, is_whole: bool, pool: Pool<'_>) -> Found {
         let mut sums = Sums::default();
         tallies.iter().for_each(|tally| sums += tally.sums);
@@ -41,16 +42,17 @@ impl Found {
         Found { mode, lists, sums }
     }
 
-    /// Of no text.
+    /// Returns the counts of an empty text.
     pub fn empty(mode: Mode) -> Found {
         Found { mode, lists: Vec::new(), sums: Sums::default() }
     }
 
+    /// Returns the sums taken while scanning. [`Self::totals`] has the number of words after normalisation.
     pub fn sums(&self) -> Sums {
         self.sums
     }
 
-    /// Takes in the words of another text, which takes less time than to merge their tables.
+    /// Adds the counts of another text, which is faster than merging tables. Panics if the modes differ.
     pub fn absorb(&mut self, other: Found) {
         assert_eq!(self.mode, other.mode, "only words of one mode can be put together");
         self.sums += other.sums;
@@ -59,27 +61,29 @@ impl Found {
         self.lists.extend(lists);
     }
 
-    /// The same for what another thread has put together: there is something to do for as many threads as have done so.
+    /// Like [`Self::absorb`], but keeps the other thread's maps separate, so later steps run one task per map.
     pub fn put_beside(&mut self, other: Found) {
         assert_eq!(self.mode, other.mode, "only words of one mode can be put together");
         self.sums += other.sums;
         self.lists.extend(other.lists);
     }
 
+    /// Returns the approximate memory use.
     pub fn memory_bytes(&self) -> usize {
         self.lists.iter().map(Words::memory_bytes).sum()
     }
 
-    /// Calls `each` with every word and how often it comes, in any order.
+    /// Calls `each` with every distinct word and its count, in unspecified order.
     pub fn for_each(&self, mut each: impl FnMut(&[u8], u64)) {
         (0..self.lists.len()).for_each(|list| self.look_at(list, Part::ALL, &mut each));
     }
 
-    /// How often a word comes.
+    /// Returns how often a word occurs.
     pub fn count(&self, word: &[u8]) -> u64 {
         self.lists.iter().map(|list| list.count(word)).fold(0, u64::saturating_add)
     }
 
+    /// Computes the totals without sorting.
     pub fn totals(&self, pool: Pool<'_>) -> Totals {
         let Sums { bytes, lines, .. } = self.sums;
         let mut totals = Totals { total: 0, unique: 0, bytes, lines };
@@ -92,7 +96,7 @@ impl Found {
         totals
     }
 
-    /// What a report says, with the `top` most frequent words: that takes less time than a table.
+    /// Computes an overview with the `top` most frequent words, which is faster than building a table.
     pub fn overview(&self, top: usize, pool: Pool<'_>) -> Overview {
         let all = self.see(pool, || OverviewBuilder::new(top), OverviewBuilder::add).into_iter();
         let all = all.reduce(|mut all, more| {
@@ -102,7 +106,7 @@ impl Found {
         all.unwrap_or_else(|| OverviewBuilder::new(top)).finish(top, self.sums.bytes, self.sums.lines)
     }
 
-    /// Gives every word with its count to one of several observers, in any order.
+    /// A parallel fold: passes each distinct word and its count to exactly one of the returned accumulators.
     fn see<S: Send>(
         &self,
         pool: Pool<'_>,
@@ -117,8 +121,8 @@ impl Found {
         })
     }
 
-    /// Sees the words in a part of a list that are in none before it, with what all others have of them. Lists are in about the same
-    /// order, so what is looked for lies near what was found last.
+    /// Visits the words in part of one map, skipping those in earlier maps and adding the counts from later ones. The
+    /// maps have similar slot orders, so the lookups have good locality.
     fn look_at(&self, at: usize, part: Part, mut add: impl FnMut(&[u8], u64)) {
         let (before, [list, after @ ..]) = self.lists.split_at(at) else { return };
         list.for_each_in(part, |word, count| {
@@ -129,7 +133,7 @@ impl Found {
     }
 }
 
-/// One of several parts of a list.
+/// One of several equal shares of a list.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
     part: usize,
@@ -143,14 +147,14 @@ impl Part {
         self.part == 0
     }
 
-    /// Its places in a list of this length.
+    /// Returns its index range in a list of this length.
     pub fn of(self, length: usize) -> std::ops::Range<usize> {
         let from = |part: usize| length * part / self.parts;
         from(self.part)..from(self.part + 1)
     }
 }
 
-/// A word without the zeros behind it.
+/// Strips the zero padding from a packed word.
 pub fn bytes(filled: &[u8; 16]) -> &[u8] {
     &filled[..16 - u128::from_le_bytes(*filled).leading_zeros() as usize / 8]
 }
@@ -163,7 +167,7 @@ pub(super) fn each<T: Send, R: Send>(items: Vec<T>, pool: Pool<'_>, work: impl F
     done.into_iter().map(|done| done.expect("a pool does all its tasks")).collect()
 }
 
-/// Joins the parts of which the whole word stands elsewhere.
+/// Rejoins hyphenated words that also occur unhyphenated.
 fn settle(lists: &mut [Words]) {
     let mut cut = CutWords::default();
     for list in &mut *lists {
@@ -177,7 +181,7 @@ fn settle(lists: &mut [Words]) {
         for count in lists.iter_mut().filter_map(|list| list.count_mut(&word)) {
             let before = *count;
             *count = before.saturating_add_signed(change);
-            // What one has too few of, the next ones have.
+            // Carry any remainder over to the next map.
             change -= count.wrapping_sub(before) as i64;
         }
     }

@@ -1,10 +1,11 @@
-//! Letters that a text does not show as its words have them.
+//! Finds characters that normalisation rewrites or removes. They can hide a match from a search of the raw bytes.
 
 use super::batch::{block, ones};
 use super::lanes::{Ability, Block, Job, LANES, Simd};
 
-/// From a place on, the next character that may become other letters in a word, or is left out of it: a ligature, an accent by itself, a
-/// soft hyphen. It may be a false alarm. All other letters keep the number of their bytes and their order.
+/// Returns the offset of the next character, at or after `from`, that normalisation may rewrite or remove, such as a
+/// ligature, combining accent or soft hyphen. False positives are possible. All other letters keep their byte length
+/// and order.
 pub fn next_hidden(text: &[u8], from: usize) -> Option<usize> {
     Ability::best().run(Finding { text, from })
 }
@@ -36,23 +37,23 @@ impl Job for Finding<'_> {
     }
 }
 
-/// By the first two or three bytes of each character.
+/// Classifies characters by their first two or three bytes.
 #[inline(always)]
 fn hidden<B: Block>(first: B, second: B, third: B) -> u64 {
-    // Soft hyphens, accents, marks of direction.
+    // Soft hyphens, combining accents and directional marks.
     let of_two = first.is(0xc2) & second.is(0xad)
         | first.is(0xcc)
         | first.is(0xcd) & second.within(0x80, 0xaf)
         | first.is(0xd8) & second.is(0x9c);
-    // Joiners, and again marks of direction; the signs for ohm, kelvin and angstrom.
+    // Joiners, more directional marks, and the ohm, kelvin and angstrom signs.
     let of_e2 = second.is(0x80) & (third.within(0x8c, 0x8f) | third.within(0xaa, 0xae))
         | second.is(0x81) & third.within(0xa0, 0xaf)
         | second.is(0x84) & third.within(0xa6, 0xab);
-    // Parts of Hangul, and an iota that stands alone.
+    // Hangul jamo and the Greek prosgegrammeni.
     let of_e1 = second.within(0x84, 0x87) | second.is(0xbe) & third.is(0xbe);
-    // Parts of kana.
+    // Combining kana voicing marks.
     let of_e3 = second.is(0x82) & third.within(0x99, 0x9a);
-    // Ligatures, ideographs for compatibility, variants.
+    // Ligatures, compatibility ideographs and variation selectors.
     let of_ef = second.within(0xa4, 0xad)
         | second.is(0xb8) & third.within(0x80, 0x8f)
         | second.is(0xbb) & third.is(0xbf);

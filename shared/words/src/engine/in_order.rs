@@ -1,4 +1,4 @@
-//! Words one after the other, as they stand in a text.
+//! Uses the SIMD engine to yield words in text order, for n-grams and searches.
 
 use super::batch::{Batch, Front};
 use super::lanes::Ability;
@@ -8,22 +8,23 @@ use crate::seen::{for_each_seen_at, is_seen};
 use crate::tokens::lowercase;
 use std::ops::Range;
 
-/// Tells the words of many texts apart, or of one that comes in parts.
+/// A tokenizer that reuses its buffers across texts, or across the pieces of one text.
 #[derive(Debug)]
 pub struct InOrder {
     mode: Mode,
     ability: Ability,
-    /// Made when there is something to read.
+    /// Allocated on first use.
     batch: Option<Batch>,
     scratch: Vec<u8>,
 }
 
 impl InOrder {
+    /// Creates a tokenizer without allocating.
     pub fn new(mode: Mode) -> InOrder {
         InOrder { mode, ability: Ability::best(), batch: None, scratch: Vec::new() }
     }
 
-    /// Calls `each` with every word of a text that is complete or cut at safe places.
+    /// Calls `each` with every normalised word of a text that is complete or cut at safe cuts.
     pub fn for_each(&mut self, text: &[u8], mut each: impl FnMut(&[u8])) {
         match self.mode.options() {
             None => self.for_each_plain(text, |word, _| each(word)),
@@ -35,8 +36,7 @@ impl InOrder {
         }
     }
 
-    /// The same with the bytes that each word has in the text, as [`for_each_place`] gives them. Without options it takes a fraction of
-    /// the time where there is much text.
+    /// Like [`for_each_place`], but several times faster on long texts in modes without options.
     pub fn for_each_place(&mut self, text: &[u8], each: impl FnMut(&[u8], Range<usize>)) {
         match self.mode.options() {
             None => self.for_each_plain(text, each),
@@ -44,7 +44,7 @@ impl InOrder {
         }
     }
 
-    /// Without options.
+    /// Tokenizes, ignoring the mode's options.
     fn for_each_plain(&mut self, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
         let InOrder { mode, ability, batch, scratch } = self;
         let mode = mode.without_options();

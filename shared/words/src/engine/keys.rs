@@ -1,27 +1,28 @@
-//! Short words as numbers: compared and hashed at once, and counted where they stand.
+//! A hash table for short words. Words are packed into integers and stored inline with their counts, so hashing and
+//! comparing take a few instructions, and follow no pointer.
 
 use super::found::Part;
 use super::lanes::Simd;
 use std::collections::BTreeMap;
 
-/// A word of no more bytes than a number has, filled up with zeros; so no word with a zero in it.
+/// A zero-padded word packed into an integer. Words that contain NUL cannot be keys.
 pub trait Key: Copy + Eq + Ord {
     const EMPTY: Self;
 
-    /// The highest bits depend on all of the word, and on the factor, which is odd.
+    /// A multiplicative hash. The high bits depend on the whole word and on the odd `factor`.
     fn hash(self, factor: u64) -> u64;
 
-    /// As a number whose order is that of the words: they are compared byte by byte, the first one first.
+    /// Converts to big-endian, so that integer order is the byte order of the words.
     fn in_order(self) -> Self;
 
-    /// Of a key in order: the same for all kinds of keys.
+    /// Widens a big-endian key, so that keys of different sizes can be compared.
     fn as_number(self) -> u128;
 }
 
-/// 2^64 by the golden ratio (Knuth, The Art of Computer Programming, volume 3, section 6.4).
+/// 2^64 divided by the golden ratio (Knuth, The Art of Computer Programming, volume 3, section 6.4).
 pub const FACTOR_AT_FIRST: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// Where so many slots in a row are taken, a text was probably made for that.
+/// A probe sequence of this length suggests hash flooding.
 const PROBES_MAX: usize = 512;
 
 impl Key for u64 {
@@ -67,15 +68,15 @@ impl Key for [u64; 2] {
 pub struct Keys<K> {
     slots: Vec<Slot<K>>,
     taken: usize,
-    /// Bits of a hash that are too many.
+    /// The right shift that turns a hash into a slot index.
     shift: u32,
     factor: u64,
-    /// Words that find no place in time, though the factor was chosen when nobody could know it any more. Two numbers can be made
-    /// to meet under every factor.
+    /// Words that exceed the probe limit even with an unpredictable factor. 16-byte keys can be crafted to collide
+    /// under every factor.
     crowded: BTreeMap<K, u64>,
 }
 
-/// A word and its count. For tuples the standard library asks the system for zeros, and does not write them.
+/// A word and its count. It is a tuple because `vec!` then requests zeroed memory instead of writing zeros.
 type Slot<K> = (K, u64);
 
 const SLOTS_AT_FIRST: usize = 64;
@@ -91,7 +92,7 @@ fn take<K: Key>(slot: &mut Slot<K>) -> Slot<K> {
 /// A table up to this size stays in a processor's own cache.
 const NEAR_BYTES: usize = 1 << 20;
 
-/// How many slots are sent for at once.
+/// How many slots are prefetched at a time.
 pub const AHEAD: usize = 32;
 
 impl<K: Key> Keys<K> {
@@ -115,7 +116,7 @@ impl<K: Key> Keys<K> {
         if self.memory_bytes() <= NEAR_BYTES {
             return self.add_each(words);
         }
-        // A large table is far away: slots are sent for before they are needed.
+        // A large table misses the cache, so prefetch its slots.
         for words in words.chunks(AHEAD) {
             words.iter().for_each(|word| self.prefetch(simd, *word));
             self.add_each(words);
@@ -144,7 +145,7 @@ impl<K: Key> Keys<K> {
                     let (known, count) = &mut slots[at & last];
                     if *known == key {
                         *count += 1;
-                        // What is more frequent belongs where it is found at once, if the other stays within reach.
+                        // Move the more frequent word to its home slot, if the displaced one stays within the probe limit.
                         let (more, (other, others)) = (*count, slots[home & last]);
                         let others_home = (other.hash(factor) >> shift) as usize;
                         if more > others && at.wrapping_sub(others_home) & last < PROBES_MAX {
@@ -189,7 +190,7 @@ impl<K: Key> Keys<K> {
             *self.crowded.entry(key).or_default() += count;
             return;
         }
-        // A factor that depends on all words so far.
+        // Rehash with a factor derived from all words so far.
         let mut hasher = blake3::Hasher::new();
         self.slots.iter().for_each(|(key, _)| _ = hasher.update(&key.as_number().to_le_bytes()));
         let factor =
@@ -198,16 +199,16 @@ impl<K: Key> Keys<K> {
         self.add(key, count);
     }
 
-    /// Sends for the place of a word, so that it is near when it is needed.
+    /// Prefetches a word's slot.
     #[inline(always)]
     pub fn prefetch<S: Simd>(&self, simd: S, key: K) {
         let home = self.home(key);
-        // It may lie across two lines of the cache, and what is not at home is beside it.
+        // A slot may straddle two cache lines, and a displaced word is usually in the next slot.
         simd.prefetch(&self.slots, home);
         simd.prefetch(&self.slots, home + 1);
     }
 
-    /// The count of a word, which is `new` if it has none so far.
+    /// Returns a word's value, inserting `new` if it is absent.
     #[inline(always)]
     pub fn get_or_add(&mut self, key: K, new: u64) -> u64 {
         match self.slots[self.home(key)] {
@@ -255,8 +256,9 @@ impl<K: Key> Keys<K> {
         self.factor != FACTOR_AT_FIRST
     }
 
-    /// Doubles the slots where they are. With the last word first, none is put where others still wait to be moved: its new home is
-    /// at twice the old one, which is no farther behind its place than `PROBES_MAX`. That leaves the first ones.
+    /// Doubles the table in place. Moving words from last to first never disturbs unmoved ones: the new home is twice
+    /// the old one, which is at most `PROBES_MAX` before the word's slot. This fails only for the first slots, so
+    /// they are set aside.
     #[cold]
     fn grow(&mut self) {
         let slots = self.slots.len();
@@ -270,7 +272,7 @@ impl<K: Key> Keys<K> {
             let (key, count) = take(&mut self.slots[at]);
             self.put_back(key, count);
             if self.factor != factor {
-                // All have moved, to places that have nothing to do with the old ones.
+                // A rehash has already moved every word.
                 break;
             }
         }
@@ -289,7 +291,7 @@ impl<K: Key> Keys<K> {
     }
 
     pub fn absorb(&mut self, other: Keys<K>) {
-        // Words come in the order of their places, so there has to be room for all of them first.
+        // Words arrive in slot order and would cluster in a small table, so grow first.
         while is_too_full(self.taken + other.taken, self.slots.len()) {
             self.grow();
         }
@@ -306,14 +308,14 @@ impl<K: Key> Keys<K> {
         slots.chain(crowded).filter(|(_, count)| *count > 0)
     }
 
-    /// All words, and their counts to be changed; a word whose count becomes 0 is gone.
+    /// Iterates over the words with mutable counts. Setting a count to 0 removes the word.
     pub fn counts_mut(&mut self) -> impl Iterator<Item = (K, &mut u64)> {
         let slots = self.slots.iter_mut().map(|(key, count)| (*key, count));
         let crowded = self.crowded.iter_mut().map(|(key, count)| (*key, count));
         slots.chain(crowded).filter(|(_, count)| **count > 0)
     }
 
-    /// All words [in order](Key::in_order). Takes no more room than the table.
+    /// Returns the words as sorted [big-endian keys](Key::in_order), reusing the table's memory.
     pub fn sorted(self) -> Vec<(K, u64)> {
         let mut words = self.slots;
         words.extend(self.crowded);

@@ -1,26 +1,26 @@
-//! What the characters beyond ASCII are to UAX #29, looked up when a text first has their like.
+//! The UAX #29 classes of characters, cached in lazily built pages because a text uses few Unicode blocks.
 
 use crate::segment::{self, PICTOGRAPHS};
 use crate::unicode;
 use icu_properties::props::WordBreak;
 
-/// What a character does to the words around it.
+/// A simplified Word_Break class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
-    /// Neither in a word nor between its parts.
+    /// Never part of a word.
     Other,
     /// ALetter.
     Letter,
-    /// Hebrew_Letter: a letter, but with quotes there is more to it.
+    /// Hebrew_Letter, which has extra rules for quotes.
     Hebrew,
     /// Numeric.
     Digit,
     Katakana,
     /// ExtendNumLet.
     Connector,
-    /// A word of its own: ideographs and all that fall under no class but are letters or numbers.
+    /// A word by itself: ideographs, and other letters or numbers without a class.
     Single,
-    /// Extend, Format, ZWJ: part of what stands before.
+    /// Extend, Format, ZWJ: attaches to the previous character.
     Mark,
     /// MidLetter.
     BetweenLetters,
@@ -30,7 +30,7 @@ pub enum Class {
     BetweenEither,
 }
 
-/// How many there are.
+/// The number of classes.
 pub const CLASSES: usize = Class::BetweenEither as usize + 1;
 
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +40,7 @@ pub struct Kind {
     pub is_alphanumeric: bool,
     /// Extended_Pictographic.
     pub is_pictograph: bool,
-    /// What stands around it makes no difference to what it is.
+    /// Whether its role is independent of the context.
     pub is_certain: bool,
 }
 
@@ -69,14 +69,14 @@ impl Kind {
     }
 }
 
-/// Characters of which the first bits are the same.
+/// Code points per page.
 const PAGE: usize = 256;
 const PAGES: usize = (char::MAX as usize + 1) / PAGE;
 
 /// The kinds of all characters, a page at a time as they are needed.
 #[derive(Debug)]
 pub struct Kinds {
-    /// What would be a word by itself runs on like other letters.
+    /// If set, `Single` and `Katakana` count as letters, so they form runs for the dictionary.
     pub in_runs: bool,
     pages: Vec<Option<Box<[Kind; PAGE]>>>,
 }

@@ -1,6 +1,6 @@
-//! Sixty-four bytes at a time, with whatever the processor has for that.
+//! A SIMD abstraction over 64-byte blocks, with run-time dispatch.
 //!
-//! What is done with them is written once, for any `Simd`, and compiled for each (`Job`).
+//! Each algorithm is written once, as a `Job` that is generic over `Simd`, and compiled for every instruction set.
 
 use super::batch;
 use super::lists::Lists;
@@ -15,10 +15,10 @@ use super::registers::x86::{Avx2, Sse2};
 
 use crate::cut::is_ascii_space;
 
-/// Bytes that are looked at together: a bit each in a `u64`.
+/// The block size in bytes: one per bit of a `u64` mask.
 pub const LANES: usize = 64;
 
-/// Room for the places of a block's bits, with some that are written and mean nothing.
+/// Capacity for the offsets of a block's set bits, plus padding for excess writes.
 pub const PLACES: usize = LANES + 8;
 
 pub trait Simd: Copy {
@@ -26,17 +26,17 @@ pub trait Simd: Copy {
 
     fn load(self, bytes: &[u8; LANES]) -> Self::Block;
 
-    /// Sends for an item of a list, so that it is near when it is needed.
+    /// Prefetches an item into the cache.
     #[inline(always)]
     fn prefetch<T>(self, _list: &[T], _at: usize) {}
 
-    /// Writes down the places of the set bits, counted from `base`, and says how many there are. What follows them means nothing.
+    /// Writes `base` plus the index of each set bit, and returns their number. Later entries are unspecified.
     #[inline(always)]
     fn places(self, bits: u64, base: u16, to: &mut [u16; PLACES]) -> usize {
         batch::places(bits, base, to)
     }
 
-    /// Puts some of the words on the lists that their lengths ask for, and says how many it took: the others go there one by one.
+    /// Distributes a prefix of the words to the lists by length, and returns how many. The caller handles the rest.
     #[inline(always)]
     fn sort(self, _lower: &batch::Lower, _words: &[[u16; 2]], _lists: &mut Lists) -> usize {
         0
@@ -46,34 +46,33 @@ pub trait Simd: Copy {
 pub trait Block: Copy {
     fn store(self, to: &mut [u8; LANES]);
 
-    /// Which bytes are this one.
+    /// The mask of bytes equal to `byte`.
     fn is(self, byte: u8) -> u64;
 
-    /// Which bytes are one of these.
+    /// The mask of bytes in the set.
     fn among<const N: usize>(self, few: &Few<N>) -> u64;
 
-    /// Which bytes are not ASCII.
+    /// The mask of non-ASCII bytes.
     fn high(self) -> u64;
 
-    /// Which bytes are at least `first` and at most `last`.
+    /// The mask of bytes in `first..=last`.
     fn within(self, first: u8, last: u8) -> u64;
 
-    /// Which bytes are ASCII white space.
+    /// The mask of ASCII whitespace.
     fn spaces(self) -> u64;
 
-    /// With `A` to `Z` in lower case.
+    /// Lower-cases `A` to `Z`.
     fn lower(self) -> Self;
 
-    /// With the bit that tells `A` from `a` set in every byte: letters can then be told from others by one range.
+    /// Sets the case bit (0x20) in every byte, so that one range check finds all ASCII letters.
     fn folded(self) -> Self;
 }
 
-/// Bytes to be found together. No two of them end in the same four bits, so that one look at a table of sixteen tells which one
-/// a byte may be.
+/// A set of ASCII bytes with distinct low nibbles, so that one 16-entry shuffle tests membership.
 #[derive(Debug)]
 pub struct Few<const N: usize> {
     pub bytes: [u8; N],
-    /// Where there is none, one that ends in other bits.
+    /// Indexed by low nibble. Unused entries hold a byte with a different nibble, which never matches.
     pub by_last_bits: [u8; 16],
 }
 
@@ -92,31 +91,37 @@ impl<const N: usize> Few<N> {
     }
 }
 
-/// Something to be done with the widest that there is. `run` has to be inlined, to be compiled for it.
+/// An algorithm that is generic over the instruction set. `run` must be inlined to inherit the target features.
 pub trait Job {
     type Output;
 
     fn run<S: Simd>(self, simd: S) -> Self::Output;
 }
 
-/// A way of looking at many bytes at a time that works here.
+/// An instruction set that this CPU supports. All of them give the same results.
 #[derive(Clone, Copy, Debug)]
 pub enum Ability {
+    /// Plain Rust without intrinsics.
     Portable,
+    /// SSE2, the x86-64 baseline.
     #[cfg(target_arch = "x86_64")]
     Sse2,
+    /// AVX2, detected at run time.
     #[cfg(target_arch = "x86_64")]
     Avx2(Avx2),
+    /// AVX-512 with VBMI2, detected at run time.
     #[cfg(target_arch = "x86_64")]
     Avx512(Avx512),
+    /// WebAssembly SIMD.
     #[cfg(all(target_arch = "wasm32", target_feature = "simd128"))]
     Simd128,
+    /// NEON, the 64-bit ARM baseline.
     #[cfg(target_arch = "aarch64")]
     Neon,
 }
 
 impl Ability {
-    /// All there are, the best last.
+    /// Returns the supported instruction sets, fastest last.
     pub fn all() -> impl DoubleEndedIterator<Item = Ability> {
         let all = [
             Some(Ability::Portable),
@@ -134,10 +139,12 @@ impl Ability {
         all.into_iter().flatten()
     }
 
+    /// Returns the fastest supported instruction set.
     pub fn best() -> Ability {
         Ability::all().next_back().unwrap_or(Ability::Portable)
     }
 
+    /// Runs the version of `job` that was compiled for this instruction set.
     pub fn run<J: Job>(self, job: J) -> J::Output {
         match self {
             Ability::Portable => job.run(Portable),

@@ -1,25 +1,25 @@
-//! The words of a batch, sorted by length: each length has a table of its own.
+//! Groups the words of a batch by length, so that each hash table is updated in its own tight loop.
 
 use super::batch::{BATCH_BYTES, Lower, zeros};
 use super::lanes::{LANES, Simd};
 
-/// A power of two, so that any number can be made a place by a mask, and more than a batch has words.
+/// More than the words in any batch, and a power of two, so that a mask keeps indices in bounds.
 pub const WORDS_MAX: usize = BATCH_BYTES;
 
-/// Words that may be written at once, of which only some stay.
+/// The number of words in one SIMD store, of which only some are kept.
 pub const AT_ONCE: usize = 8;
 
 #[derive(Debug)]
 pub struct Lists {
-    /// Words of up to 8 bytes, filled up with zeros.
+    /// Words of up to 8 bytes, zero-padded.
     short: Box<[u64; WORDS_MAX + AT_ONCE]>,
     shorts: usize,
-    /// Where those begin and end that are longer.
+    /// The start and end offsets of all longer words.
     others: Box<[[u16; 2]; WORDS_MAX + AT_ONCE]>,
     other: usize,
-    /// Words of up to 16 bytes.
+    /// Words of 9 to 16 bytes.
     middle: Vec<[u64; 2]>,
-    /// Of the others, those that are longer still.
+    /// The start and end offsets of words longer than 16 bytes.
     long: Vec<[u16; 2]>,
 }
 
@@ -28,13 +28,13 @@ impl Lists {
         Lists { short: zeros(), shorts: 0, others: zeros(), other: 0, middle: Vec::new(), long: Vec::new() }
     }
 
-    /// With the words of one batch.
+    /// Replaces the contents with the words of one batch.
     #[inline(always)]
     pub fn fill<S: Simd>(&mut self, simd: S, lower: &Lower, words: &[[u16; 2]]) {
         (self.shorts, self.other) = (0, 0);
         let sorted = simd.sort(lower, words, self);
         for &[start, end] in &words[sorted..] {
-            // Both lists get every word, and one keeps it: nothing to be guessed wrong by the processor.
+            // Branchless: write the word to both lists, and advance only one.
             let length = end.wrapping_sub(start);
             self.short[self.shorts % WORDS_MAX] =
                 eight(lower, start.into()) & FIRST_BYTES[usize::from(length) % 16];
@@ -64,12 +64,12 @@ impl Lists {
         &self.middle
     }
 
-    /// Longer words, as they stand in the batch.
+    /// Returns the words longer than 16 bytes.
     pub fn long<'a>(&'a self, lower: &'a Lower) -> impl Iterator<Item = &'a [u8]> {
         self.long.iter().map(|&[start, end]| &lower[start.into()..end.into()])
     }
 
-    /// Where the next short words and the next others are to be written. [`Lists::keep`] says how many of them stay.
+    /// Returns the next free entries of both lists. Commit them with [`Lists::keep`].
     #[inline(always)]
     pub fn next(&mut self) -> (&mut [u64; AT_ONCE], &mut [[u16; 2]; AT_ONCE]) {
         let short = self.short[self.shorts % WORDS_MAX..].first_chunk_mut();
@@ -77,7 +77,7 @@ impl Lists {
         short.zip(others).expect("there is room for some more than a batch has")
     }
 
-    /// Both lists, emptied, to be written from the front. [`Lists::keep`] says how many words they have then.
+    /// Clears both lists and returns their buffers. Commit entries with [`Lists::keep`].
     #[inline(always)]
     pub fn all(&mut self) -> (&mut [u64; WORDS_MAX], &mut [[u16; 2]; WORDS_MAX]) {
         (self.shorts, self.other) = (0, 0);
@@ -96,7 +96,7 @@ fn eight(lower: &[u8; BATCH_BYTES + LANES], at: usize) -> u64 {
     lower[at % BATCH_BYTES..].first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
 }
 
-/// The bits of so many first bytes of eight.
+/// Masks for the first `n` bytes of a `u64`.
 const FIRST_BYTES: [u64; 16] = {
     let mut bits = [u64::MAX; 16];
     let mut bytes = 0;

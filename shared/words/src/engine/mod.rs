@@ -1,11 +1,11 @@
-//! Counts the words of texts that are complete or cut at safe places.
+//! The SIMD engine that counts closed text.
 //!
-//! A text is taken in batches (`batch.rs`), 64 bytes at a time: masks of what each byte is give the edges of all words. Characters beyond
-//! ASCII set their bits in the same masks (`segments.rs`). Words are then sorted by length, and each length has its table, whose
-//! keys (`keys.rs`) are the words themselves as numbers of 8 or 16 bytes; longer ones go to a table over an arena (`vocabulary.rs`). What a batch
-//! cannot tell goes the plain way, word by word (`tokens.rs`): a word always comes to the same table, whatever way it came.
+//! Text is processed in batches (`batch`), 64 bytes at a time: bit masks of byte classes yield the word boundaries,
+//! and non-ASCII characters set bits in the same masks (`segments`). Words are then grouped by length. Those of up to
+//! 8 or 16 bytes become integer keys (`keys`); longer ones go to an arena-backed table (`vocabulary`). Text that the
+//! masks cannot segment falls back to the scalar tokenizer (`tokens`), which feeds the same tables.
 //!
-//! Figures, and what each step was worth: `docs/decisions`.
+//! `docs/decisions/0008-words-by-bit-masks.md` has the measurements behind this design.
 
 mod batch;
 mod found;
@@ -52,22 +52,23 @@ pub(super) struct Tally {
     mode: Mode,
     ability: Ability,
     sums: Sums,
-    /// None: they are not told apart, and only their number is kept.
+    /// `None` if only totals are kept.
     words: Option<Words>,
-    /// Made when there is something to count: many tallies stay empty.
+    /// Allocated on first use, since many tallies stay empty.
     desk: Option<Box<Desk>>,
     scratch: Vec<u8>,
 }
 
-/// What is known of a text without telling its words apart.
+/// The totals of a text that need no frequency table.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Sums {
+    /// Bytes of the text.
     pub bytes: u64,
     /// Line feeds.
     pub lines: u64,
     /// Words.
     pub total: u64,
-    /// What stands between white space, in the mode `words` if words are told apart: what word processors count.
+    /// Whitespace-separated words, as word processors count them. Only set by a full count in the mode `words`.
     pub by_space: u64,
 }
 
@@ -80,21 +81,21 @@ impl std::ops::AddAssign for Sums {
     }
 }
 
-/// Room to work in.
+/// Reusable buffers for one batch.
 #[derive(Debug)]
 struct Desk {
     batch: Batch,
     lists: Lists,
 }
 
-/// The table of a text that is complete or cut at safe places, with one ability instead of the best.
+/// Counts a complete text with a specific instruction set.
 pub fn count_by(ability: Ability, mode: Mode, text: &[u8]) -> Table {
     let mut tally = Tally::with(ability, mode);
     tally.count(text);
     tally.into_settled_table()
 }
 
-/// The same with [words that are cut](super::hyphens) still in parts: there may be more of the text.
+/// Like [`count_by`], for a closed piece of a text: [hyphenated words](super::hyphens) stay unresolved.
 pub(super) fn count_closed(ability: Ability, mode: Mode, text: &[u8]) -> Table {
     let mut tally = Tally::with(ability, mode);
     tally.count(text);
@@ -110,7 +111,7 @@ impl Tally {
         Tally { words: Some(Words::new()), ..Tally::empty(ability, mode) }
     }
 
-    /// Does not tell words apart.
+    /// Creates a tally that keeps only totals.
     pub fn of_sums(mode: Mode) -> Tally {
         Tally::empty(Ability::best(), mode)
     }
@@ -119,7 +120,7 @@ impl Tally {
         Tally { mode, ability, sums: Sums::default(), words: None, desk: None, scratch: Vec::new() }
     }
 
-    /// Counts a text that is complete or cut at safe places.
+    /// Counts a closed text.
     pub fn count(&mut self, text: &[u8]) {
         if self.words.is_none() && self.mode == Mode::Ascii {
             self.sums += self.ability.run(Summing(text));
@@ -169,7 +170,7 @@ impl Tally {
                         }
                     };
                     match mode {
-                        // As readers see them they are only in the end.
+                        // Normalisation is deferred until the end.
                         Mode::Words => for_each_run(&text[..taken], &mut self.scratch, add),
                         mode => for_each_word(mode, &text[..taken], &mut self.scratch, add),
                     }
@@ -183,7 +184,7 @@ impl Tally {
         }
     }
 
-    /// Takes in what another has counted in the same mode.
+    /// Adds another tally of the same mode.
     pub fn absorb(&mut self, other: Tally) {
         self.sums += other.sums;
         if let (Some(words), Some(others)) = (&mut self.words, other.words) {
@@ -195,12 +196,12 @@ impl Tally {
         self.sums
     }
 
-    /// What its words take, about.
+    /// Returns the approximate memory used by its words.
     pub fn memory_bytes(&self) -> usize {
         self.words.as_ref().map_or(0, Words::memory_bytes)
     }
 
-    /// The table of a tally that tells words apart. There may be more of the text: pairs of parts are in it.
+    /// Returns the table, with hyphenation pairs unresolved. Panics if the tally keeps only totals.
     pub fn into_table(self) -> Table {
         Found::of(self.mode, vec![self], false, ALONE).into_table(ALONE)
     }
@@ -212,12 +213,12 @@ impl Tally {
 }
 
 impl Desk {
-    /// `in_runs`: letters that are words by themselves stay together until the end.
+    /// If `in_runs` is set, ideographs stay in runs until they are segmented at the end.
     fn new(in_runs: bool) -> Box<Desk> {
         Box::new(Desk { batch: Batch::new(in_runs), lists: Lists::new() })
     }
 
-    /// How many words there are in the batch, which is this text.
+    /// Returns the number of words in the batch, which must have been filled from `text`.
     fn number(&mut self, ability: Ability, mode: Mode, text: &[u8]) -> u64 {
         let batch = &mut self.batch;
         if batch.doubtful.is_empty() {
@@ -265,7 +266,7 @@ impl lanes::Job for Counting<'_> {
     }
 }
 
-/// A word of up to 16 bytes, none of them 0, filled up with zeros.
+/// Packs a word into a zero-padded key, unless it is longer than 16 bytes or contains NUL.
 #[inline(always)]
 pub(super) fn key_of(word: &[u8]) -> Option<[u64; 2]> {
     const ONES: u128 = u128::MAX / 0xff;

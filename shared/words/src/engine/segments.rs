@@ -1,11 +1,11 @@
-//! Words by UAX #29, many bytes at a time.
+//! UAX #29 word segmentation with bit masks.
 //!
-//! Letters, digits and connectors run on (WB5, WB8 to WB10, WB13a, WB13b), and so do bytes of one character: a run is a word. An
-//! infix belongs to the run if it stands between the right neighbours (WB6, WB7, WB11, WB12). Katakana runs on by itself (WB13), and
-//! all other letters are words of their own (WB999). A mark is what stands before it (WB4).
+//! A word is a run of letters, digits and connectors (WB5, WB8 to WB10, WB13a, WB13b). An infix such as an apostrophe
+//! joins the run if it has the right neighbours (WB6, WB7, WB11, WB12). Katakana forms its own runs (WB13), and any
+//! other letter is a word by itself (WB999). A mark takes the class of the previous character (WB4).
 //!
-//! That leaves some texts that are `Hard`: those that are no UTF-8, marks after an infix, marks that are letters after something
-//! that is none, quotes after Hebrew letters, and pictographs joined to a word.
+//! Rare cases are left to the scalar tokenizer: invalid UTF-8, a mark after an infix, an alphabetic mark after a
+//! non-letter, a quote after a Hebrew letter, and a pictograph joined to a word.
 
 use super::batch::{Batch, Characters, Gaps, Hard, block, blocks, ones};
 use super::kinds::{CLASSES, Class, Kind, Kinds};
@@ -21,15 +21,14 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
     for at in blocks(text) {
         let block = block(simd, text, at);
         let classes = Classes::of_ascii(block);
-        // Rarely is it an infix that a block ends with: only then is there need to know what comes.
+        // Look ahead only in the rare case that the block ends in an infix.
         let after = match (classes.between_letters | classes.between_digits) >> 63 {
             0 => First::default(),
             _ => others.first_of_next(&mut batch.kinds, at)?,
         };
         let high = block.high();
         if in_runs {
-            // The bit that tells `a` from `A` tells a hyphen from a carriage return, and whoever looks at the lines knows what stands
-            // before that.
+            // CR and `-` differ only in the case bit, so this also matches CRLF. `for_each_pair` checks each candidate.
             let others = if high == 0 { 0 } else { block.is(0xad) | block.is(0x90) };
             let hyphens = block.folded().is(b'-') | others;
             let cut = block.is(b'\n') & (hyphens << 1 | hyphen_before);
@@ -64,18 +63,18 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
     Ok(())
 }
 
-/// What there is in a block.
+/// The masks computed for a block.
 struct Found {
     /// Bytes that are part of a word.
     runs: u64,
-    /// Before which bytes there is a boundary, though runs may meet there.
+    /// Bytes that have a boundary before them, even inside a run.
     forced: u64,
-    /// What runs on but is neither letter nor number.
+    /// Bytes that are neither letters nor numbers, but may be in a run.
     odd: u64,
     last: Last,
 }
 
-/// What the last byte of a block is: 1, or 0.
+/// The class of a block's last byte, as carry bits (0 or 1).
 #[derive(Clone, Copy, Default)]
 struct Last {
     letters: u64,
@@ -85,14 +84,14 @@ struct Last {
     singles: u64,
 }
 
-/// What the first byte of the next block is to an infix before it: 1, or 0.
+/// The class of the next block's first byte (0 or 1), for an infix that precedes it.
 #[derive(Clone, Copy, Default)]
 struct First {
     letters: u64,
     digits: u64,
 }
 
-/// What a block's bytes are, as far as ASCII tells.
+/// A block's masks by character class.
 #[derive(Clone, Copy)]
 struct Classes {
     letters: u64,
@@ -102,10 +101,10 @@ struct Classes {
     between_digits: u64,
 }
 
-/// What belongs to a word between letters.
+/// Infixes that join letters.
 const BETWEEN_LETTERS: Few<3> = Few::new(*b".':");
 
-/// What does between digits.
+/// Infixes that join digits.
 const BETWEEN_DIGITS: Few<4> = Few::new(*b".',;");
 
 impl Classes {
@@ -120,7 +119,7 @@ impl Classes {
         }
     }
 
-    /// Which bytes are part of a run, with the bytes on both sides.
+    /// Returns the mask of bytes in runs, given the bytes adjacent to the block.
     #[inline(always)]
     fn runs(self, before: Last, after: First) -> u64 {
         let letters = between(before.letters, self.letters, after.letters) & self.between_letters;
@@ -135,14 +134,13 @@ impl Classes {
     }
 }
 
-/// What has such bits on both sides.
+/// Returns the bits whose neighbours are both set.
 #[inline(always)]
 fn between(before: u64, own: u64, after: u64) -> u64 {
     (own << 1 | before) & (own >> 1 | after << 63)
 }
 
-/// The first bytes of a block's characters. Many say it all: the characters behind each of them are alike, and nothing around
-/// them makes a difference.
+/// Masks of a block's UTF-8 lead bytes. Many lead bytes determine the class, which saves decoding and a lookup.
 #[derive(Clone, Copy)]
 struct Firsts {
     all: u64,
@@ -150,7 +148,7 @@ struct Firsts {
     letters: u64,
     /// Ideographs, and most of Hiragana.
     singles: u64,
-    /// Letters that run on until a dictionary parts them.
+    /// Characters that stay in runs until a dictionary splits them.
     unparted: u64,
 }
 
@@ -161,14 +159,14 @@ impl Firsts {
         let before = |second: u64| second >> 1;
         let signs = block.is("×".as_bytes()[1]) | block.is("÷".as_bytes()[1]);
         let latin = block.is(0xC3) & before(!signs);
-        // Of the letters that modify others, those of phonetic spelling.
+        // The modifier letters used in phonetic transcription.
         let modifiers = block.is(0xCB) & before(block.within("ˆ".as_bytes()[1], "ˑ".as_bytes()[1]));
         let letters = latin
             | modifiers
             | block.within(0xC4, 0xCA)
             | block.within(0xD0, 0xD1)
             | block.within(0xEB, 0xEC);
-        // All characters of three bytes that have the same first two as these, but for one: it is no letter.
+        // Everything that shares these two lead bytes, except U+3040, which is not a letter.
         let hiragana = block.is(0xE3) & before(block.is("ぁ".as_bytes()[1]) & before(!block.is(0x80)));
         let hexagrams = block.is("䷀".as_bytes()[1]);
         let singles = block.within(0xE5, 0xE9) | hiragana | block.is(0xE4) & before(!hexagrams);
@@ -177,13 +175,13 @@ impl Firsts {
         Firsts { all: block.within(0xC0, 0xFF), letters, singles, unparted }
     }
 
-    /// Those that say little.
+    /// Returns the lead bytes whose characters need a lookup.
     #[inline(always)]
     fn others(self) -> u64 {
         self.all & !(self.letters | self.singles)
     }
 
-    /// What the last one of some is, if it says so itself.
+    /// Returns the class of the last character in the mask `some`, if its lead byte determines it.
     #[inline(always)]
     fn class_of_last(self, some: u64) -> Option<Class> {
         let last = 1 << (self.all & some).checked_ilog2()?;
@@ -195,11 +193,11 @@ impl Firsts {
     }
 }
 
-/// The characters beyond ASCII, as far as a text has been looked at.
+/// The state for classifying non-ASCII characters.
 struct Others<'a> {
     text: &'a [u8],
     characters: Characters<'a>,
-    /// What the last one was, or what a mark made it part of.
+    /// The class of the previous such character; for a mark, that of its base.
     last: Class,
 }
 
@@ -210,7 +208,7 @@ impl<'a> Others<'a> {
         Others { text, characters, last: Class::Other }
     }
 
-    /// The same for a block that is not all ASCII, or comes after such a one. `high` has the bytes that are not.
+    /// Computes the masks of a block that contains or follows non-ASCII bytes. `high` marks those bytes.
     #[inline(never)]
     #[allow(clippy::too_many_arguments)]
     fn find(
@@ -261,8 +259,7 @@ impl<'a> Others<'a> {
         })
     }
 
-    /// Those of some letters of which it is certain that a word begins with them. What is left together has fewer different runs, and
-    /// shorter ones.
+    /// Returns the `letters` that certainly start a word. Splitting there leaves fewer and shorter distinct runs.
     #[inline(always)]
     fn parted(&self, letters: u64, at: usize) -> u64 {
         let ideograph = |at: usize| {
@@ -273,7 +270,7 @@ impl<'a> Others<'a> {
         let begins_word = |place: &u32| {
             let start = at + *place as usize;
             let before = start.checked_sub(3).and_then(ideograph);
-            // Letters of Kana may have a mark, and are others with it.
+            // A combining voicing mark turns a kana into a different character.
             let has_mark = || matches!(self.text.get(start + 3..start + 6), Some([0xE3, 0x82, 0x99 | 0x9A]));
             before.zip(ideograph(start)).is_some_and(|(before, letter)| part_between(before, letter))
                 && !has_mark()
@@ -281,7 +278,7 @@ impl<'a> Others<'a> {
         ones(letters).filter(begins_word).fold(0, |parted, place| parted | 1 << place)
     }
 
-    /// What comes behind the block at `at`, to an infix that it ends with.
+    /// Classifies the character after the block at `at`, which ends in an infix.
     #[inline(never)]
     fn first_of_next(&mut self, kinds: &mut Kinds, at: usize) -> Result<First, Hard> {
         let next = at + LANES;
@@ -293,7 +290,7 @@ impl<'a> Others<'a> {
         Ok(First { letters: is_letter.into(), digits: (class == Class::Digit).into() })
     }
 
-    /// Sorts those of which the first byte says little.
+    /// Classifies the characters whose lead byte is not enough.
     #[inline(never)]
     fn look_up(
         &mut self,
@@ -322,7 +319,7 @@ impl<'a> Others<'a> {
         Ok(())
     }
 
-    /// What a character's bytes are, with all that stands around it.
+    /// Resolves the class of a character that depends on its context.
     #[inline(always)]
     fn class(&mut self, kinds: &mut Kinds, kind: Kind, start: usize, end: usize) -> Result<Class, Hard> {
         let hard = Err(Hard { at: start });
@@ -360,7 +357,7 @@ impl<'a> Others<'a> {
         Ok(class)
     }
 
-    /// What stands before a place, marks left out.
+    /// Returns the class of the character before `start`, skipping marks.
     #[inline(always)]
     fn before(&self, kinds: &mut Kinds, start: usize) -> Class {
         match start.checked_sub(1).map(|before| self.text[before]) {

@@ -1,4 +1,4 @@
-//! From the words of a text to its table, which is written in ranges at the same time.
+//! Turns unsorted counts into a table. The maps are sorted in parallel, then merged in parallel by word range.
 
 use super::Words;
 use super::found::{Found, Pool, each};
@@ -8,11 +8,11 @@ use crate::merge::WordRange;
 use crate::table::{Table, TableWriter, is_landmark};
 use std::iter::Peekable;
 
-/// Fewer words are written before a thread has begun.
+/// A smaller range takes less time to write than a thread takes to start.
 const RANGE_WORDS_MIN: usize = 10_000;
 
 impl Found {
-    /// The table of the text.
+    /// Sorts the words into a table.
     pub fn into_table(self, pool: Pool<'_>) -> Table {
         let Found { mode, lists, sums } = self;
         let ranges_max = lists.len();
@@ -55,7 +55,7 @@ impl Sorted {
         ]
     }
 
-    /// What is in the range, of each list.
+    /// Returns the indices of each list that fall in the range.
     fn places(&self, range: &WordRange) -> [std::ops::Range<usize>; 3] {
         let ends = match &range.to {
             Some(to) => self.before(to),
@@ -112,7 +112,7 @@ fn write(lists: &[Sorted], range: &WordRange, writer: &mut TableWriter) {
     keys.for_each(|(key, count)| push(key.bytes(), count));
 }
 
-/// Sorted lists as one: what is in several has the sum of its counts.
+/// Merges sorted lists, adding the counts of equal words.
 struct Joined<I: Iterator> {
     lists: Vec<Peekable<I>>,
 }
@@ -136,7 +136,7 @@ impl<W: Ord + Copy, I: Iterator<Item = (W, u64)>> Iterator for Joined<I> {
     }
 }
 
-/// A key in order as the word that it is.
+/// A big-endian key, unpacked into its word.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct KeyWord {
     number: u128,

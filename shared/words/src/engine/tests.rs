@@ -1,4 +1,4 @@
-//! Every ability counts what the references count.
+//! Compares every instruction set with the reference implementations.
 
 use super::keys::{FACTOR_AT_FIRST, Keys};
 use super::lanes::{Ability, Portable};
@@ -53,7 +53,7 @@ proptest! {
     }
 }
 
-/// One or two characters of every kind that some rule knows.
+/// One or two characters of every class that the rules distinguish.
 const KINDS: [&str; 34] = [
     "a", "é", "𐐀", "˂", "א", "5", "٣", "_", "\u{202f}", "カ", "゠", "字", "²", "ก", "\u{301}", "\u{93e}",
     "\u{ad}", "\u{200d}", ".", "'", "\"", ":", ",", "’", "·", "٬", "🙂", "Ⓜ", "🇩", " ", "\n", "\u{85}",
@@ -82,7 +82,7 @@ fn characters_may_lie_across_two_blocks() {
     }
 }
 
-/// The number that undoes a multiplication by an odd one (Newton's method on 2-adic numbers).
+/// The inverse of an odd number modulo 2^64, by Newton's method.
 fn inverse(odd: u64) -> u64 {
     (0..6).fold(odd, |inverse, _| inverse.wrapping_mul(2u64.wrapping_sub(odd.wrapping_mul(inverse))))
 }
@@ -101,7 +101,7 @@ fn a_text_made_to_put_all_words_into_one_place_does_not() {
     check(Mode::Ascii, &words.join(&b' '));
 }
 
-/// Of `[a, b]` and a factor, only the highest bits of both change: all come to few hashes, whatever the factor is.
+/// The keys differ only in the high bits of both halves, so they share a few hashes under any factor.
 #[test]
 fn words_that_meet_under_every_factor_are_counted() {
     let allowed = (0u8..=255).filter(|byte| *byte > b' ' && !byte.is_ascii_uppercase()).collect::<Vec<u8>>();
@@ -123,7 +123,7 @@ fn words_that_meet_under_every_factor_are_counted() {
     assert_eq!(plain(&tally.into_table()), count_plainly(reference::words(Mode::Ascii, &text.repeat(2))));
 }
 
-/// Long words whose first half takes back what the hash has come to by then.
+/// Long words whose second half cancels the hash state of the first.
 #[test]
 fn long_words_made_to_meet_are_counted() {
     let mut vocabulary = Vocabulary::new();

@@ -1,18 +1,18 @@
-//! Words of any length, counted as they come: a hash table over one arena of bytes.
+//! A hash table for words of any length, backed by one byte arena.
 //!
-//! The standard map would keep an allocation per word. The hash never shows: what leaves is sorted.
+//! A standard map would allocate for each word. Hash order never affects a table, because the output is sorted.
 
 use super::keys::AHEAD;
 use super::lanes::Simd;
 use crate::short::number;
 use std::collections::BTreeMap;
 
-/// The index of no word.
+/// Marks an empty slot.
 const NONE: u32 = u32::MAX;
 const EMPTY: Slot = Slot { hash: 0, index: NONE };
 const SLOTS_AT_FIRST: usize = 64;
 
-/// Where so many slots in a row are taken, a text was probably made for that.
+/// A probe sequence of this length suggests hash flooding.
 const PROBES_MAX: usize = 512;
 
 #[derive(Clone, Copy, Debug)]
@@ -23,7 +23,7 @@ struct Counted {
     count: u64,
 }
 
-/// With the hash beside it, a word is hardly ever looked at in vain.
+/// Storing the hash in the slot avoids nearly all failed word comparisons.
 #[derive(Clone, Copy, Debug)]
 struct Slot {
     hash: u32,
@@ -36,9 +36,9 @@ pub struct Vocabulary {
     arena: Vec<u8>,
     words: Vec<Counted>,
     slots: Vec<Slot>,
-    /// Not 0 once a text seems to be made to put its words into one place.
+    /// 0 until hash flooding is suspected.
     seed: u64,
-    /// Words that find no slot in time all the same.
+    /// Words that exceed the probe limit even after reseeding.
     crowded: BTreeMap<Vec<u8>, u32>,
 }
 
@@ -54,7 +54,7 @@ impl Vocabulary {
         Vocabulary { arena: Vec::new(), words: Vec::new(), slots, seed: 0, crowded: BTreeMap::new() }
     }
 
-    /// Counts each of the words once. Slots are sent for before they are needed.
+    /// Counts each of the words once, prefetching their slots.
     #[inline(always)]
     pub fn add_all<'a, S: Simd>(&mut self, simd: S, mut words: impl Iterator<Item = &'a [u8]>) {
         let mut ahead = [(&[][..], 0); AHEAD];
@@ -81,7 +81,7 @@ impl Vocabulary {
         self.add_hashed(word, hash(word, self.seed), count);
     }
 
-    /// Counts a word once, and returns its number: they are given from 0 on, as words first come.
+    /// Counts a word once and returns its id. Ids start at 0, in order of first occurrence.
     pub fn number(&mut self, word: &[u8]) -> u32 {
         self.add_hashed(word, hash(word, self.seed), 1)
     }
@@ -158,7 +158,7 @@ impl Vocabulary {
         }
     }
 
-    /// All words are different: nobody has to look at them for that.
+    /// Rebuilds the slots. The words are distinct, so they need not be compared.
     fn place_all(&mut self, slots: usize) {
         self.slots = vec![EMPTY; slots];
         self.crowded.clear();
@@ -188,14 +188,14 @@ impl Vocabulary {
         self.words.iter().for_each(|word| each(self.bytes_of(*word), word.count));
     }
 
-    /// All words, and their counts to be changed; they may become 0.
+    /// Visits the words with mutable counts, which may be set to 0.
     pub fn counts_mut(&mut self, mut each: impl FnMut(&[u8], &mut u64)) {
         for word in &mut self.words {
             each(&self.arena[word.start..word.start + word.bytes as usize], &mut word.count);
         }
     }
 
-    /// In the order of their bytes, from now on: nothing can be added any more, but words can be found by their places.
+    /// Sorts the words in byte order and drops the slots. Afterwards, words can only be read by index.
     pub fn sorted(mut self) -> Vocabulary {
         let arena = &self.arena;
         let bytes_of = |word: &Counted| &arena[word.start..word.start + word.bytes as usize];
@@ -208,7 +208,7 @@ impl Vocabulary {
         self.words.len()
     }
 
-    /// Of sorted ones, how many come before this word.
+    /// Returns how many words sort before this one. The vocabulary must be sorted.
     pub fn number_before(&self, word: &[u8]) -> usize {
         self.words.partition_point(|known| self.bytes_of(*known) < word)
     }
@@ -237,7 +237,7 @@ pub fn hash(word: &[u8], seed: u64) -> u32 {
     (state ^ (state >> 32)) as u32
 }
 
-/// Words that are different, with the same hash under the seed 0.
+/// Generates distinct words that collide under seed 0.
 #[cfg(test)]
 pub fn made_to_meet(number: u64) -> Vec<u8> {
     let first = number.wrapping_mul(MULTIPLIER) | 1;

@@ -1,4 +1,4 @@
-//! Words of all lengths with their counts, a table for each kind of length.
+//! A map from words to counts, with a specialised hash table for each length class.
 
 use super::found::{Part, bytes};
 use super::key_of;
@@ -10,14 +10,14 @@ use crate::options::WordOptions;
 use crate::seen::{for_each_seen, is_seen};
 use crate::tokens::{has_uppercase, lowercase};
 
-/// Words as they are given, with their counts: faster than any other map.
+/// A map from words to counts, optimised for short words. It stores words as given, without normalising them.
 #[derive(Debug)]
 pub struct Words {
     pub(super) short: Keys<u64>,
     pub(super) middle: Keys<[u64; 2]>,
-    /// Longer words, and those with a byte 0.
+    /// Words that are longer than 16 bytes or contain NUL.
     pub(super) other: Vocabulary,
-    /// Of parts of words that a line end [cuts](crate::hyphens).
+    /// [Hyphenation pairs](crate::hyphens).
     pub(super) pairs: Vocabulary,
 }
 
@@ -33,6 +33,7 @@ impl Words {
         Words { short, middle, other: Vocabulary::new(), pairs: Vocabulary::new() }
     }
 
+    /// Adds `count` occurrences of a non-empty word.
     pub fn add(&mut self, word: &[u8], count: u64) {
         match key_of(word) {
             Some([low, 0]) => self.short.add(low, count),
@@ -57,15 +58,17 @@ impl Words {
         other.filter(|(_, count)| *count > 0).for_each(|(word, count)| each(word, count));
     }
 
-    /// How many different ones there are.
+    /// Returns the number of distinct words.
     pub fn len(&self) -> usize {
         self.short.len() + self.middle.len() + self.other.len()
     }
 
+    /// Whether the map has no words.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
+    /// Adds all counts of another map.
     pub fn absorb(&mut self, others: Words) {
         self.short.absorb(others.short);
         self.middle.absorb(others.middle);
@@ -78,6 +81,7 @@ impl Words {
         short.memory_bytes() + middle.memory_bytes() + other.memory_bytes() + pairs.memory_bytes()
     }
 
+    /// Returns a word's count, or 0 if it is absent.
     pub fn count(&self, word: &[u8]) -> u64 {
         match key_of(word) {
             Some([low, 0]) => self.short.count(low),
@@ -124,7 +128,7 @@ impl Words {
         }
     }
 
-    /// All is written as the options want it.
+    /// Applies the options to every word and pair.
     fn apply(&mut self, options: WordOptions) {
         self.respell_if(
             |_| true,
@@ -142,12 +146,12 @@ impl Words {
         });
     }
 
-    /// Words beyond ASCII are lower-cased only at the end, each once.
+    /// Rewrites the non-ASCII words. This is deferred to the end, so that it runs once per distinct word.
     fn respell(&mut self, spell: impl Fn(&[u8], &mut Vec<u8>, &mut dyn FnMut(&[u8]))) {
         self.respell_if(|is_ascii| !is_ascii, spell);
     }
 
-    /// `spell` gives what a word is to be instead.
+    /// Replaces words with the output of `spell`. `is_asked` selects them by whether they are ASCII.
     fn respell_if(
         &mut self,
         is_asked: impl Fn(bool) -> bool,

@@ -1,8 +1,8 @@
-//! Made-up words: real ones of several languages first, then syllables in each script.
+//! The vocabulary of a sample: common words of several languages, followed by words built from syllables.
 
 use base::rng::Rng;
 
-/// All words in one piece of memory, found by rank.
+/// All words in one buffer, indexed by rank.
 #[derive(Clone, Debug)]
 pub(super) struct Vocabulary {
     text: String,
@@ -36,7 +36,7 @@ struct Script {
     nuclei: &'static [&'static str],
 }
 
-/// The script of each rank, over and over.
+/// The script of each rank, repeated cyclically.
 const SCHEDULE: [usize; 24] = [
     LATIN, LATIN, LATIN, LATIN, 1, LATIN, LATIN, 2, LATIN, 3, LATIN, LATIN, 4, LATIN, 5, LATIN, 1, 6, LATIN,
     7, LATIN, 8, LATIN, 9,
@@ -150,7 +150,7 @@ struct Maker {
     common_left: &'static [&'static str],
     syllables: u32,
     next: u64,
-    /// Words of this many syllables.
+    /// The number of possible words with this many syllables.
     size: u64,
     step: u64,
     start: u64,
@@ -185,7 +185,7 @@ impl Maker {
         if self.next == self.size {
             self.lengthen();
         }
-        // A step without a common divisor with the size visits every word once.
+        // A step that is coprime to the size visits every word once.
         let mut number = (u128::from(self.next) * u128::from(self.step) + u128::from(self.start))
             .rem_euclid(u128::from(self.size)) as u64;
         self.next += 1;

@@ -1,4 +1,4 @@
-//! Ranks by Zipf's law in constant time (Walker's alias method, in whole numbers).
+//! Samples Zipf-distributed ranks in constant time, with Walker's alias method in integer arithmetic.
 
 /// Draws ranks from 0 on, rank *r* with a weight of 1/(*r* + 1).
 #[derive(Clone, Debug)]
@@ -33,7 +33,7 @@ impl Zipf {
         Zipf { columns }
     }
 
-    /// The rank that a uniform draw stands for.
+    /// Maps a uniform random number to a rank.
     pub fn rank(&self, draw: u64) -> u32 {
         let (column, within) = (((draw >> 32) * self.columns.len() as u64) >> 32, draw as u32);
         let Column { threshold, alias } = self.columns[column as usize];
@@ -44,7 +44,7 @@ impl Zipf {
 /// A column's full share.
 const ONE: u64 = 1 << 32;
 
-/// What each rank gets of `ranks` full columns.
+/// Returns each rank's weight, scaled so that the sum is `ranks` full columns.
 fn shares(ranks: u32) -> Vec<u64> {
     const SCALE: u128 = 1 << 64;
     let weights = (1..=u128::from(ranks)).map(|rank| SCALE / rank);

@@ -1,4 +1,5 @@
-//! What the lanes have found in all texts, part by part.
+//! The second phase of a local n-gram count. Each hash partition is counted separately, so only one partition's hash
+//! table per thread has to fit in memory.
 
 use super::SequenceLength;
 use super::lane::{SequenceLane, TEXT};
@@ -14,27 +15,28 @@ use std::collections::BinaryHeap;
 
 const WORDS_MAX: usize = SequenceLength::MAX as usize;
 
-/// The places of the words of a sequence, and 0 behind them: in the order of its bytes.
+/// The ranks of an n-gram's words, zero-padded. These arrays sort in the byte order of the n-grams.
 type Places = [u32; WORDS_MAX];
 
+/// The merged vocabularies of all threads, with which the partitions that they wrote are counted.
 #[derive(Debug)]
 pub struct FoundSequences {
     length: usize,
     lists: Vec<Numbers>,
     order: Order,
-    /// Under which letter sequences stand that begin with the word at this place.
+    /// The initial-letter key of each word, by rank.
     letters: Vec<u8>,
-    /// By number. `None`: it turned out to be no text.
+    /// The document index for each text id, or `None` if the input turned out not to be a text.
     texts: Vec<Option<u32>>,
     documents: Vec<Totals>,
     seed: u64,
 }
 
-/// The blocks of a part that one lane had, in their order: reads the next one, and is false if there is none.
+/// Reads the next block that one thread wrote to one partition. Returns false at the end.
 pub type Blocks<'a> = Box<dyn FnMut(&mut Vec<u8>) -> bool + 'a>;
 
 impl FoundSequences {
-    /// `texts`: the numbers of those that are wanted, in their order. All blocks of the lanes have been taken.
+    /// Merges the counters, whose blocks must all have been taken. `texts` lists the ids of the texts to include, in order.
     pub fn of(lanes: Vec<SequenceLane>, texts: &[u32]) -> FoundSequences {
         let mut numbers = vec![None; texts.iter().max().map_or(0, |last| *last as usize + 1)];
         (0..).zip(texts).for_each(|(document, text)| numbers[*text as usize] = Some(document));
@@ -53,14 +55,15 @@ impl FoundSequences {
         let order = Order::of(&lists);
         let letters = (0..order.len() as u32).map(|place| key_of(order.word(&lists, place, false)) as u8);
         let letters = letters.collect();
-        // Nobody can know it before the texts are there.
+        // The seed depends on the whole vocabulary, to resist hash flooding.
         let mut hasher = blake3::Hasher::new();
         lists.iter().for_each(|list| _ = hasher.update(list.text()));
         let seed = hasher.finalize().as_bytes().first_chunk().map_or(1, |bytes| u64::from_le_bytes(*bytes));
         FoundSequences { length, lists, order, letters, texts: numbers, documents, seed }
     }
 
-    /// Counts the sequences of parts, each given as the blocks of all lanes, until there is no more.
+    /// Counts partitions until `parts` returns `None`. Each has one block reader per counter, in the order passed to
+    /// [`Self::of`].
     pub fn look_at<'a>(&self, parts: &mut dyn FnMut() -> Option<Vec<Blocks<'a>>>, seen: &mut SeenSequences) {
         match self.length {
             2 => self.count::<2>(parts, seen),
@@ -80,7 +83,7 @@ impl FoundSequences {
         while let Some(lanes) = parts() {
             let streams = lanes.into_iter().enumerate();
             let mut streams: Vec<_> = streams.map(|(lane, blocks)| Stream::new(lane, blocks)).collect();
-            // Text by text, so that a sequence is seen to be new in one.
+            // Process one text at a time, so that the distinct n-grams of each can be counted.
             while let Some(text) = streams.iter().filter_map(Stream::text::<WORDS>).min() {
                 let document = self.texts.get(text as usize).copied().flatten();
                 for stream in streams.iter_mut().filter(|stream| stream.text::<WORDS>() == Some(text)) {
@@ -105,7 +108,7 @@ impl FoundSequences {
             let sequences = stream.block[stream.at..].as_chunks::<4>().0.as_chunks::<WORDS>().0;
             let mut sequences = sequences.iter().map(|numbers| numbers.map(u32::from_le_bytes));
             let of_text = sequences.by_ref().take_while(|numbers| numbers[0] != TEXT);
-            // The newest word came first.
+            // Word ids are stored last word first.
             waiting.extend(of_text.map(|numbers| {
                 std::array::from_fn::<_, WORDS, _>(|at| {
                     let places = if at + 1 == WORDS { last } else { inner };
@@ -128,7 +131,7 @@ impl FoundSequences {
         }
     }
 
-    /// What a report says, with the `top` most frequent ones, and what each text has.
+    /// Returns an overview with the `top` most frequent n-grams, and the totals of each text.
     pub fn overview(&self, seen: SeenSequences, top: usize) -> (Overview, Vec<Totals>) {
         let SeenSequences { letters, kept, least, all: _, mut documents, unique, .. } = seen;
         documents.resize(self.documents.len(), Totals::default());
@@ -144,7 +147,7 @@ impl FoundSequences {
         (Overview { totals, top: words, max, min: least.map(counted), letters }, documents)
     }
 
-    /// All that were to be kept, the most frequent first.
+    /// Returns the n-grams that reached the minimum count, most frequent first.
     pub fn by_count(&self, seen: SeenSequences) -> impl Iterator<Item = (Vec<u8>, u64)> {
         let mut all = seen.all;
         all.sort_unstable_by_key(|(count, places)| (Reverse(*count), *places));
@@ -158,15 +161,15 @@ impl FoundSequences {
     }
 }
 
-/// Sequences that have been looked at, each once.
+/// Accumulates the results of the partitions counted so far.
 #[derive(Debug)]
 pub struct SeenSequences {
     unique: u64,
     letters: Letters,
     kept_max: usize,
-    /// What comes less often is not among them.
+    /// The minimum count needed to enter `kept`.
     kept_from: u64,
-    /// The last one of the most frequent ones comes first.
+    /// A min-heap of the most frequent n-grams.
     kept: BinaryHeap<Reverse<(u64, Reverse<Places>)>>,
     least: Option<(u64, Places)>,
     documents: Vec<Totals>,
@@ -175,7 +178,7 @@ pub struct SeenSequences {
 }
 
 impl SeenSequences {
-    /// Keeps the `top` most frequent ones, and all that come `all_from` times at least.
+    /// Keeps the `top` most frequent n-grams, and all that occur at least `all_from` times.
     pub fn new(top: usize, all_from: u64) -> SeenSequences {
         SeenSequences {
             unique: 0,
@@ -217,7 +220,7 @@ impl SeenSequences {
         }
     }
 
-    /// Takes in what others have looked at, which were other parts.
+    /// Merges the results of other partitions.
     pub fn absorb(&mut self, others: SeenSequences) {
         self.unique += others.unique;
         self.letters += others.letters;
@@ -229,7 +232,7 @@ impl SeenSequences {
     }
 }
 
-/// The blocks of a lane, one in memory.
+/// Reads one thread's blocks, holding one at a time.
 struct Stream<'a> {
     lane: usize,
     blocks: Blocks<'a>,
@@ -244,14 +247,14 @@ impl<'a> Stream<'a> {
         stream
     }
 
-    /// False at the end.
+    /// Loads the next block. Returns false at the end.
     fn go_on(&mut self) -> bool {
         self.at = 0;
         self.block.clear();
         (self.blocks)(&mut self.block)
     }
 
-    /// Whose sequences follow. It stands in front of a text, or is at the end.
+    /// Returns the id of the next text. The stream must be at a text marker or at its end.
     fn text<const WORDS: usize>(&self) -> Option<u32> {
         let [_, text] = self.block.get(self.at..)?.as_chunks::<4>().0.first_chunk::<2>()?;
         Some(u32::from_le_bytes(*text))
@@ -268,9 +271,9 @@ struct Slots<const WORDS: usize> {
 #[derive(Clone, Copy)]
 struct Slot<const WORDS: usize> {
     words: [u32; WORDS],
-    /// In which it was seen last.
+    /// The last document in which the n-gram occurred.
     document: u32,
-    /// 0: nothing is here.
+    /// 0 marks an empty slot.
     count: u64,
 }
 
@@ -283,7 +286,7 @@ impl<const WORDS: usize> Slots<WORDS> {
         Slots { slots: vec![Slots::EMPTY; SLOTS_AT_FIRST], taken: 0, seed }
     }
 
-    /// Whether it is new in the document.
+    /// Counts an n-gram, and returns whether it is new in the document.
     #[inline(always)]
     fn add(&mut self, words: [u32; WORDS], hash: u64, document: u32) -> bool {
         let slot = self.find(&words, hash);
@@ -304,12 +307,12 @@ impl<const WORDS: usize> Slots<WORDS> {
         pairs.chain(rest.iter().map(|word| u64::from(*word))).fold(self.seed, fold)
     }
 
-    /// Where these words are, or belong.
+    /// Returns the n-gram's slot, or the empty slot where it belongs.
     #[inline(always)]
     fn find(&mut self, words: &[u32; WORDS], hash: u64) -> &mut Slot<WORDS> {
         let last = self.slots.len() - 1;
         let mut at = hash as usize & last;
-        // One question instead of two: which of both it is, nobody could foresee.
+        // One branch instead of two, because which condition holds is unpredictable.
         while !((self.slots[at].count == 0) | (self.slots[at].words == *words)) {
             at = (at + 1) & last;
         }
@@ -325,7 +328,7 @@ impl<const WORDS: usize> Slots<WORDS> {
         }
     }
 
-    /// Gives away all, and is empty.
+    /// Empties the table into `take`.
     fn drain(&mut self, mut take: impl FnMut([u32; WORDS], u64)) {
         for slot in self.slots.iter_mut().filter(|slot| slot.count > 0) {
             take(slot.words, slot.count);
@@ -335,7 +338,7 @@ impl<const WORDS: usize> Slots<WORDS> {
     }
 }
 
-/// Counts sequences of a document, and tells how many are new in it.
+/// Counts n-grams of a document, and returns how many are new in it.
 struct Adding<'a, const WORDS: usize> {
     slots: &'a mut Slots<WORDS>,
     sequences: &'a [[u32; WORDS]],

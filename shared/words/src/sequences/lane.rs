@@ -1,7 +1,8 @@
-//! Counting texts that are all in one place. There is no table: sequences go into parts by a hash of their words, as numbers, and each
-//! part is counted by itself when all texts have been read.
+//! The first phase of a local n-gram count. N-grams are written as word ids to hash partitions, which are counted
+//! once all texts have been read. No table is built.
 //!
-//! Every thread owns a [`SequenceLane`] with a vocabulary of its own. What it has filled its parts with leaves the memory as blocks.
+//! Each thread has a [`SequenceLane`] with its own vocabulary. The caller drains the partitions in blocks, which it
+//! can spill to disk.
 
 use super::numbers::Numbers;
 use super::rows::{Listener, ROW_BYTES, Row, Rows};
@@ -12,10 +13,10 @@ use crate::mode::Mode;
 use crate::table::Totals;
 use std::collections::BTreeMap;
 
-/// Stands in place of a word where a text begins, whose number follows.
+/// A reserved word id that marks the start of a text. The text's id follows.
 pub(super) const TEXT: u32 = u32::MAX;
 
-/// For the hashes of words at each place, as their order matters.
+/// One multiplier per position, so that the hash depends on word order.
 const FACTORS: [u64; SequenceLength::MAX as usize] = [
     0x9e37_79b9_7f4a_7c15,
     0xbf58_476d_1ce4_e5b9,
@@ -24,10 +25,11 @@ const FACTORS: [u64; SequenceLength::MAX as usize] = [
     0xff51_afd7_ed55_8ccd,
 ];
 
+/// Distributes one thread's n-grams over hash partitions, for [`FoundSequences`](super::FoundSequences) to count.
 #[derive(Debug)]
 pub struct SequenceLane {
     pub(super) rows: Rows<Parts>,
-    /// Bytes and lines of texts, or of what this lane had of them.
+    /// The bytes and lines that this thread read of each text.
     pub(super) texts: Vec<(u32, Totals)>,
 }
 
@@ -35,22 +37,22 @@ pub struct SequenceLane {
 pub(super) struct Parts {
     length: usize,
     text: u32,
-    /// By the numbers of words: the same in all lanes.
+    /// The hash of each word, by id. Unlike ids, hashes are the same in all threads.
     hashes: Vec<u32>,
-    /// Bits of a hash that are too many.
+    /// The right shift that turns a hash into a partition index.
     shift: u32,
     parts: Vec<Part>,
 }
 
 #[derive(Clone, Debug)]
 struct Part {
-    /// That the last sequence is from.
+    /// The text of the last n-gram.
     text: u32,
     sequences: Vec<u8>,
 }
 
 impl SequenceLane {
-    /// All lanes have the same number of parts, a power of two.
+    /// Creates a counter with `parts` partitions. This must be a power of two, and the same in all threads.
     pub fn new(mode: Mode, length: SequenceLength, parts: usize) -> SequenceLane {
         let listener = Parts {
             length: length.get().into(),
@@ -62,11 +64,11 @@ impl SequenceLane {
         SequenceLane { rows: Rows::new(mode, length, listener), texts: Vec::new() }
     }
 
-    /// What comes now is from this text. Numbers of texts only rise.
+    /// Starts a text. Text ids must increase.
     pub fn begin(&mut self, text: u32) {
         self.end();
         self.rows.listener.text = text;
-        // What the one before had may have been refused.
+        // An error in the previous text does not affect this one.
         self.rows.has_long_word = false;
     }
 
@@ -76,12 +78,12 @@ impl SequenceLane {
         self.texts.push((listener.text, Totals { bytes, lines, ..Totals::default() }));
     }
 
-    /// Counts what is closed in a piece and returns what is not.
+    /// Records the n-grams in a piece's closed text, and returns its open edges.
     pub fn count(&mut self, piece: &[u8]) -> Result<SequenceEdges, CountError> {
         SequenceEdges::of(piece, &mut self.rows)
     }
 
-    /// Gives away what is in parts that have so many bytes at least, each with its number.
+    /// Drains each partition that holds at least `bytes_min` bytes, passing its index and contents to `take`.
     pub fn take_blocks<E>(
         &mut self,
         bytes_min: usize,
@@ -121,7 +123,7 @@ impl Listener for Parts {
     }
 }
 
-/// Writes the first so many numbers. All are copied, as that takes no loop.
+/// Appends the first `count` ids. A fixed-size copy and a truncation avoid a loop.
 #[inline(always)]
 fn put(out: &mut Vec<u8>, numbers: [u8; ROW_BYTES], count: usize) {
     let end = out.len() + count * size_of::<u32>();
@@ -129,7 +131,7 @@ fn put(out: &mut Vec<u8>, numbers: [u8; ROW_BYTES], count: usize) {
     out.truncate(end);
 }
 
-/// Joins the pieces of a text, numbered from 0 in its order. They may come in any.
+/// Joins the edges of a text's pieces. Pieces are numbered from 0 in text order, and may arrive in any order.
 #[derive(Debug)]
 pub struct SequenceSeam {
     joined: SequenceEdges,
@@ -144,7 +146,7 @@ impl Default for SequenceSeam {
 }
 
 impl SequenceSeam {
-    /// Takes the edges of a piece. What lies between it and others is counted in this lane.
+    /// Adds the edges of piece `index`, and records the n-grams that span pieces in `lane`.
     pub fn add(
         &mut self,
         index: u64,
@@ -160,7 +162,7 @@ impl SequenceSeam {
         lane.rows.check()
     }
 
-    /// The text is at its end.
+    /// Ends the text and records its outer edges. Panics if there is a gap in the piece numbers.
     pub fn close(self, lane: &mut SequenceLane) -> Result<(), CountError> {
         assert!(self.waiting.is_empty(), "pieces {:?} wait for an earlier one", self.waiting.keys());
         self.joined.close(&mut lane.rows);

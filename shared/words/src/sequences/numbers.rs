@@ -1,10 +1,10 @@
-//! Words with numbers, which are given from 0 on as words first come.
+//! Interns words as dense integer ids, so that n-grams have a fixed size.
 
 use crate::engine::{AHEAD, Ability, Job, Keys, Simd, Vocabulary, bytes, key_of};
 
 #[derive(Debug)]
 pub struct Numbers {
-    /// With what is one more than its number beside each.
+    /// Maps short words to their id plus one, since 0 means absent.
     short: Keys<[u64; 2]>,
     long: Vocabulary,
     long_numbers: Vec<u32>,
@@ -13,7 +13,7 @@ pub struct Numbers {
     ends: Vec<usize>,
 }
 
-/// A word on its way to its number: a short one as such, and for others 0 and what is one more than the number.
+/// A pending lookup: the key of a short word, or `[0, id + 1]` for a long one.
 #[derive(Clone, Copy, Debug)]
 pub struct Waiting([u64; 2]);
 
@@ -23,13 +23,13 @@ impl Numbers {
         Numbers { short, long, long_numbers: Vec::new(), arena: Vec::new(), ends: Vec::new() }
     }
 
-    /// A short word is not looked up yet: that is faster for many at once.
+    /// Starts a lookup. Short words are resolved later, in batches, so that their slots can be prefetched.
     #[inline(always)]
     pub fn ask(&mut self, word: &[u8]) -> Waiting {
         Waiting(key_of(word).unwrap_or_else(|| [0, u64::from(self.of_long(word)) + 1]))
     }
 
-    /// One more than the number.
+    /// Returns the id plus one.
     #[inline(always)]
     fn of_short(&mut self, key: [u64; 2]) -> u64 {
         let new = self.ends.len() as u64 + 1;
@@ -56,12 +56,12 @@ impl Numbers {
         self.ends.len() as u32 - 1
     }
 
-    /// Puts the numbers of the words behind others.
+    /// Resolves pending lookups and appends their ids.
     pub fn tell(&mut self, words: &[Waiting], numbers: &mut Vec<u32>) {
         Ability::best().run(Telling { words, known: self, numbers });
     }
 
-    /// All words, without anything between them.
+    /// Returns all words, concatenated.
     pub fn text(&self) -> &[u8] {
         &self.arena
     }

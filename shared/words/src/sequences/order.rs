@@ -3,19 +3,19 @@
 use super::numbers::Numbers;
 use std::cmp::Ordering;
 
-/// The places of all words of some lists in the order of their bytes, from 0 on.
+/// The rank in byte order of every word in several interners. With ranks, n-grams can be compared as integers.
 #[derive(Debug)]
 pub struct Order {
     last: Places,
-    /// Within a sequence there is a space behind each word. Where words have control characters, that changes their order.
+    /// The ranks of non-final words, which are followed by a space. They differ only if words contain control characters.
     inner: Option<Places>,
 }
 
 #[derive(Debug)]
 struct Places {
-    /// The list that has the word at each place, and its number there.
+    /// The interner and id of the word at each rank.
     words: Vec<(u32, u32)>,
-    /// By list and number.
+    /// The rank, by interner and id.
     of: Vec<Vec<u32>>,
 }
 
@@ -31,7 +31,7 @@ impl Order {
         self.last.words.len()
     }
 
-    /// By number in one of the lists: the places of words within a sequence, and of those at its end.
+    /// Returns one interner's maps from id to rank: for non-final words, and for final ones.
     pub fn places(&self, list: usize) -> [&[u32]; 2] {
         [self.inner.as_ref().unwrap_or(&self.last), &self.last].map(|places| places.of[list].as_slice())
     }
@@ -44,7 +44,7 @@ impl Order {
 }
 
 impl Places {
-    /// `end`: what is behind a word that others go on from.
+    /// `end` is the terminator that is compared when one word is a prefix of another.
     fn of(lists: &[Numbers], end: u8, order: impl Fn(&[u8], &[u8]) -> Ordering) -> Places {
         let text = |(list, number): (u32, u32)| lists[list as usize].word(number);
         // Most words differ in their first letters.

@@ -1,4 +1,4 @@
-//! Words in a row, as numbers: each different word has one.
+//! Slides a window of word ids over a text. Both n-gram counters are built on this.
 
 use super::numbers::{Numbers, Waiting};
 use super::{Border, SequenceLength};
@@ -7,19 +7,19 @@ use crate::engine::{InOrder, count_lines};
 use crate::mode::Mode;
 use base::limits;
 
-/// An entry of a table has room for the longest sequence of such words, with the spaces between them.
+/// The longest n-gram of words of this size, with its spaces, still fits in a table entry.
 const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / SequenceLength::MAX as usize - 1;
 
-/// Words that are looked up together.
+/// The batch size for lookups.
 const AT_ONCE: usize = 1024;
 
-/// Where a row has come to.
+/// The last five word ids.
 #[derive(Debug, Default)]
 pub struct Row {
-    /// The numbers of its last words, the newest one lowest. As numbers they stay in registers from word to word.
+    /// Four ids, with the newest in the low bits. Packed like this, they stay in registers.
     last: u128,
     fifth: u32,
-    /// How many words it has so far.
+    /// The number of words pushed since the last reset.
     pub words: usize,
 }
 
@@ -31,13 +31,13 @@ impl Row {
         self.words += 1;
     }
 
-    /// The number of the word that is so far back.
+    /// Returns the id `back` words before the newest.
     #[inline(always)]
     pub fn number(&self, back: usize) -> u32 {
         if back < 4 { (self.last >> (32 * back)) as u32 } else { self.fifth }
     }
 
-    /// The numbers, from the newest one on.
+    /// Encodes the ids, newest first.
     #[inline(always)]
     pub fn bytes(&self) -> [u8; ROW_BYTES] {
         let mut bytes = [0; ROW_BYTES];
@@ -49,7 +49,7 @@ impl Row {
 
 pub const ROW_BYTES: usize = SequenceLength::MAX as usize * size_of::<u32>();
 
-/// Who is told of each word.
+/// Receives the window after each word.
 pub trait Listener {
     fn hear(&mut self, row: &Row, words: &Numbers);
 }
@@ -86,12 +86,12 @@ impl<L: Listener> Rows<L> {
         }
     }
 
-    /// Whether what was counted fits into a table.
+    /// Fails if a word was too long for a table.
     pub fn check(&self) -> Result<(), CountError> {
         if self.has_long_word { Err(CountError::LongWord { max: WORD_BYTES_MAX }) } else { Ok(()) }
     }
 
-    /// Counts a text that is complete or cut at safe places.
+    /// Scans a closed text, and returns its outermost words.
     pub fn count(&mut self, text: &[u8]) -> Border {
         self.bytes += text.len() as u64;
         self.lines += count_lines(text);
@@ -110,7 +110,7 @@ impl<L: Listener> Rows<L> {
         Border { first, last: last.map(|back| self.words.word(self.row.number(back)).to_vec()).collect() }
     }
 
-    /// Counts what lies across the joint of two neighbours.
+    /// Scans the n-grams that span two neighbouring pieces.
     pub fn link(&mut self, mut left: Border, right: Border) -> Border {
         self.row.words = 0;
         left.last.iter().chain(&right.first).for_each(|word| self.push(word));
@@ -134,7 +134,7 @@ impl<L: Listener> Rows<L> {
     fn settle(&mut self) {
         self.words.tell(&self.waiting, &mut self.numbers);
         self.waiting.clear();
-        // By itself it can stay in registers.
+        // A local variable can stay in registers.
         let mut row = std::mem::take(&mut self.row);
         for number in self.numbers.drain(..) {
             row.push(number);

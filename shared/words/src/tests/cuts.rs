@@ -1,4 +1,4 @@
-//! Any cuts, any grouping, any order: the same table as the whole.
+//! Checks that the table does not depend on how a text is cut, or on the grouping and order of joins.
 
 use super::super::{Chunker, CountError, Edges, Lane, Mode, Partial, Seam, Table, count_all, safe_cut};
 use super::texts::{mode, text};
@@ -6,7 +6,7 @@ use super::{plain, table_of};
 use base::limits;
 use proptest::prelude::*;
 
-/// Cuts a text at the given fractions of its length.
+/// Cuts a text at the given offsets, modulo its length.
 pub(super) fn pieces<'a>(text: &'a [u8], cuts: &[u16]) -> Vec<&'a [u8]> {
     let mut places: Vec<usize> = cuts.iter().map(|&cut| usize::from(cut) % (text.len() + 1)).collect();
     places.extend([0, text.len()]);
@@ -92,7 +92,7 @@ proptest! {
         prop_assert_eq!(count_all(mode, &chunks).unwrap(), table_of(mode, &text));
     }
 
-    /// But for words that a hyphen cuts: their parts find together only where partials are joined.
+    /// The mode `words` is excluded, because hyphenated words are rejoined only when partials are joined.
     #[test]
     fn where_no_cut_is_forced_chunks_count_apart(text in text(80), mode in mode(), target in 1usize..40) {
         prop_assume!(!mode.is_words());

@@ -1,4 +1,4 @@
-//! What is written is read back, in blocks too, and what was not written here is refused without a panic.
+//! Checks that encodings round-trip, also in blocks, and that invalid input is rejected without a panic.
 
 use super::super::{
     DecodeError, Edges, Entry, Mode, Partial, Summary, Table, TableReader, TableWriter, UNICODE_VERSION,
@@ -89,7 +89,7 @@ proptest! {
     }
 }
 
-/// A table of raw numbers and bytes behind a good header.
+/// Decodes a raw table body with a valid header.
 fn forged(body: &[u8]) -> Result<Table, DecodeError> {
     let mut bytes = TableWriter::new(Mode::Ascii).take_block(usize::MAX);
     bytes.extend_from_slice(body);
@@ -112,7 +112,7 @@ fn each_way_to_be_wrong_has_its_name() {
     assert!(matches!(forged(&long), Err(DecodeError::TooLong { what: "word", .. })));
 }
 
-/// Only somebody who lies has counted so far, and the result can still be read.
+/// Only a forged table has such counts, but the merged result must still be readable.
 #[test]
 fn counts_stop_at_64_bits() {
     let mut writer = TableWriter::new(Mode::Ascii);
@@ -154,7 +154,7 @@ fn the_encoding_is_pinned() {
     assert_eq!(partial, [b"\x02p\x02", version.as_slice(), b"\x02x \x01z", &table].concat());
 }
 
-/// An encoding of this build as if it had counted by Unicode 16, where a table begins at `at`.
+/// Rewrites the header at `at` to claim Unicode 16.
 fn older(mut encoding: Vec<u8>, at: usize) -> Vec<u8> {
     let version = at + 3..at + 9;
     assert_eq!(encoding[version.clone()], UNICODE_VERSION.to_bytes());

@@ -1,4 +1,4 @@
-//! Sequences of texts that are in one place, whoever has counted which part: what the table of each text has.
+//! Checks that a partitioned n-gram count matches the tables, however the pieces are assigned to threads.
 
 use super::sequences::expected;
 use super::{Plain, plain};
@@ -12,7 +12,7 @@ use std::convert::Infallible;
 
 type Counted = (Overview, Vec<Totals>, Vec<(Vec<u8>, u64)>);
 
-/// Texts in pieces, each of which another lane may count. A text without a document is one that turned out to be none.
+/// Spreads the pieces of the texts over several counters. Texts marked false are read, then excluded.
 fn count(mode: Mode, length: SequenceLength, texts: &[(&[u8], bool)], lanes: usize, parts: usize) -> Counted {
     let mut lanes: Vec<_> = (0..lanes).map(|_| SequenceLane::new(mode, length, parts)).collect();
     let mut blocks: BTreeMap<(usize, usize), Vec<Vec<u8>>> = BTreeMap::new();

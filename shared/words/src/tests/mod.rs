@@ -1,5 +1,4 @@
-//! Every answer is held against references that work in another way (`reference`), on the cases that are known to go
-//! wrong (`texts`) and on random ones.
+//! Differential tests against independent implementations (`reference`), on known hard cases (`texts`) and random input.
 
 mod cuts;
 mod encoding;

@@ -1,4 +1,4 @@
-//! A table is the same in any ranges.
+//! Checks that writing a table in ranges gives the same bytes as writing it in one pass.
 
 use super::super::{
     Entry, Merge, Mode, Summary, SummaryBuilder, Table, TableReader, TableWriter, Totals, WordRange,
@@ -10,7 +10,7 @@ use base::limits;
 use proptest::prelude::*;
 use std::convert::Infallible;
 
-/// Words that look like none of the others, so that some are landmarks.
+/// Generates varied words, so that some are landmarks.
 fn numbered(seed: u32, words: u32) -> Vec<u8> {
     let word = |n: u32| format!("{:x} ", (n ^ seed).wrapping_mul(0x9e37_79b9) >> 12);
     (0..words).map(word).collect::<String>().into_bytes()
@@ -104,7 +104,7 @@ fn about_one_word_in_64_is_a_landmark_and_none_that_is_long() {
     let found = |bytes| (0..10_000).filter(|n| is_landmark(&long(*n, bytes))).count();
     assert!(found(limits::LANDMARK_BYTES_MAX) > 100);
     assert_eq!(found(limits::LANDMARK_BYTES_MAX + 1), 0);
-    // Part of the encoding: another choice is another version of it.
+    // The choice of landmarks is part of the format: changing it requires a new version.
     let first = (0..1000).find(|n: &u32| is_landmark(n.to_string().as_bytes()));
     assert_eq!(first, Some(20));
 }

@@ -137,7 +137,7 @@ fn modes_read_back_what_they_print() {
 
 #[test]
 fn threads_come_to_the_same_table_and_overview_as_one() {
-    // Some words are with one thread alone, others with all; some are cut at the ends of lines.
+    // Some words occur in one thread only, others in all, and some are hyphenated at line ends.
     let word = |n: u64| match n % 5 {
         0 => format!("w{n:x}"),
         1 => format!("Ünlü{n}"),

@@ -1,4 +1,4 @@
-//! Word boundaries against the standard's own tests, a crate, and a second reading of the rules.
+//! Checks word boundaries against Unicode's test vectors, `unicode-segmentation` and the reference implementation.
 
 use super::super::segment::{CLASSES, segments};
 use super::super::{UNICODE_VERSION, reference};

@@ -1,4 +1,4 @@
-//! Texts on which counters of words disagree.
+//! Texts on which word counters tend to disagree.
 
 use super::super::{Chunker, Mode, Partial, WordOptions, count_all, reference};
 use super::{count_plainly, plain, table_of};
@@ -62,7 +62,7 @@ fn some_answers_are_known_without_a_reference() {
     unicode("Can't e.g. 3,4 a:b ___ _a", &["can't", "e.g", "3,4", "a:b", "_a"]);
     unicode("ΟΔΟΣ Σ İ ẞ", &["οδος", "σ", "i\u{307}", "ß"]);
     unicode("צה\"ל 中文", &["צה\"ל", "中", "文"]);
-    // The standard, where the crate ends the word at the pictograph or draws it in.
+    // Here the standard applies, whereas `unicode-segmentation` ends the word at the pictograph or includes it.
     unicode("a\u{200d}ℹb", &["a\u{200d}ℹb"]);
     unicode("1\u{200d}Ⓜ2", &["1\u{200d}ⓜ2"]);
     unicode("a.\u{200d}🙂b", &["a", "b"]);

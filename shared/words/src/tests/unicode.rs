@@ -1,4 +1,4 @@
-//! The tables that decide what a word is: the same in all builds, and of the version that [`UNICODE_VERSION`] names.
+//! Pins the Unicode tables, which must match [`UNICODE_VERSION`] in every build.
 
 use super::super::segment::{CLASSES, PICTOGRAPHS};
 use super::super::unicode::{is_alphanumeric, is_white_space, lowercase_of, push_lowercase, uppercase};
@@ -12,17 +12,17 @@ fn lowercase(text: &str) -> String {
     String::from_utf8(lower).unwrap()
 }
 
-/// A sigma looks at what stands on its two sides, past what has no say in it.
+/// Puts the character in each context that affects the Final_Sigma rule.
 fn beside_sigmas(character: char) -> String {
     format!("{character}Σ a{character}Σ aΣ{character} aΣ{character}a")
 }
 
-/// Whether it is in one of the planes with more than ideographs, private characters and nothing.
+/// Whether its plane has more than ideographs, private-use and unassigned code points.
 fn is_in_use(character: char) -> bool {
     matches!(character, '\0'..='\u{1ffff}' | '\u{e0000}'..='\u{effff}')
 }
 
-/// Of whatever `describe` says about each character.
+/// Hashes the output of `describe` for every character.
 fn digest(mut describe: impl FnMut(char, &mut Vec<u8>)) -> String {
     let mut bytes = Vec::new();
     ('\0'..=char::MAX).for_each(|character| describe(character, &mut bytes));

@@ -1,10 +1,10 @@
-//! 64-bit ARM.
+//! The NEON backend for 64-bit ARM.
 
 use super::{Register, Registers};
 use crate::engine::lanes::{LANES, Simd};
 use std::arch::aarch64::*;
 
-// SAFETY, in all of these: the caller's.
+// SAFETY: the caller upholds the contract of `Register` for each method.
 impl Register for uint8x16_t {
     const BYTES: usize = 16;
 
@@ -48,7 +48,7 @@ impl Register for uint8x16_t {
         unsafe { vorrq_u8(self, other) }
     }
 
-    /// There is no instruction for it: each byte keeps the bit of its place among eight, and neighbours are added three times.
+    /// NEON has no movemask. Each byte keeps one bit according to its index, and three pairwise additions collect them.
     #[inline(always)]
     unsafe fn bits<const N: usize>(mut registers: [Self; N]) -> u64 {
         const { assert!(N == 4) };
@@ -66,7 +66,7 @@ impl Register for uint8x16_t {
     }
 }
 
-/// What every 64-bit ARM has.
+/// The token for NEON, which every 64-bit ARM CPU supports.
 #[derive(Clone, Copy, Debug)]
 pub struct Neon;
 
@@ -75,7 +75,7 @@ impl Simd for Neon {
 
     #[inline(always)]
     fn load(self, bytes: &[u8; LANES]) -> Self::Block {
-        // SAFETY: it is part of the architecture.
+        // SAFETY: NEON is part of the architecture.
         unsafe { Registers::load(bytes) }
     }
 }

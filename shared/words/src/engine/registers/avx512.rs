@@ -1,4 +1,4 @@
-//! Blocks in one register of a processor with AVX-512, which can also pack: what a mask names goes to the front.
+//! The AVX-512 backend. A block fits in one register, and compress instructions pack the lanes that a mask selects.
 
 use super::x86::SPACES;
 use crate::engine::batch::{BATCH_BYTES, Lower};
@@ -6,7 +6,7 @@ use crate::engine::lanes::{Block, Few, Job, LANES, PLACES, Simd};
 use crate::engine::lists::{AT_ONCE, Lists};
 use std::arch::x86_64::*;
 
-/// AVX-512 as all processors have it that can pack bytes (VBMI2), with their bit instructions.
+/// A token that proves support for AVX-512 with VBMI2, and for the bit manipulation instructions.
 #[derive(Clone, Copy, Debug)]
 pub struct Avx512(());
 
@@ -28,16 +28,16 @@ impl Avx512 {
         fn compiled_for_it<J: Job>(job: J, avx512: Avx512) -> J::Output {
             job.run(avx512)
         }
-        // SAFETY: the token is there, so all of these were detected.
+        // SAFETY: the token proves that these features were detected.
         unsafe { compiled_for_it(job, self) }
     }
 }
 
-/// A block. It exists only where its register does.
+/// A block. Only the token can create one.
 #[derive(Clone, Copy)]
 pub struct Register(__m512i);
 
-// SAFETY, in all of these: a block exists, so its register does.
+// SAFETY: in each method, the existence of the block proves AVX-512 support.
 impl Block for Register {
     #[inline(always)]
     fn store(self, to: &mut [u8; LANES]) {
@@ -87,7 +87,7 @@ impl Block for Register {
     }
 }
 
-/// The place of each byte in a block.
+/// The index of each byte in a block.
 static ALL_PLACES: [u8; LANES] = {
     let mut places = [0; LANES];
     let mut place = 0;
@@ -98,7 +98,7 @@ static ALL_PLACES: [u8; LANES] = {
     places
 };
 
-// SAFETY, in all of these: the token is there.
+// SAFETY: in each method, the token proves AVX-512 support.
 impl Simd for Avx512 {
     type Block = Register;
 
@@ -132,7 +132,7 @@ impl Simd for Avx512 {
         let (eights, rest) = words.as_chunks::<AT_ONCE>();
         for eight in eights {
             let (short, others) = lists.next();
-            // What is gathered begins within the batch, whatever the words say: 8 bytes from there on are in `lower`.
+            // Offsets are masked to the batch size and `lower` is padded, so every 8-byte gather is in bounds.
             let is_short = unsafe {
                 let edges = _mm256_loadu_si256(eight.as_ptr().cast());
                 let wide = _mm512_cvtepu32_epi64(edges);

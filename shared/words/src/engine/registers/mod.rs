@@ -1,8 +1,8 @@
-//! Blocks in the registers of a processor.
+//! The SIMD backends, which contain all of the crate's `unsafe` code.
 //!
-//! The only folder with `unsafe`: a token of a processor's ability (`Simd`) exists only where it was detected, or where the
-//! target has it always, and its blocks come from the token. So every intrinsic runs where it exists. Blocks are loaded and stored
-//! through references to arrays of the right size; where words are sorted, it is said there why no place is outside.
+//! A `Simd` token exists only if its instruction set was detected or is guaranteed by the target, and only a token
+//! can create blocks. Every intrinsic therefore runs on a CPU that supports it. Blocks are loaded and stored through
+//! references to arrays of the right size; the `sort` methods explain their own bounds.
 
 #![allow(unsafe_code)]
 
@@ -17,7 +17,7 @@ pub mod x86;
 
 use super::lanes::{Block, Few, LANES};
 
-/// A register of bytes. Its functions may be called only where the processor has it.
+/// A vector of bytes. Callers must ensure that the CPU supports its instruction set.
 pub trait Register: Copy {
     const BYTES: usize;
 
@@ -29,18 +29,18 @@ pub trait Register: Copy {
 
     unsafe fn all(byte: u8) -> Self;
 
-    /// All bits of the bytes that are equal.
+    /// Sets each lane to 0xFF if the bytes are equal.
     unsafe fn equal(self, other: Self) -> Self;
-    /// The same for those that are greater, as numbers with a sign.
+    /// Sets each lane to 0xFF if `self` is greater, comparing signed bytes.
     unsafe fn greater(self, other: Self) -> Self;
     unsafe fn plus(self, other: Self) -> Self;
     unsafe fn and(self, other: Self) -> Self;
     unsafe fn or(self, other: Self) -> Self;
 
-    /// All bits of the bytes that are one of these.
+    /// Sets each lane to 0xFF if its byte is in the set.
     #[inline(always)]
     unsafe fn among<const N: usize>(self, few: &Few<N>) -> Self {
-        // SAFETY: the caller's.
+        // SAFETY: the caller guarantees CPU support.
         unsafe {
             let mut found = self.equal(Self::all(few.bytes[0]));
             for byte in &few.bytes[1..] {
@@ -50,27 +50,27 @@ pub trait Register: Copy {
         }
     }
 
-    /// All bits of the bytes that are ASCII white space.
+    /// Sets each lane to 0xFF if its byte is ASCII whitespace.
     #[inline(always)]
     unsafe fn spaces(self) -> Self {
-        // SAFETY: the caller's.
+        // SAFETY: the caller guarantees CPU support.
         unsafe { self.equal(Self::all(b' ')).or(within(self, b'\t', b'\r')) }
     }
 
-    /// The highest bit of each byte, those of the first register first.
+    /// Collects the high bit of each byte (movemask), with the first register in the low bits.
     unsafe fn bits<const N: usize>(registers: [Self; N]) -> u64;
 }
 
-/// A block in `N` registers. It exists only where they do: the token that loads it sees to that.
+/// A block in `N` registers. Only a token creates one, so its existence proves CPU support.
 #[derive(Clone, Copy)]
 pub struct Registers<R, const N: usize>([R; N]);
 
 impl<R: Register, const N: usize> Registers<R, N> {
-    /// Only where the processor has such registers.
+    /// The CPU must support `R`.
     #[inline(always)]
     unsafe fn load(bytes: &[u8; LANES]) -> Self {
         const { assert!(N * R::BYTES == LANES) };
-        // SAFETY: the caller's; and each register's part lies within the array.
+        // SAFETY: the caller guarantees CPU support, and each load lies within the array.
         unsafe {
             let mut registers = [R::load(bytes.as_ptr()); N];
             for (part, register) in registers.iter_mut().enumerate() {
@@ -81,19 +81,19 @@ impl<R: Register, const N: usize> Registers<R, N> {
     }
 }
 
-/// All bits of the bytes that are at least `first` and at most `last`.
+/// Sets each lane to 0xFF if its byte is in `first..=last`.
 #[inline(always)]
 unsafe fn within<R: Register>(bytes: R, first: u8, last: u8) -> R {
-    // SAFETY: the caller's.
+    // SAFETY: the caller guarantees CPU support.
     unsafe {
-        // Moved to where the numbers with a sign end.
+        // Shift the range to end at `i8::MAX`, so that one signed comparison is enough.
         let moved = bytes.plus(R::all(0x7f_u8.wrapping_sub(last)));
         moved.greater(R::all(0x7e_u8.wrapping_sub(last - first)))
     }
 }
 
-// SAFETY, in all of these: a block exists, so its registers do; and each register's part lies within the array. There are loops
-// instead of closures, because a closure is compiled without the abilities that its function is compiled for.
+// SAFETY: in each method, the existence of the block proves CPU support, and each store lies within the array. The
+// methods use loops because a closure would be compiled without the caller's target features.
 impl<R: Register, const N: usize> Block for Registers<R, N> {
     #[inline(always)]
     fn store(self, to: &mut [u8; LANES]) {
@@ -157,11 +157,11 @@ impl<R: Register, const N: usize> Block for Registers<R, N> {
     }
 }
 
-/// The functions of a register, each by the intrinsic that does it.
+/// Implements `Register` from a list of intrinsics.
 #[cfg(not(target_arch = "aarch64"))]
 macro_rules! register {
     ($register:ty, $bytes:literal, $load:path, $store:path, $all:path, $bits:path, $($name:ident: $does:path),* $(; $($own:item)*)?) => {
-        // SAFETY, in all of these: the caller's. Those that read or write no memory are safe to call in Wasm.
+        // SAFETY: the caller upholds the contract of `Register`. In Wasm, intrinsics that access no memory are safe.
         #[allow(unused_unsafe)]
         impl Register for $register {
             const BYTES: usize = $bytes;

@@ -1,4 +1,4 @@
-//! Wasm with `simd128`.
+//! The `simd128` backend for Wasm.
 
 use super::{Register, Registers, register};
 use crate::engine::lanes::{LANES, Simd};
@@ -9,7 +9,7 @@ register!(
     equal: u8x16_eq, greater: i8x16_gt, plus: i8x16_add, and: v128_and, or: v128_or
 );
 
-/// What every browser has that can run the page.
+/// The token for `simd128`, which every browser that can run the page supports.
 #[derive(Clone, Copy, Debug)]
 pub struct Simd128;
 
@@ -18,7 +18,7 @@ impl Simd for Simd128 {
 
     #[inline(always)]
     fn load(self, bytes: &[u8; LANES]) -> Self::Block {
-        // SAFETY: the module is compiled for it, and would not have been loaded elsewhere.
+        // SAFETY: the module is compiled with `simd128`, and would not load without it.
         unsafe { Registers::load(bytes) }
     }
 }

@@ -1,4 +1,4 @@
-//! x86-64, with AVX2 and without.
+//! The SSE2 and AVX2 backends for x86-64.
 
 use super::{Register, Registers, register};
 use crate::engine::batch::{BATCH_BYTES, Lower, SET_BITS};
@@ -32,7 +32,7 @@ register!(
     equal: _mm_cmpeq_epi8, greater: _mm_cmpgt_epi8, plus: _mm_add_epi8, and: _mm_and_si128, or: _mm_or_si128
 );
 
-/// AVX2, with the bit instructions of the same processors.
+/// A token that proves support for AVX2 and the bit manipulation instructions.
 #[derive(Clone, Copy, Debug)]
 pub struct Avx2(());
 
@@ -51,12 +51,12 @@ impl Avx2 {
         fn compiled_for_it<J: Job>(job: J, avx2: Avx2) -> J::Output {
             job.run(avx2)
         }
-        // SAFETY: the token is there, so all of these were detected.
+        // SAFETY: the token proves that these features were detected.
         unsafe { compiled_for_it(job, self) }
     }
 }
 
-// SAFETY, in all of these: the token is there.
+// SAFETY: in each method, the token proves AVX2 support.
 impl Simd for Avx2 {
     type Block = Registers<__m256i, 2>;
 
@@ -76,7 +76,7 @@ impl Simd for Avx2 {
         for part in 0..8 {
             let set = &SET_BITS[(bits >> (8 * part)) as u8 as usize];
             let before = (bits & ((1 << (8 * part)) - 1)).count_ones() as usize;
-            // Eight, whether there are so many or not: what is too much is written over. At most `8 * part` come before them.
+            // Always store eight offsets; the excess is overwritten. `before <= 8 * part` keeps the store in bounds.
             unsafe {
                 let places = _mm_cvtepu8_epi16(_mm_loadl_epi64(set.as_ptr().cast()));
                 let base = _mm_set1_epi16((base + 8 * part).cast_signed());
@@ -93,15 +93,15 @@ impl Simd for Avx2 {
         let (short, others) = lists.all();
         let (mut shorts, mut other) = (0, 0);
         for eight in eights {
-            // What is read begins within the batch, whatever the words say. Neither list is longer than there were words before,
-            // and gets eight at most.
+            // Read offsets are reduced modulo the batch size. Neither list is longer than the number of words
+            // processed so far, and each iteration writes at most eight more.
             unsafe {
                 let edges = _mm256_loadu_si256(eight.as_ptr().cast());
                 let starts = _mm256_and_si256(edges, _mm256_set1_epi32(0xffff));
                 let lengths = _mm256_sub_epi32(_mm256_srli_epi32::<16>(edges), starts);
                 let is_long = _mm256_cmpgt_epi32(lengths, _mm256_set1_epi32(8));
                 let is_long = _mm256_movemask_ps(_mm256_castsi256_ps(is_long)) as u8;
-                // Less one, or eight bytes would be too far to shift.
+                // Subtract one, since an 8-byte word would otherwise need a shift by 64.
                 let bits = _mm256_sub_epi32(_mm256_slli_epi32::<3>(lengths), _mm256_set1_epi32(1));
                 let bits = _mm256_and_si256(bits, _mm256_set1_epi32(63));
 
@@ -135,7 +135,7 @@ impl Simd for Avx2 {
     }
 }
 
-/// Where the halves of the numbers are that four bits are set for.
+/// For each 4-bit mask, the 32-bit lane permutation that packs the selected 64-bit lanes.
 static PAIRS: [[u32; 8]; 16] = {
     let mut pairs = [[0; 8]; 16];
     let mut bits = 0;
@@ -157,7 +157,7 @@ pub fn prefetch<T>(list: &[T], at: usize) {
     unsafe { _mm_prefetch::<_MM_HINT_T0>(list.as_ptr().wrapping_add(at).cast()) }
 }
 
-/// What every x86-64 has.
+/// The token for SSE2, which every x86-64 CPU supports.
 #[derive(Clone, Copy, Debug)]
 pub struct Sse2;
 
@@ -166,7 +166,7 @@ impl Simd for Sse2 {
 
     #[inline(always)]
     fn load(self, bytes: &[u8; LANES]) -> Self::Block {
-        // SAFETY: it is part of the architecture.
+        // SAFETY: SSE2 is part of the architecture.
         unsafe { Registers::load(bytes) }
     }
 
