@@ -4,11 +4,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use words::{CountError, Edges, Lane, Mode};
 
+/// A pool of counters. Each caller borrows an idle one, so no lock is held while counting.
 #[derive(Debug)]
 pub struct Lanes {
     mode: Mode,
     idle: Mutex<Vec<Lane>>,
-    /// What all threads have in memory.
+    /// The memory use of all counters.
     bytes: AtomicUsize,
 }
 
@@ -17,13 +18,13 @@ impl Lanes {
         Lanes { mode, idle: Mutex::default(), bytes: AtomicUsize::new(0) }
     }
 
-    /// Returns what is not closed in this text, and what the words of all threads take in memory, about.
+    /// Counts a text. Returns its open edges, and the approximate memory use of all counters.
     pub fn count(&self, text: &[u8]) -> Result<(Edges, usize), CountError> {
         let idle = lock(&self.idle).pop();
         let before = idle.as_ref().map_or(0, Lane::memory_bytes);
         let mut lane = idle.unwrap_or_else(|| Lane::new(self.mode));
         let edges = lane.count(text)?;
-        // A lane only grows.
+        // A counter never shrinks.
         let more = lane.memory_bytes().saturating_sub(before);
         let bytes = self.bytes.fetch_add(more, Ordering::Relaxed) + more;
         lock(&self.idle).push(lane);

@@ -1,4 +1,4 @@
-//! Finds words and phrases in texts, and tells what stands around them.
+//! Searches texts for words and phrases, without an index: concordances, collocates and hit positions. No IO.
 //!
 //! ```
 //! use search::{Collocates, Query, Reach, Stretches};
@@ -21,14 +21,18 @@
 //!
 //! # How it is fast and exact
 //!
-//! What a word is, the crate `words` says, which takes far longer than to look for some letters. So a [`Query`] has a needle: letters
-//! that every hit must have, in a form that is found in many bytes at a time (see `needle`). Only around them are words told apart
-//! (see `tokens`). Where a text has characters that may hide letters, such as soft hyphens, all words are looked at.
+//! The `words` crate defines what a word is, but tokenizing is much slower than scanning for bytes. A [`Query`]
+//! therefore has a prefilter: a literal that every hit must contain, found by a vectorised scan (see `needle`). Only
+//! the text around each candidate is tokenized (see `tokens`), as is the text around characters that can hide a
+//! match, such as soft hyphens.
 //!
-//! # How answers join
+//! # How results merge
 //!
-//! [`Stretches`] cut a text where words end, and give each stretch as much of its neighbours as a hit in it may need. So each can be
-//! searched by itself, on any thread. Each hit belongs to the stretch in which it begins, and answers add up.
+//! [`Stretches`] splits a text at word boundaries into segments that overlap by as much context as a hit can need.
+//! Segments can be searched independently, on any thread. A hit belongs to the segment in which it starts, so the
+//! results add up.
+
+#![warn(missing_docs)]
 
 mod collocates;
 mod counter;

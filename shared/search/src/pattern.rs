@@ -1,6 +1,6 @@
 //! What a word has to look like.
 
-/// The letters of a word in the form in which it is counted, with wildcards among them.
+/// A glob pattern for one normalised word.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern(Vec<Part>);
 
@@ -22,7 +22,7 @@ impl Pattern {
         self.0.iter().any(|part| !matches!(part, Part::Byte(_)))
     }
 
-    /// The letters between wildcards, and whether the word begins and ends with them.
+    /// Returns the literals between wildcards, and whether each is anchored at the start and at the end of the word.
     pub fn literals(&self) -> impl Iterator<Item = (Vec<u8>, [bool; 2])> {
         let mut at = 0;
         self.0.split(|part| !matches!(part, Part::Byte(_))).map(move |parts| {
@@ -37,7 +37,7 @@ impl Pattern {
         self.0.extend(other.0);
     }
 
-    /// Goes back to the last `*` alone: what an earlier one may take, it can as well.
+    /// Backtracks only to the last `*`, which can absorb anything that an earlier one could.
     pub fn matches(&self, word: &[u8]) -> bool {
         let (mut part, mut at) = (0, 0);
         let mut last_any = None;

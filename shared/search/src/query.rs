@@ -1,4 +1,7 @@
-//! What is searched for: one word, several that stand next to each other, or one of several such phrases.
+//! Parses queries: words, phrases, wildcards and alternatives.
+//!
+//! A query is tokenized like a text, so it finds exactly the words that are counted. Placeholder letters carry the
+//! wildcards through the tokenizer.
 
 use crate::needle::Needle;
 use crate::pattern::{Part, Pattern};
@@ -6,32 +9,38 @@ use base::limits;
 use std::ops::Range;
 use words::{Mode, STAND_INS, for_each_place};
 
-/// Words and phrases, read by the rules of a mode as a text is: `Sea` finds `sea`, and `well-known` two words.
+/// A parsed query. It follows the rules of its mode: `Sea` finds `sea`, and `well-known` is a phrase of two words.
 #[derive(Clone, Debug)]
 pub struct Query {
     mode: Mode,
-    /// A hit is one of them, the longest first.
+    /// The alternatives, longest first.
     phrases: Vec<Phrase>,
-    /// Of which word of each phrase they are. None: all words have to be looked at.
+    /// The index of the word that the needles come from, and one needle per phrase. `None` if there is no prefilter.
     needles: Option<(usize, Vec<Needle>)>,
 }
 
 type Phrase = Vec<Pattern>;
 
+/// The reason why a query is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QueryError {
+    /// The query, or one of its alternatives, contains no word.
     #[error("there is no word in what is searched for")]
     NoWord,
+    /// The query is too long.
     #[error("what is searched for has more than {max} bytes")]
-    TooLong { max: usize },
+    TooLong {
+        /// The limit in bytes.
+        max: usize,
+    },
 }
 
-/// Stands to both sides of such a letter in a number: `3.14` is one word, and `3.a` two.
+/// Surrounds a placeholder inside a number, because `3.14` is one word but `3.a` is two.
 const DIGIT: &str = "0";
 
 impl Query {
-    /// `*` stands for any letters or none, `?` for one letter, and `*` alone for a word. `|` stands between phrases of which any is a
-    /// hit. A `\` before them takes them as they are.
+    /// Parses a query. `*` matches zero or more characters, or any word if it is alone. `?` matches one character,
+    /// `|` separates alternatives, and `\` escapes any of these.
     pub fn new(mode: Mode, wanted: &str) -> Result<Query, QueryError> {
         let max = limits::PHRASE_BYTES_MAX;
         if wanted.len() > max {
@@ -46,7 +55,7 @@ impl Query {
                 let rarest = needles.max_by_key(|(_, needle)| needle.rarity());
                 rarest.map(|(at, needle)| (at, vec![needle]))
             }
-            // By their first words, hits are found in the order in which they begin.
+            // Use each phrase's first word, so that hits are found in order of their start.
             several => {
                 let needles = several.iter().map(|words| Needle::of(mode, words.first()?));
                 needles.collect::<Option<_>>().map(|needles| (0, needles))
@@ -60,11 +69,12 @@ impl Query {
         Query { mode, phrases: vec![vec![Pattern::new(vec![Part::AnyLetters])]], needles: None }
     }
 
+    /// Returns the tokenization mode.
     pub fn mode(&self) -> Mode {
         self.mode
     }
 
-    /// The most words that a hit has.
+    /// Returns the number of words in the longest alternative.
     pub fn words(&self) -> usize {
         self.phrases.first().map_or(0, Vec::len)
     }
@@ -82,7 +92,7 @@ impl Query {
         Query { needles: None, ..self }
     }
 
-    /// Whether each word looks as it is written here.
+    /// Whether the query parsed to exactly these patterns.
     #[cfg(test)]
     pub(crate) fn is_written(&self, words: &[String]) -> bool {
         let part = |byte: u8| match byte {
@@ -94,14 +104,14 @@ impl Query {
         self.phrases == [words.iter().map(pattern).collect::<Vec<_>>()]
     }
 
-    /// Whether it is this word alone.
+    /// Whether the query is exactly this literal word.
     #[cfg(test)]
     pub(crate) fn has_word(&self, word: &[u8]) -> bool {
         self.phrases == [[Pattern::new(word.iter().copied().map(Part::Byte).collect())]]
     }
 }
 
-/// What stands between `|`.
+/// Splits a query at each unescaped `|`.
 fn parts(wanted: &str) -> impl Iterator<Item = &str> {
     let mut is_escaped = false;
     wanted.split(move |letter| {
@@ -112,7 +122,7 @@ fn parts(wanted: &str) -> impl Iterator<Item = &str> {
 }
 
 fn phrase(mode: Mode, phrase: &str) -> Result<Phrase, QueryError> {
-    // There are more of them than a phrase can have.
+    // There are more placeholders than fit in a query, so two are always unused.
     let mut free = STAND_INS.filter(|letter| !phrase.contains(*letter));
     let [any, one] = [(); 2].map(|()| free.next().expect("a phrase has fewer letters"));
     let mut text = String::with_capacity(phrase.len() * 5);
@@ -139,7 +149,7 @@ fn phrase(mode: Mode, phrase: &str) -> Result<Phrase, QueryError> {
     for_each_place(mode, text.as_bytes(), |word, Range { start, end }| {
         let word = pattern(word, [any, one]);
         match words.last_mut() {
-            // A script that goes on without a space ends a word before the letter that stands for a wildcard.
+            // In an unspaced script, the tokenizer splits the placeholder off. Reattach it.
             Some(before) if last == start && (before.has_wildcards() || word.has_wildcards()) => {
                 before.append(word);
             }
@@ -150,7 +160,7 @@ fn phrase(mode: Mode, phrase: &str) -> Result<Phrase, QueryError> {
     if words.is_empty() { Err(QueryError::NoWord) } else { Ok(words) }
 }
 
-/// Whether the letter or digit that is next to a wildcard is a digit: the one before it, or else the one behind.
+/// Whether the nearest alphanumeric character before a wildcard, or failing that after it, is a digit.
 fn is_in_number(phrase: &str, wildcard: usize) -> bool {
     let is_near = |letter: &char| !letter.is_whitespace();
     let before = phrase[..wildcard].chars().rev().take_while(is_near).find(|letter| letter.is_alphanumeric());
@@ -158,7 +168,7 @@ fn is_in_number(phrase: &str, wildcard: usize) -> bool {
     before.or_else(|| behind.find(|letter| letter.is_alphanumeric())).is_some_and(char::is_numeric)
 }
 
-/// A word in which two letters stand for wildcards, some with digits around them.
+/// Turns the placeholders in a word, with any digits added around them, back into wildcards.
 fn pattern(mut word: &[u8], [any, one]: [char; 2]) -> Pattern {
     let wildcards = [(any, Part::AnyLetters), (one, Part::OneLetter)].map(|(letter, part)| {
         let letter = String::from(letter);

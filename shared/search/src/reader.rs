@@ -1,4 +1,4 @@
-//! Reads one text from its beginning to its end, on any number of threads.
+//! Tokenizes a text's segments in parallel and delivers the words in text order, as vocabulary richness measures need.
 
 use crate::lanes::{Lanes, lock};
 use crate::stretch::Stretch;
@@ -7,8 +7,7 @@ use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::{Mutex, PoisonError};
 use words::{ALONE, CountError, Found, Mode, Seam, for_each_place};
 
-/// Gives the words of a text to somebody in their order, each as its hash. A word that a hyphen cuts at the end of a line comes as
-/// two.
+/// Feeds the hash of each word to a listener, in text order. A word hyphenated at a line end counts as two.
 #[derive(Debug)]
 pub struct Reader<V> {
     mode: Mode,
@@ -18,25 +17,26 @@ pub struct Reader<V> {
 
 #[derive(Debug)]
 struct Order<V> {
-    /// The stretch whose turn it is, and the words of those that came before theirs.
+    /// The next segment to deliver. Segments that arrive early are kept in `waiting`.
     next: u64,
     waiting: BTreeMap<u64, Vec<u64>>,
     listener: V,
 }
 
 impl<V: Extend<u64>> Reader<V> {
+    /// Creates a reader for one text.
     pub fn new(mode: Mode, listener: V) -> Reader<V> {
         let order = Order { next: 0, waiting: BTreeMap::new(), listener };
         Reader { mode, order: Mutex::new(order), counted: None }
     }
 
-    /// Counts the words as well.
+    /// Also builds a word list.
     pub fn counting(self) -> Reader<V> {
         let counted = Some((Lanes::new(self.mode), Mutex::new(Seam::new(self.mode))));
         Reader { counted, ..self }
     }
 
-    /// Stretches come in any order. Returns what the words that are counted take in memory, about.
+    /// Adds a segment, in any order. Returns the approximate memory use of the word list in bytes.
     pub fn add(&self, stretch: &Stretch) -> Result<usize, CountError> {
         let mut words = Vec::new();
         for_each_place(self.mode, stretch.own(), |word, _| {
@@ -58,7 +58,7 @@ impl<V: Extend<u64>> Reader<V> {
         Ok(bytes)
     }
 
-    /// When every stretch has come: whoever listened, and the words if they were counted.
+    /// Returns the listener, and the word list if one was requested. All segments must have been added.
     pub fn finish(self) -> (V, Option<Found>) {
         let order = self.order.into_inner().unwrap_or_else(PoisonError::into_inner);
         let words = self.counted.map(|(lanes, seam)| {

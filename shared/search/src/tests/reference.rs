@@ -1,9 +1,9 @@
-//! The same questions, answered for clearness alone.
+//! A naive search, written for clarity.
 
 use std::ops::Range;
 use words::{Mode, reference};
 
-/// A word and where it stands.
+/// A word and its byte range.
 pub type Word = (Vec<u8>, Range<usize>);
 
 pub fn words(mode: Mode, text: &[u8]) -> Vec<Word> {
@@ -15,7 +15,7 @@ pub fn words(mode: Mode, text: &[u8]) -> Vec<Word> {
     words.into_iter().zip(places).collect()
 }
 
-/// `*` takes all that it can, in every way.
+/// Matches a glob with full backtracking.
 pub fn matches(pattern: &[char], word: &[char]) -> bool {
     match (pattern, word) {
         (['*', rest @ ..], _) => (0..=word.len()).any(|taken| matches(rest, &word[taken..])),
@@ -26,7 +26,7 @@ pub fn matches(pattern: &[char], word: &[char]) -> bool {
     }
 }
 
-/// The numbers of the words with which hits begin.
+/// Returns the index of each hit's first word.
 pub fn hits(words: &[Word], phrase: &[&str]) -> Vec<usize> {
     let chars = |text: &str| text.chars().collect::<Vec<char>>();
     let patterns: Vec<Vec<char>> = phrase.iter().map(|word| chars(word)).collect();
