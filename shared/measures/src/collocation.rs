@@ -1,39 +1,41 @@
-//! Which words stand together more often than chance would have it.
+//! Association measures: how much more often two words occur together than expected by chance.
 
 use crate::figures::{cells, explain_g2, g2, number};
 
-/// A word, another in the windows around it, and how much text there is.
+/// The frequencies of a node word and one of its collocates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Collocation {
-    /// How often the other word stands in a window of the word.
+    /// How often the collocate occurs in a window around the node word.
     pub together: u64,
-    /// How often each of them comes at all.
+    /// The corpus frequency of the node word.
     pub word: u64,
+    /// The corpus frequency of the collocate.
     pub other: u64,
-    /// All words of the texts.
+    /// The corpus size in words.
     pub words: u64,
-    /// All words in the windows of the word: fewer than their width where a text begins or ends. `None`: without a window,
-    /// as for neighbours, and as some tools have it.
+    /// The number of words in all windows, which are shorter at the ends of a text. `None` disables the correction
+    /// for window size, as for bigrams and in some other tools.
     pub in_windows: Option<u64>,
 }
 
+/// A measure of collocation strength.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Association {
-    /// How much more often than by chance, in powers of two. Rare words come first.
+    /// Mutual information: log2 of observed over expected frequency. It favours rare words.
     Mi,
-    /// The same with more weight for what is frequent.
+    /// Mutual information with the observed frequency cubed, which gives frequent words more weight.
     Mi3,
-    /// How sure it is that they stand together at all. Frequent words come first.
+    /// The t-score: confidence that there is any association. It favours frequent words.
     TScore,
-    /// Evidence: how little chance explains it.
+    /// Log-likelihood: the evidence against chance.
     G2,
-    /// How exclusively they stand together; the same for texts of any size (Rychlý). 14 is always, and more only where the other word
-    /// stands in two windows at once.
+    /// logDice (Rychlý): exclusivity, independent of corpus size. 14 means that the words always occur together; only
+    /// overlapping windows give more.
     LogDice,
 }
 
 impl Collocation {
-    /// `None`: they never stand together.
+    /// Computes a measure, or returns `None` if the words never occur together.
     pub fn measure(&self, association: Association) -> Option<f64> {
         if self.together == 0 {
             return None;
@@ -48,12 +50,12 @@ impl Collocation {
         })
     }
 
-    /// How often chance would put the other word there.
+    /// Returns the co-occurrence frequency expected by chance.
     pub fn expected(&self) -> f64 {
         self.places() * self.other as f64 / self.words as f64
     }
 
-    /// The formula with the numbers of these words.
+    /// Returns the formula with the values filled in.
     pub fn explain(&self, association: Association) -> Option<String> {
         let value = number(self.measure(association)?);
         let (together, expected) = (number(self.together as f64), number(self.expected()));
@@ -69,7 +71,7 @@ impl Collocation {
         })
     }
 
-    /// Where the other word could stand.
+    /// The number of positions in which the collocate could occur.
     fn places(&self) -> f64 {
         self.in_windows.unwrap_or(self.word) as f64
     }
@@ -77,7 +79,7 @@ impl Collocation {
     fn cells(&self) -> [crate::figures::Cell; 4] {
         let (together, other, places) = (self.together as f64, self.other as f64, self.places());
         let elsewhere = (self.words as f64 - places - other + together).max(0.0);
-        // Of overlapping windows a word may count for both.
+        // Overlapping windows can count a word twice, so clamp the cells at 0.
         cells([[together, (places - together).max(0.0)], [(other - together).max(0.0), elsewhere]])
     }
 }

@@ -1,40 +1,43 @@
-//! How evenly a word is spread over texts, or over the parts of one.
+//! Dispersion: how evenly a word is distributed over the parts of a corpus.
 
 use crate::figures::{number, ratio};
 
 /// A text, or a part of one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
+    /// The size of the part in words.
     pub words: u64,
-    /// How many of them are the word.
+    /// The word's frequency in the part.
     pub hits: u64,
 }
 
+/// A word's frequency in each part of a corpus.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Spread(Vec<Part>);
 
+/// A measure of dispersion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dispersion {
-    /// Deviation of proportions: 0 is even, near 1 is all in one small part (Gries).
+    /// Deviation of proportions (Gries): 0 is even, and near 1 is concentrated in one small part.
     Dp,
-    /// The same, with 1 as what is possible at most (Lijffijt and Gries).
+    /// DP normalised to a maximum of 1 (Lijffijt and Gries).
     DpNorm,
-    /// 1 is even, 0 is all in one part (Juilland). Says little where there are many parts.
+    /// Juilland's D: 1 is even, and 0 is concentrated in one part. It discriminates poorly when there are many parts.
     JuillandD,
 }
 
 impl Spread {
-    /// Parts without words have no share in anything.
+    /// Collects the parts, ignoring empty ones.
     pub fn over(parts: impl IntoIterator<Item = Part>) -> Spread {
         Spread(parts.into_iter().filter(|part| part.words > 0).collect())
     }
 
-    /// In how many parts the word is, and how many there are.
+    /// Returns the number of parts that contain the word, and the number of all parts.
     pub fn range(&self) -> (usize, usize) {
         (self.0.iter().filter(|part| part.hits > 0).count(), self.0.len())
     }
 
-    /// `None`: the word is nowhere, or there is one part alone.
+    /// Computes a measure, or returns `None` if the word never occurs or there are fewer than two parts.
     pub fn measure(&self, dispersion: Dispersion) -> Option<f64> {
         let (hits, words) = self.sums();
         if hits == 0 || self.0.len() < 2 {
@@ -50,7 +53,7 @@ impl Spread {
         })
     }
 
-    /// The formula with the numbers of this word.
+    /// Returns the formula with the values filled in.
     pub fn explain(&self, dispersion: Dispersion) -> Option<String> {
         let value = number(self.measure(dispersion)?);
         let parts = self.0.len();
@@ -79,7 +82,7 @@ impl Spread {
         ratio(smallest, self.sums().1)
     }
 
-    /// Standard deviation by mean, of how often the word comes in each part for its length.
+    /// The coefficient of variation of the word's relative frequencies.
     fn variation(&self) -> f64 {
         let rates: Vec<f64> = self.0.iter().map(|part| ratio(part.hits, part.words)).collect();
         let mean = rates.iter().sum::<f64>() / rates.len() as f64;
@@ -88,39 +91,41 @@ impl Spread {
     }
 }
 
-/// The same of a word that is met in one part after the other, when it is known how often it comes in all of them.
+/// Computes range and DP one part at a time, in constant memory. The corpus totals must be known in advance.
 #[derive(Clone, Copy, Debug)]
 pub struct Gathered {
     all: Part,
-    /// Those that have the word, and their words.
+    /// The number of parts that contain the word, and their total size.
     parts: u64,
     words: u64,
-    /// Whole numbers, so that the order of the parts does not matter.
+    /// An integer, so that the result does not depend on the order of the parts.
     distance: u128,
 }
 
 impl Gathered {
+    /// Starts with the corpus size and the word's total frequency.
     pub fn of(all: Part) -> Gathered {
         Gathered { all, parts: 0, words: 0, distance: 0 }
     }
 
-    /// A part that has the word.
+    /// Adds a part that contains the word.
     pub fn add(&mut self, part: Part) {
         self.parts += 1;
         self.words += part.words;
         self.distance += product(part.hits, self.all.words).abs_diff(product(part.words, self.all.hits));
     }
 
+    /// Returns the corpus totals.
     pub fn all(&self) -> Part {
         self.all
     }
 
-    /// In how many parts the word is.
+    /// Returns the number of parts that contain the word.
     pub fn parts(&self) -> u64 {
         self.parts
     }
 
-    /// [`Dispersion::Dp`], where there is more than one part.
+    /// Returns [`Dispersion::Dp`], which is meaningful only for a corpus of several parts.
     pub fn dp(&self) -> f64 {
         let elsewhere = product(self.all.words.saturating_sub(self.words), self.all.hits);
         (self.distance + elsewhere) as f64

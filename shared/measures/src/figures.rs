@@ -1,8 +1,8 @@
-//! What the measures have in common: a table of four counts, and numbers as people read them.
+//! Arithmetic shared by the measures: 2×2 contingency tables, log-likelihood and number formatting.
 
 use std::fmt::Write as _;
 
-/// How often something comes in a million words. 0 without any words.
+/// Returns the frequency per million words, or 0 if `words` is 0.
 pub fn per_million(count: u64, words: u64) -> f64 {
     ratio(count, words) * 1e6
 }
@@ -11,14 +11,14 @@ pub(crate) fn ratio(part: u64, whole: u64) -> f64 {
     if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
 }
 
-/// An observed number and the one that chance would give.
+/// A cell of a contingency table.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Cell {
     pub observed: f64,
     pub expected: f64,
 }
 
-/// Two rows and two columns of counts, each with what their sums alone would make expect.
+/// Computes the expected frequencies of a 2×2 table from its row and column totals.
 pub(crate) fn cells([[a, b], [c, d]]: [[f64; 2]; 2]) -> [Cell; 4] {
     let all = a + b + c + d;
     let cell = |observed: f64, row: f64, column: f64| Cell {
@@ -28,10 +28,10 @@ pub(crate) fn cells([[a, b], [c, d]]: [[f64; 2]; 2]) -> [Cell; 4] {
     [cell(a, a + b, a + c), cell(b, a + b, b + d), cell(c, c + d, a + c), cell(d, c + d, b + d)]
 }
 
-/// The log-likelihood ratio G2 of these cells. One in which nothing was observed adds nothing.
+/// Returns the log-likelihood ratio G2. Empty cells contribute nothing.
 pub(crate) fn g2(cells: &[Cell]) -> f64 {
     let terms = cells.iter().filter(|cell| cell.observed > 0.0);
-    // What is as expected would otherwise come out a little below 0.
+    // Rounding could otherwise make the result slightly negative.
     (2.0 * terms.map(|cell| cell.observed * (cell.observed / cell.expected).ln()).sum::<f64>()).max(0.0)
 }
 
@@ -46,14 +46,14 @@ pub(crate) fn explain_g2(cells: &[Cell]) -> String {
     format!("2 × ({})", terms.join(" + "))
 }
 
-/// With groups of digits; of fractions as many digits as tell something.
+/// Formats a number with thousands separators, and a precision that suits its magnitude.
 pub(crate) fn number(value: f64) -> String {
     let decimals = match value.abs() {
         size if size.fract() == 0.0 || size >= 1e5 => 0,
         size if size >= 100.0 => 1,
         size if size >= 1.0 => 3,
         size if size >= 0.001 => 5,
-        // Four digits behind the zeros.
+        // Four significant digits.
         size => (3 - size.log10().floor() as i32).clamp(0, 30) as usize,
     };
     let text = format!("{:.decimals$}", value.abs());

@@ -1,36 +1,41 @@
-//! Which words are typical of a text beside another.
+//! Keyness: which words distinguish a target corpus from a reference corpus.
+//!
+//! Keywords are ranked by log-likelihood, because effect sizes alone favour rare words.
 
 use crate::figures::{cells, explain_g2, g2, number, per_million};
 
-/// A word in two texts, or groups of texts.
+/// A word's frequencies in a target and a reference corpus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Comparison {
-    /// How often it comes in the text that is looked at, and in the one beside it.
+    /// The frequency in the target corpus.
     pub here: u64,
+    /// The frequency in the reference corpus.
     pub there: u64,
-    /// All words of both.
+    /// The size of the target corpus in words.
     pub words_here: u64,
+    /// The size of the reference corpus in words.
     pub words_there: u64,
 }
 
+/// A measure of keyness.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Keyness {
-    /// Evidence: how little chance explains the difference. Below 0 where the word comes less often than beside it.
+    /// Log-likelihood: the evidence against chance. It is negative if the word is rarer in the target corpus.
     G2,
-    /// The same of the word's own two counts alone, as Rayson and Garside have it.
+    /// Log-likelihood over the word's own two cells only (Rayson and Garside).
     G2TwoTerms,
-    /// Size: 1 is twice as often, 2 four times, -1 half as often (Hardie).
+    /// Effect size (Hardie): 1 is twice as frequent, 2 four times, and -1 half as frequent.
     LogRatio,
-    /// How many per cent more often (Gabrielatos and Marchi).
+    /// %DIFF: the percentage difference in relative frequency (Gabrielatos and Marchi).
     PercentDifference,
-    /// How many times as often, once this much is added to both per million (Kilgarriff).
+    /// The ratio of the frequencies per million, after adding this constant to both (Kilgarriff).
     SimpleMaths(f64),
-    /// G2 of two terms with regard to how much text there is (Wilson): above 10 is very strong evidence.
+    /// Two-term G2 adjusted for corpus size (Wilson). Above 10 is very strong evidence.
     Bic,
 }
 
 impl Comparison {
-    /// `None`: the measure says nothing about a word that is in one of the texts alone, or about a text without words.
+    /// Computes a measure. Returns `None` if a corpus is empty, or for %DIFF if the reference corpus lacks the word.
     pub fn measure(&self, keyness: Keyness) -> Option<f64> {
         if self.words_here == 0 || self.words_there == 0 {
             return None;
@@ -48,11 +53,12 @@ impl Comparison {
         }
     }
 
+    /// Returns the frequencies per million in the target and the reference corpus.
     pub fn per_million(&self) -> [f64; 2] {
         [per_million(self.here, self.words_here), per_million(self.there, self.words_there)]
     }
 
-    /// The formula with this word's numbers.
+    /// Returns the formula with the values filled in.
     pub fn explain(&self, keyness: Keyness) -> Option<String> {
         let value = number(self.measure(keyness)?);
         let [here, there] = self.per_million().map(number);
@@ -98,7 +104,7 @@ impl Comparison {
     }
 }
 
-/// Half a word stands for none, so that there is a ratio.
+/// Replaces a count of 0 with 0.5, so that the ratio is defined.
 fn not_none(count: u64) -> f64 {
     if count == 0 { 0.5 } else { count as f64 }
 }

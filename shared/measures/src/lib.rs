@@ -1,7 +1,10 @@
-//! What counts of words say about texts, as the field names and computes it.
+//! Statistics of corpus linguistics: keyness, collocation, dispersion and vocabulary richness.
 //!
-//! Counts are whole numbers, which members agree on and add up. Only who shows a figure computes it from them: logarithms may
-//! differ in their last digit from one machine to the next. Each figure explains itself, with its numbers filled in.
+//! The inputs are integer counts, which members can add up and agree on exactly. Measures are computed only for
+//! display, because logarithms can differ in the last digit between machines. Each measure can print its formula with
+//! the values filled in.
+
+#![warn(missing_docs)]
 
 mod collocation;
 mod dispersion;

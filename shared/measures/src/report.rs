@@ -1,4 +1,4 @@
-//! A comparison as people and programs read it.
+//! The JSON report of a keyness comparison.
 
 use crate::keyness::{Comparison, Keyness};
 use crate::typical::KeyWord;
@@ -6,7 +6,7 @@ use base::ids::JobId;
 use serde::{Deserialize, Serialize};
 use words::{Mode, ReportWord};
 
-/// Of which the formulas are shown.
+/// The measures whose formulas are reported.
 const EXPLAINED: [Keyness; 6] = [
     Keyness::G2,
     Keyness::G2TwoTerms,
@@ -16,13 +16,15 @@ const EXPLAINED: [Keyness; 6] = [
     Keyness::Bic,
 ];
 
-/// What `wordraft compare --json` prints and the HTTP interface answers.
+/// The keywords of two corpora, as printed by `wordraft compare --json` and returned by the HTTP API.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ComparisonReport {
+    /// The rule that split the texts into words.
     pub mode: Mode,
-    /// A and B.
+    /// The target corpus (A) and the reference corpus (B).
     pub texts: [ComparedTexts; 2],
+    /// The keywords of each corpus.
     pub typical: TypicalWords,
 }
 
@@ -30,50 +32,65 @@ pub struct ComparisonReport {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ComparedTexts {
+    /// The name of the text or group of texts.
     pub name: String,
+    /// The number of words (tokens).
     pub total: u64,
+    /// The number of distinct words (types).
     pub unique: u64,
-    /// Where their words are counted; not of texts that were counted without a cluster.
+    /// The job that counted the texts. Absent if they were counted without a cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<JobId>,
 }
 
-/// The words of each side, those with the most evidence first.
+/// The keywords of each corpus, strongest evidence first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct TypicalWords {
+    /// Words that are relatively more frequent in A.
     pub a: Vec<ComparedWord>,
+    /// Words that are relatively more frequent in B.
     pub b: Vec<ComparedWord>,
 }
 
-/// A word in both texts. Measures are above 0 where it comes more often in A.
+/// A word's keyness. Measures are positive if the word is relatively more frequent in A.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ComparedWord {
+    /// The word, with U+FFFD in place of invalid UTF-8.
     pub word: String,
-    /// The bytes, where they are not UTF-8 and `word` shows U+FFFD for them.
+    /// The word's bytes in hexadecimal, if they are not valid UTF-8.
     pub hex: Option<String>,
+    /// The frequencies in A and B.
     pub count: [u64; 2],
+    /// The frequencies per million words in A and B.
     pub per_million: [f64; 2],
+    /// The log-likelihood over all four cells of the contingency table.
     pub g2: Option<f64>,
+    /// The log-likelihood over the word's own two cells.
     pub g2_two_terms: Option<f64>,
+    /// The binary logarithm of the ratio of relative frequencies.
     pub log_ratio: Option<f64>,
-    /// `null` for a word that B does not have.
+    /// The percentage difference in relative frequency, or `null` if the word is not in B.
     pub percent_difference: Option<f64>,
-    /// How each figure is computed, with the numbers of this word.
+    /// The formula of each measure, with the values filled in.
     pub formulas: Vec<String>,
 }
 
-/// A word that was asked for by name.
+/// The keyness formulas for a requested word.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ExplainedWord {
+    /// The requested word.
     pub word: String,
+    /// The frequencies in A and B.
     pub count: [u64; 2],
+    /// The formula of each measure, with the values filled in.
     pub formulas: Vec<String>,
 }
 
 impl ComparisonReport {
+    /// Builds a report from the keywords of A and B.
     pub fn new(mode: Mode, texts: [ComparedTexts; 2], typical: [Vec<KeyWord<Vec<u8>>>; 2]) -> Self {
         let [a, b] = typical.map(|words| words.iter().map(ComparedWord::from).collect());
         ComparisonReport { mode, texts, typical: TypicalWords { a, b } }
@@ -81,6 +98,7 @@ impl ComparisonReport {
 }
 
 impl ExplainedWord {
+    /// Fills in the formulas for a word.
     pub fn new(word: &str, comparison: &Comparison) -> ExplainedWord {
         let count = [comparison.here, comparison.there];
         ExplainedWord { word: word.to_owned(), count, formulas: formulas(comparison) }

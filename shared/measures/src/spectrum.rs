@@ -1,48 +1,50 @@
-//! How many words come once, how many twice, and so on (the frequency spectrum): what counts say about a text whichever its words are.
+//! The frequency spectrum, and the measures that need nothing else: type-token ratio, hapaxes and Zipf's law.
 
 use crate::figures::{number, ratio};
 use std::collections::BTreeMap;
 use words::Found;
 
+/// A frequency spectrum: how many distinct words occur once, twice, and so on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Spectrum(BTreeMap<u64, u64>);
 
-/// Points of a Zipf plot: more of them than it has room for would say nothing new.
+/// The maximum number of points in a Zipf plot. More would not be distinguishable.
 const POINTS_MAX: u32 = 200;
 
 impl Spectrum {
+    /// Computes the spectrum of a word list.
     pub fn of(words: &Found) -> Spectrum {
         let mut spectrum = Spectrum::default();
         words.for_each(|_, count| spectrum.add(count));
         spectrum
     }
 
-    /// Takes in a word that comes so often.
+    /// Adds a distinct word that occurs `count` times.
     pub fn add(&mut self, count: u64) {
         *self.0.entry(count).or_default() += 1;
     }
 
-    /// All words (tokens).
+    /// Returns the number of words (tokens).
     pub fn total(&self) -> u64 {
         self.0.iter().map(|(count, words)| count * words).sum()
     }
 
-    /// Different words (types).
+    /// Returns the number of distinct words (types).
     pub fn different(&self) -> u64 {
         self.0.values().sum()
     }
 
-    /// Words that come once (hapax legomena).
+    /// Returns the number of words that occur once (hapax legomena).
     pub fn once(&self) -> u64 {
         self.0.get(&1).copied().unwrap_or_default()
     }
 
-    /// The share of different words (type-token ratio). It falls as a text grows.
+    /// Returns the type-token ratio, which falls as a text grows.
     pub fn ttr(&self) -> f64 {
         ratio(self.different(), self.total())
     }
 
-    /// The share of different words and that of hapaxes, with their numbers.
+    /// Returns the formulas for the type-token ratio and the share of hapaxes, with the values filled in.
     pub fn explain(&self) -> Vec<String> {
         let share = |name: &str, part: u64, whole: u64| {
             let [of, all] = [part, whole].map(|count| number(count as f64));
@@ -57,8 +59,8 @@ impl Spectrum {
         }
     }
 
-    /// How steeply frequencies fall (Zipf's law): the slope of the line that fits ln(frequency) by ln(rank) best, over all words.
-    /// `None`: there are less than two.
+    /// Returns the least-squares slope of ln(frequency) against ln(rank) over all words, or `None` if there are fewer
+    /// than two distinct words.
     pub fn zipf_slope(&self) -> Option<f64> {
         let (words, (most, _)) = (self.different() as f64, self.0.last_key_value()?);
         let (mut rank, mut x, mut xx, mut y, mut xy) = (0u64, 0.0, 0.0, 0.0, 0.0);
@@ -76,12 +78,13 @@ impl Spectrum {
         (rank > 1).then(|| (xy - x * y / words) / (xx - x * x / words))
     }
 
+    /// Describes how [`Self::zipf_slope`] was computed.
     pub fn explain_zipf(&self, slope: f64) -> String {
         let words = number(self.different() as f64);
         format!("slope of ln(frequency) by ln(rank), least squares over {words} words = {}", number(slope))
     }
 
-    /// Ranks, evenly spread over their logarithms, each with the frequency of the word that has it.
+    /// Returns `[rank, frequency]` points at logarithmically spaced ranks.
     pub fn zipf_points(&self) -> Vec<[u64; 2]> {
         let different = self.different() as f64;
         let rank = |point: u32| different.powf(f64::from(point) / f64::from(POINTS_MAX - 1)).round() as u64;

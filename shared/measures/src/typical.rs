@@ -3,47 +3,51 @@
 use crate::keyness::{Comparison, Keyness};
 use words::Top;
 
-/// Is offered all words of both texts, and keeps those with the most evidence.
+/// Selects the keywords of two corpora from a stream of words, keeping those with the highest log-likelihood.
 #[derive(Debug)]
 pub struct Typical<W> {
     words: [u64; 2],
     count_min: u64,
-    /// Of the first text, and of the second.
+    /// The keywords of the target and of the reference corpus.
     kept: [Top<KeyWord<W>>; 2],
 }
 
+/// A word that is significantly more frequent in one corpus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyWord<W> {
+    /// The word.
     pub word: W,
+    /// Its frequencies in both corpora.
     pub comparison: Comparison,
 }
 
-/// The least evidence (G2) of a difference. Chance alone explains it in one of 20 cases.
+/// The critical value of G2 for p < 0.05.
 pub const EVIDENCE_MIN: f64 = 3.84;
 
 impl<W> Typical<W> {
-    /// Of texts with so many words. Keeps up to `limit` words of each, of those that come `count_min` times in one of them.
+    /// `words` holds the corpus sizes. Keeps up to `limit` keywords per corpus, among words that occur at least
+    /// `count_min` times in either.
     pub fn new(words: [u64; 2], count_min: u64, limit: usize) -> Typical<W> {
         Typical { words, count_min, kept: [Top::new(limit), Top::new(limit)] }
     }
 
-    /// The next word, and how often it comes in each text. It is made only if it is kept for now. Of words with equal evidence the
-    /// earlier one stays in front.
+    /// Offers a word with its frequency in each corpus. `word` is called only if it enters the ranking. Ties go to
+    /// the earlier offer.
     pub fn offer(&mut self, [here, there]: [u64; 2], word: impl FnOnce() -> W) {
-        // Most words of a long text come once: they cost no logarithm.
+        // Most words are rare, so skip them before computing any logarithm.
         if here.max(there) < self.count_min {
             return;
         }
         let [words_here, words_there] = self.words;
         let comparison = Comparison { here, there, words_here, words_there };
         if let Some(g2) = comparison.measure(Keyness::G2).filter(|g2| g2.abs() >= EVIDENCE_MIN) {
-            // The bits of numbers above 0 have the order of the numbers.
+            // Positive floats sort like their bit patterns.
             let evidence = g2.abs().to_bits();
             self.kept[usize::from(g2 < 0.0)].offer(evidence, || KeyWord { word: word(), comparison });
         }
     }
 
-    /// The words of each text, those with the most evidence first.
+    /// Returns the keywords of each corpus, strongest evidence first.
     pub fn finish(self) -> [Vec<KeyWord<W>>; 2] {
         self.kept.map(Top::finish)
     }

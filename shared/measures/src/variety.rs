@@ -1,19 +1,23 @@
-//! How rich the words of a text are. Texts of different lengths are compared by blocks or windows of one length: the longer a
-//! text, the more often its words come again.
+//! Vocabulary richness: the standardised and moving-average type-token ratios (STTR and MATTR).
+//!
+//! The plain ratio falls as a text grows. Averaging over blocks or windows of a fixed length makes texts of different
+//! lengths comparable.
 
 use crate::figures::{number, ratio};
 use std::hash::{BuildHasherDefault, Hasher};
 use std::num::NonZeroU64;
 
-/// How many words a block or window has.
+/// The length of a block or window in words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window(NonZeroU64);
 
 impl Window {
+    /// Returns `None` if `words` is 0.
     pub fn new(words: u64) -> Option<Window> {
         NonZeroU64::new(words).map(Window)
     }
 
+    /// Returns the length in words.
     pub fn words(self) -> u64 {
         self.0.get()
     }
@@ -22,21 +26,23 @@ impl Window {
 #[expect(clippy::disallowed_types, reason = "its order is never seen")]
 type Places = std::collections::HashMap<u64, u64, BuildHasherDefault<Hashed>>;
 
-/// Reads a text word by word, in its order. Words come as their hashes: all that it keeps are the places of a few windows' words.
+/// Computes STTR and MATTR in one pass. Feed it word hashes in text order with [`Extend`]. Memory use is proportional
+/// to the window.
 #[derive(Clone, Debug)]
 pub struct Variety {
     window: u64,
     words: u64,
-    /// Where each word of the last window stood last.
+    /// The latest position of each recent word.
     last: Places,
-    /// Different words, summed over the windows that begin at each word, those that the text ends among them.
+    /// Distinct words, summed over the windows that start at each word, including those truncated by the end of the text.
     in_all: u64,
-    /// The same over full blocks, one after the other.
+    /// Distinct words, summed over complete, consecutive blocks.
     in_blocks: u64,
     in_block: u64,
 }
 
 impl Variety {
+    /// Starts an empty text.
     pub fn new(window: Window) -> Variety {
         let last = Places::default();
         Variety { window: window.words(), words: 0, last, in_all: 0, in_blocks: 0, in_block: 0 }
@@ -46,7 +52,7 @@ impl Variety {
         let at = self.words;
         self.words += 1;
         let since = self.last.insert(word, at).map_or(self.words, |before| at - before);
-        // It is a new word to each window that has it and begins behind the place before.
+        // The word is new in every window that contains it and starts after its previous occurrence.
         self.in_all += since.min(self.window);
         let place = at % self.window;
         self.in_block += u64::from(since > place);
@@ -58,18 +64,17 @@ impl Variety {
         }
     }
 
-    /// The mean share of different words in full blocks, one after the other (standardised type-token ratio). `None`: the text is
-    /// shorter than one.
+    /// Returns the mean type-token ratio of complete, consecutive blocks (STTR), or `None` if the text is shorter than one.
     pub fn standardised_ttr(&self) -> Option<f64> {
         self.blocks().map(|(different, blocks)| ratio(different, blocks * self.window))
     }
 
-    /// The same over every window, each a word further than the last (moving-average type-token ratio).
+    /// Returns the mean type-token ratio of all sliding windows (MATTR), or `None` if the text is shorter than one.
     pub fn moving_ttr(&self) -> Option<f64> {
         self.windows().map(|(different, windows)| ratio(different, windows * self.window))
     }
 
-    /// Both with their numbers.
+    /// Returns both formulas with the values filled in.
     pub fn explain(&self) -> Vec<String> {
         let explained = |name: &str, each: &str, found: Option<(u64, u64)>| {
             let (different, all) = found?;
@@ -91,7 +96,7 @@ impl Variety {
     }
 
     fn windows(&self) -> Option<(u64, u64)> {
-        // From this place on, the text ends before the window does.
+        // Windows that start here or later are truncated.
         let end = (self.words + 1).checked_sub(self.window).filter(|windows| *windows > 0)?;
         let cut: u64 = self.last.values().map(|place| (place + 1).saturating_sub(end)).sum();
         Some((self.in_all - cut, end))
@@ -104,7 +109,7 @@ impl Extend<u64> for Variety {
     }
 }
 
-/// What is a hash already needs no other.
+/// An identity hasher, since the keys are already hashes.
 #[derive(Clone, Copy, Debug, Default)]
 struct Hashed(u64);
 
