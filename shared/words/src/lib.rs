@@ -93,7 +93,7 @@ mod unspaced;
 pub use codec::{DecodeError, ENCODING_VERSION};
 pub use cut::{Chunker, is_cut, safe_cut};
 pub use edges::{CountError, Edges};
-pub use engine::{ALONE, Ability, Found, InOrder, Pool, Sums, Task, Words, count_by, next_hidden};
+pub use engine::{ALONE, Found, InOrder, InstructionSet, Pool, Sums, Task, Words, count_by, next_hidden};
 pub use hyphens::{CutWords, cut_words, is_pair};
 pub use letters::{LetterCount, Letters};
 pub use local::{Lane, Seam, count_all};
@@ -114,6 +114,9 @@ pub use table::{Entry, Table, TableWriter, Totals, is_landmark};
 pub use top::{ByCount, CountedWord, Top};
 pub use unicode::lowercase_of;
 pub use unspaced::{lacks_dictionaries, load_dictionaries};
+
+#[doc(hidden)] // renamed to InstructionSet
+pub type Ability = InstructionSet;
 
 #[cfg(test)]
 mod tests;

@@ -2,7 +2,7 @@
 
 use super::codec::{self, DecodeError};
 use super::edges::{CountError, Edges};
-use super::engine::{Ability, Tally, count_closed, count_lines};
+use super::engine::{InstructionSet, Tally, count_closed, count_lines};
 use super::hyphens::settle;
 use super::mode::Mode;
 use super::table::Table;
@@ -19,13 +19,13 @@ pub struct Partial {
 impl Partial {
     /// Counts a piece.
     pub fn of(mode: Mode, piece: &[u8]) -> Result<Partial, CountError> {
-        Partial::by(Ability::best(), mode, piece)
+        Partial::by(InstructionSet::best(), mode, piece)
     }
 
     /// Like [`Self::of`], with a specific instruction set. The result is the same for all of them.
-    pub fn by(ability: Ability, mode: Mode, piece: &[u8]) -> Result<Partial, CountError> {
+    pub fn by(instructions: InstructionSet, mode: Mode, piece: &[u8]) -> Result<Partial, CountError> {
         let (edges, closed) = Edges::of(mode, piece)?;
-        Ok(Partial { edges, table: count_closed(ability, mode, closed) })
+        Ok(Partial { edges, table: count_closed(instructions, mode, closed) })
     }
 
     /// Returns the partial of an empty piece, which is the identity for joins.

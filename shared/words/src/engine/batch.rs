@@ -2,8 +2,8 @@
 
 use super::Sums;
 use super::kinds::Kinds;
-use super::lanes::{Ability, Block, Job, LANES, PLACES, Simd};
 use super::segments::segments;
+use super::simd::{Block, InstructionSet, Job, LANES, PLACES, Simd};
 use crate::cut::{first_cut, last_cut};
 use crate::mode::Mode;
 use crate::unicode::{is_alphanumeric, wide_space};
@@ -61,7 +61,7 @@ impl Batch {
     }
 
     /// Fills the batch from the start of a non-empty closed text.
-    pub fn fill(&mut self, ability: Ability, mode: Mode, text: &[u8]) -> Front {
+    pub fn fill(&mut self, instructions: InstructionSet, mode: Mode, text: &[u8]) -> Front {
         let mut taken = match text.get(..BATCH_BYTES) {
             None => text.len(),
             Some(front) => match last_cut(mode, front) {
@@ -70,7 +70,7 @@ impl Batch {
             },
         };
         loop {
-            match ability.run(Marking { mode, text: &text[..taken], batch: self }) {
+            match instructions.run(Marking { mode, text: &text[..taken], batch: self }) {
                 Ok(()) => return Front::Batch(taken),
                 Err(Hard { at }) => match last_cut(mode, &text[..at]) {
                     None => return Front::Plain(stretch(mode, text, (at + PLAIN_BYTES).min(text.len()))),
@@ -340,7 +340,7 @@ impl Sums {
 
 /// Line feeds in a text.
 pub fn count_lines(text: &[u8]) -> u64 {
-    Ability::best().run(Summing(text)).lines
+    InstructionSet::best().run(Summing(text)).lines
 }
 
 /// Iterates over the indices of the set bits, lowest first.

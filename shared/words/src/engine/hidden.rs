@@ -1,13 +1,13 @@
 //! Finds characters that normalisation rewrites or removes. They can hide a match from a search of the raw bytes.
 
 use super::batch::{block, ones};
-use super::lanes::{Ability, Block, Job, LANES, Simd};
+use super::simd::{Block, InstructionSet, Job, LANES, Simd};
 
 /// Returns the offset of the next character, at or after `from`, that normalisation may rewrite or remove, such as a
 /// ligature, combining accent or soft hyphen. False positives are possible. All other letters keep their byte length
 /// and order.
 pub fn next_hidden(text: &[u8], from: usize) -> Option<usize> {
-    Ability::best().run(Finding { text, from })
+    InstructionSet::best().run(Finding { text, from })
 }
 
 struct Finding<'a> {

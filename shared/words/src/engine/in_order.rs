@@ -1,7 +1,7 @@
 //! Uses the SIMD engine to yield words in text order, for n-grams and searches.
 
 use super::batch::{Batch, Front};
-use super::lanes::Ability;
+use super::simd::InstructionSet;
 use crate::mode::Mode;
 use crate::places::for_each_place;
 use crate::seen::{for_each_seen_at, is_seen};
@@ -12,7 +12,7 @@ use std::ops::Range;
 #[derive(Debug)]
 pub struct InOrder {
     mode: Mode,
-    ability: Ability,
+    instructions: InstructionSet,
     /// Allocated on first use.
     batch: Option<Batch>,
     scratch: Vec<u8>,
@@ -21,7 +21,7 @@ pub struct InOrder {
 impl InOrder {
     /// Creates a tokenizer without allocating.
     pub fn new(mode: Mode) -> InOrder {
-        InOrder { mode, ability: Ability::best(), batch: None, scratch: Vec::new() }
+        InOrder { mode, instructions: InstructionSet::best(), batch: None, scratch: Vec::new() }
     }
 
     /// Calls `each` with every normalised word of a text that is complete or cut at safe cuts.
@@ -46,12 +46,12 @@ impl InOrder {
 
     /// Tokenizes, ignoring the mode's options.
     fn for_each_plain(&mut self, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
-        let InOrder { mode, ability, batch, scratch } = self;
+        let InOrder { mode, instructions, batch, scratch } = self;
         let mode = mode.without_options();
         let mut from = 0;
         while from < text.len() {
             let (rest, batch) = (&text[from..], batch.get_or_insert_with(|| Batch::new(mode == Mode::Words)));
-            let taken = match batch.fill(*ability, mode, rest) {
+            let taken = match batch.fill(*instructions, mode, rest) {
                 Front::Plain(taken) => {
                     for_each_place(mode, &rest[..taken], |word, at| {
                         each(word, from + at.start..from + at.end)

@@ -2,7 +2,7 @@
 //! comparing take a few instructions, and follow no pointer.
 
 use super::found::Part;
-use super::lanes::Simd;
+use super::simd::Simd;
 use std::collections::BTreeMap;
 
 /// A zero-padded word packed into an integer. Words that contain NUL cannot be keys.

@@ -1,7 +1,7 @@
 //! Groups the words of a batch by length, so that each hash table is updated in its own tight loop.
 
 use super::batch::{BATCH_BYTES, Lower, zeros};
-use super::lanes::{LANES, Simd};
+use super::simd::{LANES, Simd};
 
 /// More than the words in any batch, and a power of two, so that a mask keeps indices in bounds.
 pub const WORDS_MAX: usize = BATCH_BYTES;

@@ -13,7 +13,6 @@ mod hidden;
 mod in_order;
 mod keys;
 mod kinds;
-mod lanes;
 mod lists;
 #[cfg(any(
     target_arch = "x86_64",
@@ -22,6 +21,7 @@ mod lists;
 ))]
 mod registers;
 mod segments;
+mod simd;
 mod sorted;
 mod vocabulary;
 mod words;
@@ -40,9 +40,9 @@ pub use hidden::next_hidden;
 pub use in_order::InOrder;
 pub(super) use keys::{AHEAD, Keys};
 pub(super) use kinds::{Class, Kind};
-pub use lanes::Ability;
-pub(super) use lanes::{Job, Simd};
 use lists::Lists;
+pub use simd::InstructionSet;
+pub(super) use simd::{Job, Simd};
 pub(super) use vocabulary::{Vocabulary, fold, hash};
 pub use words::Words;
 
@@ -50,7 +50,7 @@ pub use words::Words;
 #[derive(Debug)]
 pub(super) struct Tally {
     mode: Mode,
-    ability: Ability,
+    instructions: InstructionSet,
     sums: Sums,
     /// `None` if only totals are kept.
     words: Option<Words>,
@@ -89,41 +89,41 @@ struct Desk {
 }
 
 /// Counts a complete text with a specific instruction set.
-pub fn count_by(ability: Ability, mode: Mode, text: &[u8]) -> Table {
-    let mut tally = Tally::with(ability, mode);
+pub fn count_by(instructions: InstructionSet, mode: Mode, text: &[u8]) -> Table {
+    let mut tally = Tally::with(instructions, mode);
     tally.count(text);
     tally.into_settled_table()
 }
 
 /// Like [`count_by`], for a closed piece of a text: [hyphenated words](super::hyphens) stay unresolved.
-pub(super) fn count_closed(ability: Ability, mode: Mode, text: &[u8]) -> Table {
-    let mut tally = Tally::with(ability, mode);
+pub(super) fn count_closed(instructions: InstructionSet, mode: Mode, text: &[u8]) -> Table {
+    let mut tally = Tally::with(instructions, mode);
     tally.count(text);
     tally.into_table()
 }
 
 impl Tally {
     pub fn new(mode: Mode) -> Tally {
-        Tally::with(Ability::best(), mode)
+        Tally::with(InstructionSet::best(), mode)
     }
 
-    pub fn with(ability: Ability, mode: Mode) -> Tally {
-        Tally { words: Some(Words::new()), ..Tally::empty(ability, mode) }
+    pub fn with(instructions: InstructionSet, mode: Mode) -> Tally {
+        Tally { words: Some(Words::new()), ..Tally::empty(instructions, mode) }
     }
 
     /// Creates a tally that keeps only totals.
     pub fn of_sums(mode: Mode) -> Tally {
-        Tally::empty(Ability::best(), mode)
+        Tally::empty(InstructionSet::best(), mode)
     }
 
-    fn empty(ability: Ability, mode: Mode) -> Tally {
-        Tally { mode, ability, sums: Sums::default(), words: None, desk: None, scratch: Vec::new() }
+    fn empty(instructions: InstructionSet, mode: Mode) -> Tally {
+        Tally { mode, instructions, sums: Sums::default(), words: None, desk: None, scratch: Vec::new() }
     }
 
     /// Counts a closed text.
     pub fn count(&mut self, text: &[u8]) {
         if self.words.is_none() && self.mode == Mode::Ascii {
-            self.sums += self.ability.run(Summing(text));
+            self.sums += self.instructions.run(Summing(text));
             return;
         }
         self.sums.bytes += text.len() as u64;
@@ -142,14 +142,14 @@ impl Tally {
             let start = whole.len() - text.len();
             let desk = self.desk.get_or_insert_with(|| Desk::new(is_seen));
             desk.batch.is_for_sums = self.words.is_none();
-            let taken = match desk.batch.fill(self.ability, mode, text) {
+            let taken = match desk.batch.fill(self.instructions, mode, text) {
                 Front::Batch(taken) => {
                     cut_lines.extend(desk.batch.cut_lines.iter().map(|end| start + usize::from(*end)));
                     self.sums.lines += desk.batch.lines;
                     self.sums.by_space += desk.batch.by_space;
                     self.sums.total += match &mut self.words {
-                        Some(words) => self.ability.run(Counting { desk, words }),
-                        None => desk.number(self.ability, mode, &text[..taken]),
+                        Some(words) => self.instructions.run(Counting { desk, words }),
+                        None => desk.number(self.instructions, mode, &text[..taken]),
                     };
                     taken
                 }
@@ -219,13 +219,13 @@ impl Desk {
     }
 
     /// Returns the number of words in the batch, which must have been filled from `text`.
-    fn number(&mut self, ability: Ability, mode: Mode, text: &[u8]) -> u64 {
+    fn number(&mut self, instructions: InstructionSet, mode: Mode, text: &[u8]) -> u64 {
         let batch = &mut self.batch;
         if batch.doubtful.is_empty() {
             return batch.total;
         }
         batch.is_for_sums = false;
-        batch.fill(ability, mode, text);
+        batch.fill(instructions, mode, text);
         batch.settle_doubts();
         batch.words().len() as u64
     }
@@ -237,11 +237,11 @@ struct Counting<'a> {
     words: &'a mut Words,
 }
 
-impl lanes::Job for Counting<'_> {
+impl simd::Job for Counting<'_> {
     type Output = u64;
 
     #[inline(always)]
-    fn run<S: lanes::Simd>(self, simd: S) -> u64 {
+    fn run<S: simd::Simd>(self, simd: S) -> u64 {
         let Counting { desk, words } = self;
         let mut total = 0;
         if !desk.batch.doubtful.is_empty() {

@@ -9,7 +9,7 @@
 
 use super::batch::{Batch, Characters, Gaps, Hard, block, blocks, ones};
 use super::kinds::{CLASSES, Class, Kind, Kinds};
-use super::lanes::{Block, Few, LANES, Simd};
+use super::simd::{Block, ByteSet, LANES, Simd};
 use crate::unspaced::{is_plain_ideograph, part_between};
 
 #[inline(always)]
@@ -102,10 +102,10 @@ struct Classes {
 }
 
 /// Infixes that join letters.
-const BETWEEN_LETTERS: Few<3> = Few::new(*b".':");
+const BETWEEN_LETTERS: ByteSet<3> = ByteSet::new(*b".':");
 
 /// Infixes that join digits.
-const BETWEEN_DIGITS: Few<4> = Few::new(*b".',;");
+const BETWEEN_DIGITS: ByteSet<4> = ByteSet::new(*b".',;");
 
 impl Classes {
     #[inline(always)]
@@ -370,7 +370,7 @@ impl<'a> Others<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::lanes::LANES;
+    use super::super::simd::LANES;
     use super::*;
 
     #[test]

@@ -1,7 +1,7 @@
 //! Compares every instruction set with the reference implementations.
 
 use super::keys::{FACTOR_AT_FIRST, Keys};
-use super::lanes::{Ability, Portable};
+use super::simd::{InstructionSet, Portable};
 use super::vocabulary::{Vocabulary, made_to_meet};
 use super::{Sums, Tally};
 use crate::hyphens::settle;
@@ -13,16 +13,21 @@ fn check(mode: Mode, text: &[u8]) {
     let expected = plain(&reference::table(mode, text));
     let lines = text.split_inclusive(|&byte| byte == b'\n');
     let total = lines.map(|line| reference::words(mode, line).len() as u64).sum();
-    for ability in Ability::all() {
-        let mut tally = Tally::with(ability, mode);
+    for instructions in InstructionSet::all() {
+        let mut tally = Tally::with(instructions, mode);
         tally.count(text);
         if mode == Mode::Words {
             let by_space = reference::words(Mode::Whitespace, text).len() as u64;
             assert_eq!(tally.sums().by_space, by_space, "in {:?}", String::from_utf8_lossy(text));
         }
         let table = settle(tally.into_table());
-        assert_eq!(plain(&table), expected, "{mode} by {ability:?} in {:?}", String::from_utf8_lossy(text));
-        let mut sums = Tally::empty(ability, mode);
+        assert_eq!(
+            plain(&table),
+            expected,
+            "{mode} by {instructions:?} in {:?}",
+            String::from_utf8_lossy(text)
+        );
+        let mut sums = Tally::empty(instructions, mode);
         sums.count(text);
         let Totals { bytes, lines, .. } = table.totals();
         assert_eq!(sums.sums(), Sums { bytes, lines, total, by_space: 0 });

@@ -3,7 +3,7 @@
 //! A standard map would allocate for each word. Hash order never affects a table, because the output is sorted.
 
 use super::keys::AHEAD;
-use super::lanes::Simd;
+use super::simd::Simd;
 use crate::short::number;
 use std::collections::BTreeMap;
 

@@ -5,7 +5,7 @@ use super::SequenceLength;
 use super::lane::{SequenceLane, TEXT};
 use super::numbers::Numbers;
 use super::order::Order;
-use crate::engine::{AHEAD, Ability, Job, Simd, fold};
+use crate::engine::{AHEAD, InstructionSet, Job, Simd, fold};
 use crate::letters::{Letters, key_of};
 use crate::overview::Overview;
 use crate::table::Totals;
@@ -119,7 +119,7 @@ impl FoundSequences {
             let is_over = stream.at < stream.block.len();
             if let Some(document) = document {
                 total += waiting.len() as u64;
-                unique += Ability::best().run(Adding { slots, sequences: &waiting, document });
+                unique += InstructionSet::best().run(Adding { slots, sequences: &waiting, document });
             }
             waiting.clear();
             if is_over || !stream.go_on() {

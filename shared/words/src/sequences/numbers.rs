@@ -1,6 +1,6 @@
 //! Interns words as dense integer ids, so that n-grams have a fixed size.
 
-use crate::engine::{AHEAD, Ability, Job, Keys, Simd, Vocabulary, bytes, key_of};
+use crate::engine::{AHEAD, InstructionSet, Job, Keys, Simd, Vocabulary, bytes, key_of};
 
 #[derive(Debug)]
 pub struct Numbers {
@@ -58,7 +58,7 @@ impl Numbers {
 
     /// Resolves pending lookups and appends their ids.
     pub fn tell(&mut self, words: &[Waiting], numbers: &mut Vec<u32>) {
-        Ability::best().run(Telling { words, known: self, numbers });
+        InstructionSet::best().run(Telling { words, known: self, numbers });
     }
 
     /// Returns all words, concatenated.

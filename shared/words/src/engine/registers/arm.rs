@@ -1,7 +1,7 @@
 //! The NEON backend for 64-bit ARM.
 
 use super::{Register, Registers};
-use crate::engine::lanes::{LANES, Simd};
+use crate::engine::simd::{LANES, Simd};
 use std::arch::aarch64::*;
 
 // SAFETY: the caller upholds the contract of `Register` for each method.

@@ -2,8 +2,8 @@
 
 use super::x86::SPACES;
 use crate::engine::batch::{BATCH_BYTES, Lower};
-use crate::engine::lanes::{Block, Few, Job, LANES, PLACES, Simd};
 use crate::engine::lists::{AT_ONCE, Lists};
+use crate::engine::simd::{Block, ByteSet, Job, LANES, PLACES, Simd};
 use std::arch::x86_64::*;
 
 /// A token that proves support for AVX-512 with VBMI2, and for the bit manipulation instructions.
@@ -50,9 +50,9 @@ impl Block for Register {
     }
 
     #[inline(always)]
-    fn among<const N: usize>(self, few: &Few<N>) -> u64 {
+    fn among<const N: usize>(self, set: &ByteSet<N>) -> u64 {
         unsafe {
-            let table = _mm512_broadcast_i32x4(_mm_loadu_si128(few.by_last_bits.as_ptr().cast()));
+            let table = _mm512_broadcast_i32x4(_mm_loadu_si128(set.by_low_nibble.as_ptr().cast()));
             _mm512_cmpeq_epi8_mask(_mm512_shuffle_epi8(table, self.0), self.0)
         }
     }

@@ -15,7 +15,7 @@ pub mod wasm;
 #[cfg(target_arch = "x86_64")]
 pub mod x86;
 
-use super::lanes::{Block, Few, LANES};
+use super::simd::{Block, ByteSet, LANES};
 
 /// A vector of bytes. Callers must ensure that the CPU supports its instruction set.
 pub trait Register: Copy {
@@ -39,11 +39,11 @@ pub trait Register: Copy {
 
     /// Sets each lane to 0xFF if its byte is in the set.
     #[inline(always)]
-    unsafe fn among<const N: usize>(self, few: &Few<N>) -> Self {
+    unsafe fn among<const N: usize>(self, set: &ByteSet<N>) -> Self {
         // SAFETY: the caller guarantees CPU support.
         unsafe {
-            let mut found = self.equal(Self::all(few.bytes[0]));
-            for byte in &few.bytes[1..] {
+            let mut found = self.equal(Self::all(set.bytes[0]));
+            for byte in &set.bytes[1..] {
                 found = found.or(self.equal(Self::all(*byte)));
             }
             found
@@ -111,9 +111,9 @@ impl<R: Register, const N: usize> Block for Registers<R, N> {
     }
 
     #[inline(always)]
-    fn among<const M: usize>(mut self, few: &Few<M>) -> u64 {
+    fn among<const M: usize>(mut self, set: &ByteSet<M>) -> u64 {
         for register in &mut self.0 {
-            *register = unsafe { register.among(few) };
+            *register = unsafe { register.among(set) };
         }
         self.high()
     }

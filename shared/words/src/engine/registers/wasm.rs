@@ -1,7 +1,7 @@
 //! The `simd128` backend for Wasm.
 
 use super::{Register, Registers, register};
-use crate::engine::lanes::{LANES, Simd};
+use crate::engine::simd::{LANES, Simd};
 use std::arch::wasm32::*;
 
 register!(

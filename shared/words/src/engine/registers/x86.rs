@@ -2,12 +2,12 @@
 
 use super::{Register, Registers, register};
 use crate::engine::batch::{BATCH_BYTES, Lower, SET_BITS};
-use crate::engine::lanes::{Few, Job, LANES, PLACES, Simd};
 use crate::engine::lists::{Lists, WORDS_MAX};
+use crate::engine::simd::{ByteSet, Job, LANES, PLACES, Simd};
 use std::arch::x86_64::*;
 
 /// ASCII white space.
-pub const SPACES: Few<6> = Few::new(*b" \t\n\x0b\x0c\r");
+pub const SPACES: ByteSet<6> = ByteSet::new(*b" \t\n\x0b\x0c\r");
 
 register!(
     __m256i, 32, _mm256_loadu_si256, _mm256_storeu_si256, _mm256_set1_epi8, _mm256_movemask_epi8,
@@ -15,9 +15,9 @@ register!(
     or: _mm256_or_si256;
 
     #[inline(always)]
-    unsafe fn among<const N: usize>(self, few: &Few<N>) -> Self {
+    unsafe fn among<const N: usize>(self, set: &ByteSet<N>) -> Self {
         unsafe {
-            let table = _mm256_broadcastsi128_si256(_mm_loadu_si128(few.by_last_bits.as_ptr().cast()));
+            let table = _mm256_broadcastsi128_si256(_mm_loadu_si128(set.by_low_nibble.as_ptr().cast()));
             _mm256_cmpeq_epi8(_mm256_shuffle_epi8(table, self), self)
         }
     }

@@ -50,7 +50,7 @@ pub trait Block: Copy {
     fn is(self, byte: u8) -> u64;
 
     /// The mask of bytes in the set.
-    fn among<const N: usize>(self, few: &Few<N>) -> u64;
+    fn among<const N: usize>(self, set: &ByteSet<N>) -> u64;
 
     /// The mask of non-ASCII bytes.
     fn high(self) -> u64;
@@ -70,24 +70,24 @@ pub trait Block: Copy {
 
 /// A set of ASCII bytes with distinct low nibbles, so that one 16-entry shuffle tests membership.
 #[derive(Debug)]
-pub struct Few<const N: usize> {
+pub struct ByteSet<const N: usize> {
     pub bytes: [u8; N],
     /// Indexed by low nibble. Unused entries hold a byte with a different nibble, which never matches.
-    pub by_last_bits: [u8; 16],
+    pub by_low_nibble: [u8; 16],
 }
 
-impl<const N: usize> Few<N> {
-    pub const fn new(bytes: [u8; N]) -> Few<N> {
-        let mut by_last_bits = [1; 16];
-        by_last_bits[1] = 0;
+impl<const N: usize> ByteSet<N> {
+    pub const fn new(bytes: [u8; N]) -> ByteSet<N> {
+        let mut by_low_nibble = [1; 16];
+        by_low_nibble[1] = 0;
         let mut at = 0;
         while at < N {
             let place = (bytes[at] % 16) as usize;
-            assert!(bytes[at].is_ascii() && by_last_bits[place] < 2);
-            by_last_bits[place] = bytes[at];
+            assert!(bytes[at].is_ascii() && by_low_nibble[place] < 2);
+            by_low_nibble[place] = bytes[at];
             at += 1;
         }
-        Few { bytes, by_last_bits }
+        ByteSet { bytes, by_low_nibble }
     }
 }
 
@@ -100,7 +100,7 @@ pub trait Job {
 
 /// An instruction set that this CPU supports. All of them give the same results.
 #[derive(Clone, Copy, Debug)]
-pub enum Ability {
+pub enum InstructionSet {
     /// Plain Rust without intrinsics.
     Portable,
     /// SSE2, the x86-64 baseline.
@@ -120,44 +120,44 @@ pub enum Ability {
     Neon,
 }
 
-impl Ability {
+impl InstructionSet {
     /// Returns the supported instruction sets, fastest last.
-    pub fn all() -> impl DoubleEndedIterator<Item = Ability> {
+    pub fn all() -> impl DoubleEndedIterator<Item = InstructionSet> {
         let all = [
-            Some(Ability::Portable),
+            Some(InstructionSet::Portable),
             #[cfg(target_arch = "x86_64")]
-            Some(Ability::Sse2),
+            Some(InstructionSet::Sse2),
             #[cfg(target_arch = "x86_64")]
-            Avx2::detect().map(Ability::Avx2),
+            Avx2::detect().map(InstructionSet::Avx2),
             #[cfg(target_arch = "x86_64")]
-            Avx512::detect().map(Ability::Avx512),
+            Avx512::detect().map(InstructionSet::Avx512),
             #[cfg(all(target_arch = "wasm32", target_feature = "simd128"))]
-            Some(Ability::Simd128),
+            Some(InstructionSet::Simd128),
             #[cfg(target_arch = "aarch64")]
-            Some(Ability::Neon),
+            Some(InstructionSet::Neon),
         ];
         all.into_iter().flatten()
     }
 
     /// Returns the fastest supported instruction set.
-    pub fn best() -> Ability {
-        Ability::all().next_back().unwrap_or(Ability::Portable)
+    pub fn best() -> InstructionSet {
+        InstructionSet::all().next_back().unwrap_or(InstructionSet::Portable)
     }
 
     /// Runs the version of `job` that was compiled for this instruction set.
     pub fn run<J: Job>(self, job: J) -> J::Output {
         match self {
-            Ability::Portable => job.run(Portable),
+            InstructionSet::Portable => job.run(Portable),
             #[cfg(target_arch = "x86_64")]
-            Ability::Sse2 => job.run(Sse2),
+            InstructionSet::Sse2 => job.run(Sse2),
             #[cfg(target_arch = "x86_64")]
-            Ability::Avx2(avx2) => avx2.run(job),
+            InstructionSet::Avx2(avx2) => avx2.run(job),
             #[cfg(target_arch = "x86_64")]
-            Ability::Avx512(avx512) => avx512.run(job),
+            InstructionSet::Avx512(avx512) => avx512.run(job),
             #[cfg(all(target_arch = "wasm32", target_feature = "simd128"))]
-            Ability::Simd128 => job.run(Simd128),
+            InstructionSet::Simd128 => job.run(Simd128),
             #[cfg(target_arch = "aarch64")]
-            Ability::Neon => job.run(Neon),
+            InstructionSet::Neon => job.run(Neon),
         }
     }
 }
@@ -192,8 +192,8 @@ impl Block for [u8; LANES] {
     }
 
     #[inline(always)]
-    fn among<const N: usize>(self, few: &Few<N>) -> u64 {
-        bits(self, |byte| few.bytes.contains(&byte))
+    fn among<const N: usize>(self, set: &ByteSet<N>) -> u64 {
+        bits(self, |byte| set.bytes.contains(&byte))
     }
 
     #[inline(always)]
