@@ -104,12 +104,12 @@ impl Spectrum {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use words::{ALONE, Lane, Mode, Seam};
+    use words::{EdgeMerger, Mode, SINGLE_THREAD, ThreadCounter};
 
     fn spectrum(text: &str) -> Spectrum {
-        let (mut lane, mut seam) = (Lane::new(Mode::Words), Seam::new(Mode::Words));
-        seam.add(0, lane.count(text.as_bytes()).unwrap()).unwrap();
-        Spectrum::of(&seam.find(ALONE, vec![lane]))
+        let (mut counter, mut merger) = (ThreadCounter::new(Mode::Words), EdgeMerger::new(Mode::Words));
+        merger.add(0, counter.count(text.as_bytes()).unwrap()).unwrap();
+        Spectrum::of(&merger.find(SINGLE_THREAD, vec![counter]))
     }
 
     #[test]

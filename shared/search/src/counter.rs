@@ -1,17 +1,19 @@
 //! Counts the words of segments during a search, so that measures that need frequencies or text sizes take no second pass.
 
-use crate::lanes::{Lanes, lock};
+use crate::lanes::{CounterPool, lock};
 use crate::stretch::Stretch;
 use std::sync::{Mutex, PoisonError};
-use words::{ALONE, CountError, Edges, Found, Lane, Mode, Seam, Table, for_each_place};
+use words::{
+    CountError, EdgeMerger, Edges, Found, Mode, SINGLE_THREAD, Table, ThreadCounter, for_each_place,
+};
 
 /// Builds a word list from segments, which any thread may add in any order.
 #[derive(Debug)]
 pub struct Counter {
     mode: Mode,
-    lanes: Lanes,
+    counters: CounterPool,
     /// The next piece index, and the merger.
-    seam: Mutex<(u64, Seam)>,
+    merger: Mutex<(u64, EdgeMerger)>,
 }
 
 /// Separates segments. No word continues across it, not even a hyphenated one.
@@ -20,16 +22,16 @@ const APART: &[u8] = b"\n\n";
 impl Counter {
     /// Creates an empty counter.
     pub fn new(mode: Mode) -> Counter {
-        Counter { mode, lanes: Lanes::new(mode), seam: Mutex::new((0, Seam::new(mode))) }
+        Counter { mode, counters: CounterPool::new(mode), merger: Mutex::new((0, EdgeMerger::new(mode))) }
     }
 
     /// Counts a segment, and returns the approximate memory use of all threads in bytes.
     pub fn add(&self, stretch: &Stretch) -> Result<usize, CountError> {
-        let (edges, bytes) = self.lanes.count(stretch.own())?;
-        let apart = Lane::of_sums(self.mode).count(APART)?;
-        let (next, seam) = &mut *lock(&self.seam);
+        let (edges, bytes) = self.counters.count(stretch.own())?;
+        let apart = ThreadCounter::of_sums(self.mode).count(APART)?;
+        let (next, merger) = &mut *lock(&self.merger);
         for edges in [edges, apart] {
-            seam.add(*next, edges)?;
+            merger.add(*next, edges)?;
             *next += 1;
         }
         Ok(bytes)
@@ -37,13 +39,13 @@ impl Counter {
 
     /// Returns the counts as a sorted table.
     pub fn into_table(self) -> Table {
-        self.into_words().into_table(ALONE)
+        self.into_words().into_table(SINGLE_THREAD)
     }
 
     /// Returns the counts without sorting them.
     pub fn into_words(self) -> Found {
-        let (_, seam) = self.seam.into_inner().unwrap_or_else(PoisonError::into_inner);
-        seam.find(ALONE, self.lanes.into_idle())
+        let (_, merger) = self.merger.into_inner().unwrap_or_else(PoisonError::into_inner);
+        merger.find(SINGLE_THREAD, self.counters.into_idle())
     }
 }
 
@@ -51,7 +53,7 @@ impl Counter {
 #[derive(Debug)]
 pub struct Sizes {
     mode: Mode,
-    idle: Mutex<Vec<Lane>>,
+    idle: Mutex<Vec<ThreadCounter>>,
 }
 
 impl Sizes {
@@ -62,12 +64,14 @@ impl Sizes {
 
     /// Returns the number of words in the segment's own text.
     pub fn words(&self, stretch: &Stretch) -> Result<u64, CountError> {
-        let mut lane = lock(&self.idle).pop().unwrap_or_else(|| Lane::of_sums(self.mode));
-        let counted = |lane: &Lane| Seam::of_sums(self.mode).sums(std::slice::from_ref(lane)).total;
-        let before = counted(&lane);
-        let edges = lane.count(stretch.own())?;
-        let mut words = counted(&lane) - before;
-        lock(&self.idle).push(lane);
+        let mut counter = lock(&self.idle).pop().unwrap_or_else(|| ThreadCounter::of_sums(self.mode));
+        let counted = |counter: &ThreadCounter| {
+            EdgeMerger::of_sums(self.mode).sums(std::slice::from_ref(counter)).total
+        };
+        let before = counted(&counter);
+        let edges = counter.count(stretch.own())?;
+        let mut words = counted(&counter) - before;
+        lock(&self.idle).push(counter);
         let ends = match edges {
             Edges::Open(all) => [all, Vec::new()],
             Edges::Cut { head, tail } => [head, tail],

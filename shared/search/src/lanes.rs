@@ -2,36 +2,36 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use words::{CountError, Edges, Lane, Mode};
+use words::{CountError, Edges, Mode, ThreadCounter};
 
 /// A pool of counters. Each caller borrows an idle one, so no lock is held while counting.
 #[derive(Debug)]
-pub struct Lanes {
+pub struct CounterPool {
     mode: Mode,
-    idle: Mutex<Vec<Lane>>,
+    idle: Mutex<Vec<ThreadCounter>>,
     /// The memory use of all counters.
     bytes: AtomicUsize,
 }
 
-impl Lanes {
-    pub fn new(mode: Mode) -> Lanes {
-        Lanes { mode, idle: Mutex::default(), bytes: AtomicUsize::new(0) }
+impl CounterPool {
+    pub fn new(mode: Mode) -> CounterPool {
+        CounterPool { mode, idle: Mutex::default(), bytes: AtomicUsize::new(0) }
     }
 
     /// Counts a text. Returns its open edges, and the approximate memory use of all counters.
     pub fn count(&self, text: &[u8]) -> Result<(Edges, usize), CountError> {
         let idle = lock(&self.idle).pop();
-        let before = idle.as_ref().map_or(0, Lane::memory_bytes);
-        let mut lane = idle.unwrap_or_else(|| Lane::new(self.mode));
-        let edges = lane.count(text)?;
+        let before = idle.as_ref().map_or(0, ThreadCounter::memory_bytes);
+        let mut counter = idle.unwrap_or_else(|| ThreadCounter::new(self.mode));
+        let edges = counter.count(text)?;
         // A counter never shrinks.
-        let more = lane.memory_bytes().saturating_sub(before);
+        let more = counter.memory_bytes().saturating_sub(before);
         let bytes = self.bytes.fetch_add(more, Ordering::Relaxed) + more;
-        lock(&self.idle).push(lane);
+        lock(&self.idle).push(counter);
         Ok((edges, bytes))
     }
 
-    pub fn into_idle(self) -> Vec<Lane> {
+    pub fn into_idle(self) -> Vec<ThreadCounter> {
         self.idle.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -46,10 +46,10 @@ mod tests {
 
     #[test]
     fn memory_is_that_of_all_threads() {
-        let lanes = Lanes::new(Mode::Words);
-        let count = || lanes.count(b"the deep sea\n").unwrap().1;
+        let counters = CounterPool::new(Mode::Words);
+        let count = || counters.count(b"the deep sea\n").unwrap().1;
         let one = count();
-        let busy = lock(&lanes.idle).pop();
+        let busy = lock(&counters.idle).pop();
         assert!(busy.is_some() && one > 0);
         assert_eq!((count(), count()), (2 * one, 2 * one));
     }

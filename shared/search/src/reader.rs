@@ -1,18 +1,18 @@
 //! Tokenizes a text's segments in parallel and delivers the words in text order, as vocabulary richness measures need.
 
-use crate::lanes::{Lanes, lock};
+use crate::lanes::{CounterPool, lock};
 use crate::stretch::Stretch;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::{Mutex, PoisonError};
-use words::{ALONE, CountError, Found, Mode, Seam, for_each_place};
+use words::{CountError, EdgeMerger, Found, Mode, SINGLE_THREAD, for_each_place};
 
 /// Feeds the hash of each word to a listener, in text order. A word hyphenated at a line end counts as two.
 #[derive(Debug)]
 pub struct Reader<V> {
     mode: Mode,
     order: Mutex<Order<V>>,
-    counted: Option<(Lanes, Mutex<Seam>)>,
+    counted: Option<(CounterPool, Mutex<EdgeMerger>)>,
 }
 
 #[derive(Debug)]
@@ -32,7 +32,7 @@ impl<V: Extend<u64>> Reader<V> {
 
     /// Also builds a word list.
     pub fn counting(self) -> Reader<V> {
-        let counted = Some((Lanes::new(self.mode), Mutex::new(Seam::new(self.mode))));
+        let counted = Some((CounterPool::new(self.mode), Mutex::new(EdgeMerger::new(self.mode))));
         Reader { counted, ..self }
     }
 
@@ -52,17 +52,20 @@ impl<V: Extend<u64>> Reader<V> {
             *next += 1;
         }
         drop(order);
-        let Some((lanes, seam)) = &self.counted else { return Ok(0) };
-        let (edges, bytes) = lanes.count(stretch.own())?;
-        lock(seam).add(stretch.number(), edges)?;
+        let Some((counters, merger)) = &self.counted else { return Ok(0) };
+        let (edges, bytes) = counters.count(stretch.own())?;
+        lock(merger).add(stretch.number(), edges)?;
         Ok(bytes)
     }
 
     /// Returns the listener, and the word list if one was requested. All segments must have been added.
     pub fn finish(self) -> (V, Option<Found>) {
         let order = self.order.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let words = self.counted.map(|(lanes, seam)| {
-            seam.into_inner().unwrap_or_else(PoisonError::into_inner).find(ALONE, lanes.into_idle())
+        let words = self.counted.map(|(counters, merger)| {
+            merger
+                .into_inner()
+                .unwrap_or_else(PoisonError::into_inner)
+                .find(SINGLE_THREAD, counters.into_idle())
         });
         (order.listener, words)
     }

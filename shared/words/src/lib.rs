@@ -16,7 +16,7 @@
 //! ```
 //!
 //! The example `count_file` does this with a file of any size. Within one process, [`count_all`] is faster, as is one
-//! [`Lane`] per thread. [`Sequences`] counts n-grams.
+//! [`ThreadCounter`] per thread. [`Sequences`] counts n-grams.
 //!
 //! # What a word is
 //!
@@ -93,10 +93,12 @@ mod unspaced;
 pub use codec::{DecodeError, ENCODING_VERSION};
 pub use cut::{Chunker, is_cut, safe_cut};
 pub use edges::{CountError, Edges};
-pub use engine::{ALONE, Found, InOrder, InstructionSet, Pool, Sums, Task, Words, count_by, next_hidden};
+pub use engine::{
+    Found, InOrder, InstructionSet, Pool, SINGLE_THREAD, Sums, Task, Words, count_by, next_hidden,
+};
 pub use hyphens::{CutWords, cut_words, is_pair};
 pub use letters::{LetterCount, Letters};
-pub use local::{Lane, Seam, count_all};
+pub use local::{EdgeMerger, ThreadCounter, count_all};
 pub use merge::{Merge, Stream, WordRange};
 pub use mode::{Mode, ParseModeError, UNICODE_VERSION, UnicodeVersion};
 pub use options::WordOptions;
@@ -117,6 +119,15 @@ pub use unspaced::{lacks_dictionaries, load_dictionaries};
 
 #[doc(hidden)] // renamed to InstructionSet
 pub type Ability = InstructionSet;
+
+#[doc(hidden)] // renamed to ThreadCounter
+pub type Lane = ThreadCounter;
+
+#[doc(hidden)] // renamed to EdgeMerger
+pub type Seam = EdgeMerger;
+
+#[doc(hidden)] // renamed to SINGLE_THREAD
+pub const ALONE: Pool<'static> = SINGLE_THREAD;
 
 #[cfg(test)]
 mod tests;

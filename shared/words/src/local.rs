@@ -1,9 +1,9 @@
 //! Counts a text within one process, with one table per thread instead of one per chunk.
 //!
-//! Each thread feeds chunks to its own [`Lane`], and passes their open edges, in any order, to a shared [`Seam`].
+//! Each thread feeds chunks to its own [`ThreadCounter`], and passes their open edges, in any order, to a shared [`EdgeMerger`].
 
 use super::edges::{CountError, Edges};
-use super::engine::{ALONE, Found, Pool, Sums, Tally};
+use super::engine::{Found, Pool, SINGLE_THREAD, Sums, Tally};
 use super::mode::Mode;
 use super::partial::Partial;
 use super::table::Table;
@@ -12,20 +12,20 @@ use std::collections::BTreeMap;
 /// Counts the chunks of one thread. It is aligned to avoid false sharing.
 #[derive(Debug)]
 #[repr(align(128))]
-pub struct Lane {
+pub struct ThreadCounter {
     mode: Mode,
     tally: Tally,
 }
 
-impl Lane {
+impl ThreadCounter {
     /// Creates an empty counter.
-    pub fn new(mode: Mode) -> Lane {
-        Lane { mode, tally: Tally::new(mode) }
+    pub fn new(mode: Mode) -> ThreadCounter {
+        ThreadCounter { mode, tally: Tally::new(mode) }
     }
 
-    /// Creates a counter that keeps only totals. Its results can only be read with [`Seam::sums`].
-    pub fn of_sums(mode: Mode) -> Lane {
-        Lane { mode, tally: Tally::of_sums(mode) }
+    /// Creates a counter that keeps only totals. Its results can only be read with [`EdgeMerger::sums`].
+    pub fn of_sums(mode: Mode) -> ThreadCounter {
+        ThreadCounter { mode, tally: Tally::of_sums(mode) }
     }
 
     /// Returns the approximate memory used by its words.
@@ -46,7 +46,7 @@ impl Lane {
 ///
 /// The methods that consume it panic if there is a gap in the chunk numbers.
 #[derive(Debug)]
-pub struct Seam {
+pub struct EdgeMerger {
     mode: Mode,
     joined: Edges,
     next: u64,
@@ -54,19 +54,19 @@ pub struct Seam {
     tally: Tally,
 }
 
-impl Seam {
+impl EdgeMerger {
     /// Creates a merger that has seen no chunks.
-    pub fn new(mode: Mode) -> Seam {
-        Seam::with(mode, Tally::new(mode))
+    pub fn new(mode: Mode) -> EdgeMerger {
+        EdgeMerger::with(mode, Tally::new(mode))
     }
 
-    /// Creates a merger for [counters that keep only totals](Lane::of_sums).
-    pub fn of_sums(mode: Mode) -> Seam {
-        Seam::with(mode, Tally::of_sums(mode))
+    /// Creates a merger for [counters that keep only totals](ThreadCounter::of_sums).
+    pub fn of_sums(mode: Mode) -> EdgeMerger {
+        EdgeMerger::with(mode, Tally::of_sums(mode))
     }
 
-    fn with(mode: Mode, tally: Tally) -> Seam {
-        Seam { mode, joined: Edges::Open(Vec::new()), next: 0, waiting: BTreeMap::new(), tally }
+    fn with(mode: Mode, tally: Tally) -> EdgeMerger {
+        EdgeMerger { mode, joined: Edges::Open(Vec::new()), next: 0, waiting: BTreeMap::new(), tally }
     }
 
     /// Adds the edges of chunk `index`. Each chunk must be added exactly once.
@@ -81,34 +81,34 @@ impl Seam {
     }
 
     /// Ends the text and returns its table.
-    pub fn finish(self, lanes: Vec<Lane>) -> Table {
-        self.find(ALONE, lanes).into_table(ALONE)
+    pub fn finish(self, counters: Vec<ThreadCounter>) -> Table {
+        self.find(SINGLE_THREAD, counters).into_table(SINGLE_THREAD)
     }
 
     /// Ends the text and returns its unsorted counts. Runs one task per counter on `pool`.
-    pub fn find(mut self, pool: Pool<'_>, lanes: Vec<Lane>) -> Found {
+    pub fn find(mut self, pool: Pool<'_>, counters: Vec<ThreadCounter>) -> Found {
         self.close();
-        self.into_found(lanes, true, pool)
+        self.into_found(counters, true, pool)
     }
 
     /// Like [`Self::finish`] for one part of a text: [hyphenated words](super::CutWords) stay unresolved.
-    pub fn finish_part(mut self, lanes: Vec<Lane>) -> Table {
+    pub fn finish_part(mut self, counters: Vec<ThreadCounter>) -> Table {
         self.close();
-        self.into_found(lanes, false, ALONE).into_table(ALONE)
+        self.into_found(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD)
     }
 
     /// Ends the text and returns its totals.
-    pub fn sums(mut self, lanes: &[Lane]) -> Sums {
+    pub fn sums(mut self, counters: &[ThreadCounter]) -> Sums {
         self.close();
         let mut sums = self.tally.sums();
-        lanes.iter().for_each(|lane| sums += lane.tally.sums());
+        counters.iter().for_each(|counter| sums += counter.tally.sums());
         sums
     }
 
     /// Returns a partial whose outer edges are still open.
-    pub fn into_partial(mut self, lanes: Vec<Lane>) -> Partial {
+    pub fn into_partial(mut self, counters: Vec<ThreadCounter>) -> Partial {
         let edges = std::mem::replace(&mut self.joined, Edges::Open(Vec::new()));
-        Partial::from_parts(edges, self.into_found(lanes, false, ALONE).into_table(ALONE))
+        Partial::from_parts(edges, self.into_found(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD))
     }
 
     /// Counts the two outer edges.
@@ -122,9 +122,9 @@ impl Seam {
         assert!(self.waiting.is_empty(), "chunks {:?} wait for an earlier one", self.waiting.keys());
     }
 
-    fn into_found(self, lanes: Vec<Lane>, is_whole: bool, pool: Pool<'_>) -> Found {
+    fn into_found(self, counters: Vec<ThreadCounter>, is_whole: bool, pool: Pool<'_>) -> Found {
         self.assert_complete();
-        let mut tallies: Vec<Tally> = lanes.into_iter().map(|lane| lane.tally).collect();
+        let mut tallies: Vec<Tally> = counters.into_iter().map(|counter| counter.tally).collect();
         match tallies.first_mut() {
             Some(first) => first.absorb(self.tally),
             None => tallies.push(self.tally),
@@ -138,10 +138,10 @@ pub fn count_all<P: AsRef<[u8]>>(
     mode: Mode,
     pieces: impl IntoIterator<Item = P>,
 ) -> Result<Table, CountError> {
-    let mut lane = Lane::new(mode);
-    let mut seam = Seam::new(mode);
+    let mut counter = ThreadCounter::new(mode);
+    let mut merger = EdgeMerger::new(mode);
     for (index, piece) in (0..).zip(pieces) {
-        seam.add(index, lane.count(piece.as_ref())?)?;
+        merger.add(index, counter.count(piece.as_ref())?)?;
     }
-    Ok(seam.finish(vec![lane]))
+    Ok(merger.finish(vec![counter]))
 }

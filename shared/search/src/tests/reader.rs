@@ -1,7 +1,7 @@
 use super::answers::{mode, pieces, stretches, text};
 use crate::{Query, Reach, Reader};
 use proptest::prelude::*;
-use words::{ALONE, Mode, count_all};
+use words::{Mode, SINGLE_THREAD, count_all};
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(300))]
@@ -20,7 +20,7 @@ proptest! {
             let reader = Reader::new(mode, Vec::new()).counting();
             parts.iter().for_each(|part| _ = reader.add(part).unwrap());
             let (order, words) = reader.finish();
-            (order, words.map(|words| words.into_table(ALONE)))
+            (order, words.map(|words| words.into_table(SINGLE_THREAD)))
         };
         let (words, table) = read(&cuts);
         prop_assert_eq!(table, Some(count_all(mode, [&text]).unwrap()));

@@ -15,7 +15,7 @@ pub type Task<'a> = Box<dyn FnOnce() + Send + 'a>;
 pub type Pool<'a> = &'a dyn Fn(Vec<Task<'_>>);
 
 /// A [`Pool`] that runs its tasks in order on the calling thread.
-pub const ALONE: Pool<'static> = &|tasks| tasks.into_iter().for_each(|task| task());
+pub const SINGLE_THREAD: Pool<'static> = &|tasks| tasks.into_iter().for_each(|task| task());
 
 /// The unsorted word counts of one or more texts. There is one map per thread, so a word may be in several.
 #[derive(Debug)]

@@ -35,7 +35,7 @@ use super::tokens::{for_each_run, for_each_word};
 pub(super) use batch::count_lines;
 use batch::{Batch, Front, Summing};
 pub(super) use found::bytes;
-pub use found::{ALONE, Found, Pool, Task};
+pub use found::{Found, Pool, SINGLE_THREAD, Task};
 pub use hidden::next_hidden;
 pub use in_order::InOrder;
 pub(super) use keys::{AHEAD, Keys};
@@ -203,12 +203,12 @@ impl Tally {
 
     /// Returns the table, with hyphenation pairs unresolved. Panics if the tally keeps only totals.
     pub fn into_table(self) -> Table {
-        Found::of(self.mode, vec![self], false, ALONE).into_table(ALONE)
+        Found::of(self.mode, vec![self], false, SINGLE_THREAD).into_table(SINGLE_THREAD)
     }
 
     /// The table of a whole text.
     pub fn into_settled_table(self) -> Table {
-        Found::of(self.mode, vec![self], true, ALONE).into_table(ALONE)
+        Found::of(self.mode, vec![self], true, SINGLE_THREAD).into_table(SINGLE_THREAD)
     }
 }
 

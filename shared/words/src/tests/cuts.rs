@@ -1,6 +1,8 @@
 //! Checks that the table does not depend on how a text is cut, or on the grouping and order of joins.
 
-use super::super::{Chunker, CountError, Edges, Lane, Mode, Partial, Seam, Table, count_all, safe_cut};
+use super::super::{
+    Chunker, CountError, EdgeMerger, Edges, Mode, Partial, Table, ThreadCounter, count_all, safe_cut,
+};
 use super::texts::{mode, text};
 use super::{plain, table_of};
 use base::limits;
@@ -58,22 +60,22 @@ proptest! {
     }
 
     #[test]
-    fn lanes_meet_at_the_seam_in_any_order(
+    fn edges_of_several_threads_merge_in_any_order(
         text in text(50), mode in mode(), cuts in prop::collection::vec(any::<u16>(), 0..12),
         lots in prop::collection::vec(any::<u16>(), 16),
     ) {
         let mut chunks: Vec<(u64, &[u8])> = (0..).zip(pieces(&text, &cuts)).collect();
-        let mut lanes = vec![Lane::new(mode), Lane::new(mode)];
-        let mut seam = Seam::new(mode);
+        let mut counters = vec![ThreadCounter::new(mode), ThreadCounter::new(mode)];
+        let mut merger = EdgeMerger::new(mode);
         for lot in lots.iter().cycle() {
             if chunks.is_empty() {
                 break;
             }
             let (index, chunk) = chunks.remove(usize::from(*lot) % chunks.len());
-            let edges = lanes[usize::from(lot & 1)].count(chunk).unwrap();
-            seam.add(index, edges).unwrap();
+            let edges = counters[usize::from(lot & 1)].count(chunk).unwrap();
+            merger.add(index, edges).unwrap();
         }
-        prop_assert_eq!(seam.finish(lanes), table_of(mode, &text));
+        prop_assert_eq!(merger.finish(counters), table_of(mode, &text));
         prop_assert_eq!(count_all(mode, pieces(&text, &cuts)).unwrap(), table_of(mode, &text));
     }
 
@@ -167,7 +169,7 @@ fn partials_of_different_modes_do_not_join() {
 #[test]
 fn an_edge_is_what_lies_beyond_the_outermost_cuts() {
     let check = |text: &[u8], expected: Edges| {
-        assert_eq!(Lane::new(Mode::Unicode).count(text).unwrap(), expected, "{text:?}");
+        assert_eq!(ThreadCounter::new(Mode::Unicode).count(text).unwrap(), expected, "{text:?}");
     };
     let cut = |head: &[u8], tail: &[u8]| Edges::Cut { head: head.to_vec(), tail: tail.to_vec() };
     check(b"abc", Edges::Open(b"abc".to_vec()));

@@ -1,8 +1,8 @@
 //! Summaries, lists and reports.
 
 use super::super::{
-    ALONE, ByCount, CSV_HEADER, CountReport, CountedWord, Found, Lane, Mode, Overview, ReportWord, Seam,
-    Summary, Table, Task, Top, count_all, put_csv_line,
+    ByCount, CSV_HEADER, CountReport, CountedWord, EdgeMerger, Found, Mode, Overview, ReportWord,
+    SINGLE_THREAD, Summary, Table, Task, ThreadCounter, Top, count_all, put_csv_line,
 };
 use super::texts::{mode, text};
 use super::{plain, table_of};
@@ -43,19 +43,19 @@ proptest! {
     fn texts_are_put_together_as_their_tables_are(texts in prop::collection::vec(text(40), 0..6), mode in mode()) {
         let mut threads = [Found::empty(mode), Found::empty(mode)];
         for (number, text) in texts.iter().enumerate() {
-            let (mut lane, mut seam) = (Lane::new(mode), Seam::new(mode));
-            seam.add(0, lane.count(text).unwrap()).unwrap();
-            let found = seam.find(ALONE, vec![lane, Lane::new(mode)]);
-            prop_assert_eq!(found.totals(ALONE), count_all(mode, [text]).unwrap().totals());
+            let (mut counter, mut merger) = (ThreadCounter::new(mode), EdgeMerger::new(mode));
+            merger.add(0, counter.count(text).unwrap()).unwrap();
+            let found = merger.find(SINGLE_THREAD, vec![counter, ThreadCounter::new(mode)]);
+            prop_assert_eq!(found.totals(SINGLE_THREAD), count_all(mode, [text]).unwrap().totals());
             threads[number % 2].absorb(found);
         }
         let [mut all, others] = threads;
         all.put_beside(others);
         let tables: Vec<Table> = texts.iter().map(|text| count_all(mode, [text]).unwrap()).collect();
         let merged = Table::merge(mode, &tables);
-        prop_assert_eq!(all.overview(3, ALONE), Overview::of(&merged, 3));
+        prop_assert_eq!(all.overview(3, SINGLE_THREAD), Overview::of(&merged, 3));
         all.for_each(|word, count| assert_eq!(all.count(word), count));
-        prop_assert_eq!(all.into_table(ALONE), merged);
+        prop_assert_eq!(all.into_table(SINGLE_THREAD), merged);
     }
 }
 
@@ -149,12 +149,12 @@ fn threads_come_to_the_same_table_and_overview_as_one() {
         (0..60_000u64).map(|n| word(n * n % 49_999) + if n % 9 == 0 { "\n" } else { " " }).collect();
     for mode in Mode::ALL {
         let found = |threads: usize| {
-            let mut lanes: Vec<Lane> = (0..threads).map(|_| Lane::new(mode)).collect();
-            let mut seam = Seam::new(mode);
+            let mut counters: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
+            let mut merger = EdgeMerger::new(mode);
             for (index, piece) in (0..).zip(text.as_bytes().chunks(10_000)) {
-                seam.add(index as u64, lanes[index % threads].count(piece).unwrap()).unwrap();
+                merger.add(index as u64, counters[index % threads].count(piece).unwrap()).unwrap();
             }
-            seam.find(&|tasks| tasks.into_iter().rev().for_each(|task| task()), lanes)
+            merger.find(&|tasks| tasks.into_iter().rev().for_each(|task| task()), counters)
         };
         let alone = |tasks: Vec<Task<'_>>| tasks.into_iter().for_each(|task| task());
         let expected = count_all(mode, [&text]).unwrap();
