@@ -16,7 +16,7 @@
 //! ```
 //!
 //! The example `count_file` does this with a file of any size. Within one process, [`count_all`] is faster, as is one
-//! [`ThreadCounter`] per thread. [`Sequences`] counts n-grams.
+//! [`ThreadCounter`] per thread. [`NgramCounter`] counts n-grams.
 //!
 //! # What a word is
 //!
@@ -70,6 +70,7 @@ mod letters;
 mod local;
 mod merge;
 mod mode;
+mod ngrams;
 mod options;
 mod overview;
 mod partial;
@@ -81,7 +82,6 @@ mod report;
 pub mod sample;
 mod seen;
 mod segment;
-mod sequences;
 mod short;
 mod summary;
 mod table;
@@ -101,16 +101,16 @@ pub use letters::{LetterCount, Letters};
 pub use local::{EdgeMerger, ThreadCounter, count_all};
 pub use merge::{Merge, Stream, WordRange};
 pub use mode::{Mode, ParseModeError, UNICODE_VERSION, UnicodeVersion};
+pub use ngrams::{
+    Blocks, NgramCounter, NgramEdgeMerger, NgramEdges, NgramLength, NgramPartitions, NgramStats,
+    NgramThreadCounter,
+};
 pub use options::WordOptions;
 pub use overview::Overview;
 pub use partial::Partial;
 pub use places::{STAND_INS, as_counted, for_each_place, prefix_as_counted};
 pub use reader::{Cursor, TableReader};
 pub use report::{CSV_HEADER, CountReport, ReportDocument, ReportWord, ReportWorker, put_csv_line};
-pub use sequences::{
-    Blocks, FoundSequences, SeenSequences, SequenceEdges, SequenceLane, SequenceLength, SequenceSeam,
-    Sequences,
-};
 pub use summary::{Summary, SummaryBuilder, SummaryWord};
 pub use table::{Entry, Table, TableWriter, Totals, is_landmark};
 pub use top::{ByCount, CountedWord, Top};
@@ -128,6 +128,27 @@ pub type Seam = EdgeMerger;
 
 #[doc(hidden)] // renamed to SINGLE_THREAD
 pub const ALONE: Pool<'static> = SINGLE_THREAD;
+
+#[doc(hidden)] // renamed to NgramCounter
+pub type Sequences = NgramCounter;
+
+#[doc(hidden)] // renamed to NgramLength
+pub type SequenceLength = NgramLength;
+
+#[doc(hidden)] // renamed to NgramEdges
+pub type SequenceEdges = NgramEdges;
+
+#[doc(hidden)] // renamed to NgramThreadCounter
+pub type SequenceLane = NgramThreadCounter;
+
+#[doc(hidden)] // renamed to NgramEdgeMerger
+pub type SequenceSeam = NgramEdgeMerger;
+
+#[doc(hidden)] // renamed to NgramPartitions
+pub type FoundSequences = NgramPartitions;
+
+#[doc(hidden)] // renamed to NgramStats
+pub type SeenSequences = NgramStats;
 
 #[cfg(test)]
 mod tests;

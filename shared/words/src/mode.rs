@@ -78,9 +78,14 @@ impl Mode {
         }
     }
 
-    /// Like [`Self::recipe`], for [n-grams](super::Sequences).
-    pub fn recipe_in_a_row(self) -> String {
+    /// Like [`Self::recipe`], for [n-grams](super::NgramCounter).
+    pub fn ngram_recipe(self) -> String {
         self.recipe().replace("cut words joined if they stand elsewhere", "cut words in two parts")
+    }
+
+    #[doc(hidden)] // renamed to ngram_recipe
+    pub fn recipe_in_a_row(self) -> String {
+        self.ngram_recipe()
     }
 
     /// Whether it is `words`, with options or without.

@@ -92,12 +92,17 @@ impl CountReport {
     }
 
     /// Marks the report as a count of n-grams of this length. `None` means single words.
-    pub fn of_sequences(self, words: Option<u8>) -> CountReport {
+    pub fn of_ngrams(self, words: Option<u8>) -> CountReport {
         let recipe = match words {
             None => self.recipe,
-            Some(words) => format!("{words} words in a row; {}", self.mode.recipe_in_a_row()),
+            Some(words) => format!("{words} words in a row; {}", self.mode.ngram_recipe()),
         };
         CountReport { sequence: words, recipe, ..self }
+    }
+
+    #[doc(hidden)] // renamed to of_ngrams
+    pub fn of_sequences(self, words: Option<u8>) -> CountReport {
+        self.of_ngrams(words)
     }
 
     /// Builds the report of a local count.

@@ -2,11 +2,11 @@
 
 mod cuts;
 mod encoding;
-mod lanes;
+mod ngrams;
+mod partitions;
 mod ranges;
 mod results;
 mod segments;
-mod sequences;
 pub(super) mod texts;
 mod unicode;
 

@@ -2,7 +2,7 @@
 
 use super::super::codec::HEADER_BYTES;
 use super::super::reference;
-use super::super::{CountError, Mode, SequenceEdges, SequenceLength, Sequences, Table};
+use super::super::{CountError, Mode, NgramCounter, NgramEdges, NgramLength, Table};
 use super::cuts::pieces;
 use super::texts::{mode, text};
 use super::{Plain, count_plainly, plain};
@@ -12,19 +12,19 @@ use proptest::prelude::*;
 #[derive(Clone, Debug, PartialEq)]
 struct Part {
     table: Table,
-    edges: SequenceEdges,
+    edges: NgramEdges,
 }
 
 impl Part {
-    fn of(mode: Mode, length: SequenceLength, piece: &[u8]) -> Part {
-        let mut sequences = Sequences::new(mode, length, usize::MAX);
-        sequences.count(piece).unwrap();
-        let (table, edges) = sequences.finish();
+    fn of(mode: Mode, length: NgramLength, piece: &[u8]) -> Part {
+        let mut ngrams = NgramCounter::new(mode, length, usize::MAX);
+        ngrams.count(piece).unwrap();
+        let (table, edges) = ngrams.finish();
         Part { table, edges }
     }
 
-    fn join(mode: Mode, length: SequenceLength, parts: impl IntoIterator<Item = Part>) -> Part {
-        let mut joint = Sequences::new(mode, length, usize::MAX);
+    fn join(mode: Mode, length: NgramLength, parts: impl IntoIterator<Item = Part>) -> Part {
+        let mut joint = NgramCounter::new(mode, length, usize::MAX);
         let mut tables = Vec::new();
         for Part { table, edges } in parts {
             joint.join(edges).unwrap();
@@ -35,22 +35,22 @@ impl Part {
         Part { table: Table::merge(mode, &tables), edges }
     }
 
-    fn close(self, mode: Mode, length: SequenceLength) -> Table {
-        let mut end = Sequences::new(mode, length, usize::MAX);
+    fn close(self, mode: Mode, length: NgramLength) -> Table {
+        let mut end = NgramCounter::new(mode, length, usize::MAX);
         end.join(self.edges).unwrap();
         Table::merge(mode, &[self.table, end.close().unwrap()])
     }
 }
 
-fn lengths() -> impl Iterator<Item = SequenceLength> {
-    (0..=SequenceLength::MAX + 1).filter_map(SequenceLength::new)
+fn lengths() -> impl Iterator<Item = NgramLength> {
+    (0..=NgramLength::MAX + 1).filter_map(NgramLength::new)
 }
 
-fn length() -> impl Strategy<Value = SequenceLength> {
+fn length() -> impl Strategy<Value = NgramLength> {
     prop::sample::select(lengths().collect::<Vec<_>>())
 }
 
-pub(super) fn expected(mode: Mode, length: SequenceLength, text: &[u8]) -> Plain {
+pub(super) fn expected(mode: Mode, length: NgramLength, text: &[u8]) -> Plain {
     let lines = text.split_inclusive(|&byte| byte == b'\n');
     let words: Vec<Vec<u8>> = lines.flat_map(|line| reference::words(mode, line)).collect();
     count_plainly(words.windows(length.get().into()).map(|words| words.join(&b' ')))
@@ -78,7 +78,7 @@ proptest! {
         }
         prop_assert_eq!(&parts[0], &whole);
         let encoded = whole.edges.encode(mode);
-        prop_assert_eq!(SequenceEdges::decode(length, &encoded), Ok((mode, whole.edges.clone())));
+        prop_assert_eq!(NgramEdges::decode(length, &encoded), Ok((mode, whole.edges.clone())));
         let table = whole.close(mode, length);
         prop_assert_eq!(plain(&table), expected(mode, length, &text));
         prop_assert_eq!(table.totals().bytes, text.len() as u64);
@@ -90,18 +90,18 @@ proptest! {
         let mut encoded = Part::of(Mode::Ascii, length, b"a b c d e f g h ").edges.encode(Mode::Ascii);
         encoded.truncate(HEADER_BYTES);
         encoded.extend(bytes);
-        if let Ok((mode, edges)) = SequenceEdges::decode(length, &encoded) {
+        if let Ok((mode, edges)) = NgramEdges::decode(length, &encoded) {
             prop_assert_eq!(edges.encode(mode), encoded);
-            let mut sequences = Sequences::new(mode, length, usize::MAX);
-            sequences.join(edges.clone()).unwrap();
-            sequences.join(edges).unwrap();
-            let _table = sequences.close();
+            let mut ngrams = NgramCounter::new(mode, length, usize::MAX);
+            ngrams.join(edges.clone()).unwrap();
+            ngrams.join(edges).unwrap();
+            let _table = ngrams.close();
         }
     }
 }
 
 #[test]
-fn sequences_are_the_same_however_often_they_left_the_memory() {
+fn ngrams_do_not_depend_on_the_memory_limit() {
     let text: String = (0..60_000u32).map(|n| format!("{:x} and\n", n.wrapping_mul(n) % 30_011)).collect();
     for length in lengths() {
         let whole = Part::of(Mode::Words, length, text.as_bytes());
@@ -110,17 +110,17 @@ fn sequences_are_the_same_however_often_they_left_the_memory() {
             expected(Mode::Words, length, text.as_bytes())
         );
         for bytes_max in [0, 1_000_000] {
-            let mut sequences = Sequences::new(Mode::Words, length, bytes_max);
-            text.as_bytes().chunks(30_001).for_each(|piece| sequences.count(piece).unwrap());
-            let (table, edges) = sequences.finish();
+            let mut ngrams = NgramCounter::new(Mode::Words, length, bytes_max);
+            text.as_bytes().chunks(30_001).for_each(|piece| ngrams.count(piece).unwrap());
+            let (table, edges) = ngrams.finish();
             assert!(Part { table, edges } == whole, "{length:?} in {bytes_max} bytes");
         }
     }
 }
 
 #[test]
-fn a_sequence_is_its_words_with_a_space_between() {
-    let three = SequenceLength::new(3).unwrap();
+fn an_ngram_is_its_words_separated_by_spaces() {
+    let three = NgramLength::new(3).unwrap();
     let table =
         Part::of(Mode::Words, three, "The Sea, the sea!\nThe «sea»\r\n".as_bytes()).close(Mode::Words, three);
     let expected = [("sea the sea", 2), ("the sea the", 2)];
@@ -143,7 +143,7 @@ fn a_mark_may_stand_on_a_space_or_a_tab() {
         for length in lengths() {
             let part = Part::of(Mode::Words, length, format!("\n{text}\n").as_bytes());
             let encoded = part.edges.encode(Mode::Words);
-            assert_eq!(SequenceEdges::decode(length, &encoded), Ok((Mode::Words, part.edges)), "{text:?}");
+            assert_eq!(NgramEdges::decode(length, &encoded), Ok((Mode::Words, part.edges)), "{text:?}");
         }
     }
 }
@@ -151,7 +151,12 @@ fn a_mark_may_stand_on_a_space_or_a_tab() {
 #[test]
 fn words_that_are_too_long_for_a_table_end_the_count() {
     let word = [b"x".repeat(39 << 20), b"\n".to_vec()].concat();
-    let mut sequences = Sequences::new(Mode::Ascii, SequenceLength::new(2).unwrap(), usize::MAX);
-    sequences.count(&word).unwrap();
-    assert!(matches!(sequences.close(), Err(CountError::LongWord { .. })));
+    let mut ngrams = NgramCounter::new(Mode::Ascii, NgramLength::new(2).unwrap(), usize::MAX);
+    ngrams.count(&word).unwrap();
+    assert!(matches!(ngrams.close(), Err(CountError::LongWord { .. })));
+}
+
+#[test]
+fn the_debug_output_that_job_ids_depend_on_is_pinned() {
+    assert_eq!(format!("{:?}", NgramLength::new(3).unwrap()), "SequenceLength(3)");
 }

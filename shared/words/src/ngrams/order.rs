@@ -1,18 +1,18 @@
 //! Numbers that are in the order of the words: then sequences can be compared as numbers, too.
 
-use super::numbers::Numbers;
+use super::interner::Interner;
 use std::cmp::Ordering;
 
 /// The rank in byte order of every word in several interners. With ranks, n-grams can be compared as integers.
 #[derive(Debug)]
 pub struct Order {
-    last: Places,
+    last: RankTable,
     /// The ranks of non-final words, which are followed by a space. They differ only if words contain control characters.
-    inner: Option<Places>,
+    inner: Option<RankTable>,
 }
 
 #[derive(Debug)]
-struct Places {
+struct RankTable {
     /// The interner and id of the word at each rank.
     words: Vec<(u32, u32)>,
     /// The rank, by interner and id.
@@ -20,11 +20,11 @@ struct Places {
 }
 
 impl Order {
-    pub fn of(lists: &[Numbers]) -> Order {
+    pub fn of(lists: &[Interner]) -> Order {
         let has_control = lists.iter().any(|list| list.text().iter().any(|byte| *byte < b' '));
         let with_space = |one: &[u8], other: &[u8]| one.iter().chain(b" ").cmp(other.iter().chain(b" "));
-        let inner = has_control.then(|| Places::of(lists, b' ', with_space));
-        Order { last: Places::of(lists, 0, <[u8]>::cmp), inner }
+        let inner = has_control.then(|| RankTable::of(lists, b' ', with_space));
+        Order { last: RankTable::of(lists, 0, <[u8]>::cmp), inner }
     }
 
     pub fn len(&self) -> usize {
@@ -32,20 +32,20 @@ impl Order {
     }
 
     /// Returns one interner's maps from id to rank: for non-final words, and for final ones.
-    pub fn places(&self, list: usize) -> [&[u32]; 2] {
-        [self.inner.as_ref().unwrap_or(&self.last), &self.last].map(|places| places.of[list].as_slice())
+    pub fn ranks(&self, list: usize) -> [&[u32]; 2] {
+        [self.inner.as_ref().unwrap_or(&self.last), &self.last].map(|ranks| ranks.of[list].as_slice())
     }
 
-    pub fn word<'a>(&self, lists: &'a [Numbers], place: u32, is_last: bool) -> &'a [u8] {
-        let places = self.inner.as_ref().filter(|_| !is_last).unwrap_or(&self.last);
-        let (list, number) = places.words[place as usize];
+    pub fn word<'a>(&self, lists: &'a [Interner], rank: u32, is_last: bool) -> &'a [u8] {
+        let ranks = self.inner.as_ref().filter(|_| !is_last).unwrap_or(&self.last);
+        let (list, number) = ranks.words[rank as usize];
         lists[list as usize].word(number)
     }
 }
 
-impl Places {
+impl RankTable {
     /// `end` is the terminator that is compared when one word is a prefix of another.
-    fn of(lists: &[Numbers], end: u8, order: impl Fn(&[u8], &[u8]) -> Ordering) -> Places {
+    fn of(lists: &[Interner], end: u8, order: impl Fn(&[u8], &[u8]) -> Ordering) -> RankTable {
         let text = |(list, number): (u32, u32)| lists[list as usize].word(number);
         // Most words differ in their first letters.
         let beginning = |word: (u32, u32)| {
@@ -69,6 +69,6 @@ impl Places {
             }
             of[word.0 as usize][word.1 as usize] = words.len() as u32 - 1;
         }
-        Places { words, of }
+        RankTable { words, of }
     }
 }

@@ -6,12 +6,12 @@
 //!
 //! A word hyphenated at a line end counts as two words here.
 
-mod found;
-mod lane;
-mod numbers;
+mod interner;
+mod local;
 mod order;
-mod rows;
+mod partitions;
 mod tally;
+mod window;
 
 use crate::codec::{self, DecodeError, Decoder};
 use crate::cut::is_ascii_space;
@@ -19,25 +19,25 @@ use crate::edges::{CountError, Edges};
 use crate::mode::Mode;
 use crate::table::Table;
 use base::limits;
-use rows::{Listener, Rows};
 use serde::{Deserialize, Serialize};
 use tally::Tally;
+use window::{Listener, Scanner};
 
-pub use found::{Blocks, FoundSequences, SeenSequences};
-pub use lane::{SequenceLane, SequenceSeam};
+pub use local::{NgramEdgeMerger, NgramThreadCounter};
+pub use partitions::{Blocks, NgramPartitions, NgramStats};
 
-/// The number of words in an n-gram, from 2 to [`SequenceLength::MAX`]. Single words have their own counter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The number of words in an n-gram, from 2 to [`NgramLength::MAX`]. Single words have their own counter.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "u8", into = "u8")]
-pub struct SequenceLength(u8);
+pub struct NgramLength(u8);
 
-impl SequenceLength {
+impl NgramLength {
     /// The longest supported n-gram.
     pub const MAX: u8 = 5;
 
     /// Returns `None` if `words` is out of range.
-    pub fn new(words: u8) -> Option<SequenceLength> {
-        (2..=SequenceLength::MAX).contains(&words).then_some(SequenceLength(words))
+    pub fn new(words: u8) -> Option<NgramLength> {
+        (2..=NgramLength::MAX).contains(&words).then_some(NgramLength(words))
     }
 
     /// Returns the number of words.
@@ -46,23 +46,30 @@ impl SequenceLength {
     }
 }
 
-impl From<SequenceLength> for u8 {
-    fn from(length: SequenceLength) -> u8 {
+// Job ids are hashed from this output, so the name in it must not change.
+impl std::fmt::Debug for NgramLength {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("SequenceLength").field(&self.0).finish()
+    }
+}
+
+impl From<NgramLength> for u8 {
+    fn from(length: NgramLength) -> u8 {
         length.0
     }
 }
 
-impl TryFrom<u8> for SequenceLength {
+impl TryFrom<u8> for NgramLength {
     type Error = &'static str;
 
-    fn try_from(words: u8) -> Result<SequenceLength, &'static str> {
-        SequenceLength::new(words).ok_or("a sequence has 2 to 5 words")
+    fn try_from(words: u8) -> Result<NgramLength, &'static str> {
+        NgramLength::new(words).ok_or("a sequence has 2 to 5 words")
     }
 }
 
 /// The open text and outermost words of a piece. They depend only on its bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SequenceEdges {
+pub struct NgramEdges {
     text: Edges,
     words: Border,
 }
@@ -74,38 +81,38 @@ struct Border {
     last: Vec<Vec<u8>>,
 }
 
-impl SequenceEdges {
-    fn empty() -> SequenceEdges {
-        SequenceEdges { text: Edges::Open(Vec::new()), words: Border::default() }
+impl NgramEdges {
+    fn empty() -> NgramEdges {
+        NgramEdges { text: Edges::Open(Vec::new()), words: Border::default() }
     }
 
     /// Counts a piece, cut anywhere.
-    fn of<L: Listener>(piece: &[u8], rows: &mut Rows<L>) -> Result<SequenceEdges, CountError> {
-        let (text, closed) = Edges::of(rows.mode, piece)?;
-        let words = rows.count(closed);
-        rows.check()?;
-        Ok(SequenceEdges { text, words })
+    fn of<L: Listener>(piece: &[u8], scanner: &mut Scanner<L>) -> Result<NgramEdges, CountError> {
+        let (text, closed) = Edges::of(scanner.mode, piece)?;
+        let words = scanner.count(closed);
+        scanner.check()?;
+        Ok(NgramEdges { text, words })
     }
 
     /// Appends `next`, and counts the n-grams that span the joint.
-    fn join<L: Listener>(self, next: SequenceEdges, rows: &mut Rows<L>) -> Result<SequenceEdges, CountError> {
+    fn join<L: Listener>(self, next: NgramEdges, scanner: &mut Scanner<L>) -> Result<NgramEdges, CountError> {
         let mut words = self.words;
-        let text = self.text.join(rows.mode, next.text, |closed| {
-            let between = rows.count(closed);
-            words = rows.link(std::mem::take(&mut words), between);
+        let text = self.text.join(scanner.mode, next.text, |closed| {
+            let between = scanner.count(closed);
+            words = scanner.link(std::mem::take(&mut words), between);
         })?;
-        Ok(SequenceEdges { text, words: rows.link(words, next.words) })
+        Ok(NgramEdges { text, words: scanner.link(words, next.words) })
     }
 
     /// Counts the outer edges of a complete text.
-    fn close<L: Listener>(self, rows: &mut Rows<L>) {
+    fn close<L: Listener>(self, scanner: &mut Scanner<L>) {
         let (head, tail) = match self.text {
             Edges::Open(open) => (open, Vec::new()),
             Edges::Cut { head, tail } => (head, tail),
         };
-        let (before, after) = (rows.count(&head), rows.count(&tail));
-        let words = rows.link(before, self.words);
-        rows.link(words, after);
+        let (before, after) = (scanner.count(&head), scanner.count(&tail));
+        let words = scanner.link(before, self.words);
+        scanner.link(words, after);
     }
 
     /// Encodes the edges, with a header that names the mode.
@@ -122,7 +129,7 @@ impl SequenceEdges {
     }
 
     /// Decodes and validates the edges of a count of n-grams of this length.
-    pub fn decode(length: SequenceLength, bytes: &[u8]) -> Result<(Mode, SequenceEdges), DecodeError> {
+    pub fn decode(length: NgramLength, bytes: &[u8]) -> Result<(Mode, NgramEdges), DecodeError> {
         let (mode, text, rest) = Edges::decode(bytes)?;
         let border = usize::from(length.0 - 1);
         let mut decoder = Decoder::new(rest);
@@ -145,7 +152,7 @@ impl SequenceEdges {
             && (!has_all || words.first == words.last)
             && (words.first.is_empty() || matches!(text, Edges::Cut { .. }));
         match decoder.rest().len() {
-            0 if is_canonical => Ok((mode, SequenceEdges { text, words })),
+            0 if is_canonical => Ok((mode, NgramEdges { text, words })),
             0 => Err(DecodeError::NotCanonical),
             more => Err(DecodeError::TrailingBytes(more)),
         }
@@ -154,39 +161,39 @@ impl SequenceEdges {
 
 /// Counts the n-grams of a text, or part of one, from consecutive pieces.
 #[derive(Debug)]
-pub struct Sequences {
-    edges: SequenceEdges,
+pub struct NgramCounter {
+    edges: NgramEdges,
     tally: Tally,
 }
 
-impl Sequences {
+impl NgramCounter {
     /// Creates a counter. Whenever its buffers exceed about `bytes_max`, it compacts them into a much smaller sorted
     /// table. This does not affect the result.
-    pub fn new(mode: Mode, length: SequenceLength, bytes_max: usize) -> Sequences {
-        Sequences { edges: SequenceEdges::empty(), tally: Tally::new(mode, length, bytes_max) }
+    pub fn new(mode: Mode, length: NgramLength, bytes_max: usize) -> NgramCounter {
+        NgramCounter { edges: NgramEdges::empty(), tally: Tally::new(mode, length, bytes_max) }
     }
 
     /// Counts the next piece, cut anywhere.
     pub fn count(&mut self, piece: &[u8]) -> Result<(), CountError> {
-        let next = SequenceEdges::of(piece, &mut self.tally.rows)?;
+        let next = NgramEdges::of(piece, &mut self.tally.scanner)?;
         self.join(next)
     }
 
     /// Appends a piece that was counted elsewhere, counting only the n-grams that span the joint.
-    pub fn join(&mut self, next: SequenceEdges) -> Result<(), CountError> {
-        let edges = std::mem::replace(&mut self.edges, SequenceEdges::empty());
-        self.edges = edges.join(next, &mut self.tally.rows)?;
+    pub fn join(&mut self, next: NgramEdges) -> Result<(), CountError> {
+        let edges = std::mem::replace(&mut self.edges, NgramEdges::empty());
+        self.edges = edges.join(next, &mut self.tally.scanner)?;
         self.tally.check()
     }
 
     /// Returns the table and the open edges, for a text that may continue at either end.
-    pub fn finish(self) -> (Table, SequenceEdges) {
+    pub fn finish(self) -> (Table, NgramEdges) {
         (self.tally.into_table(), self.edges)
     }
 
     /// Treats the text as complete, and returns its table.
     pub fn close(mut self) -> Result<Table, CountError> {
-        self.edges.close(&mut self.tally.rows);
+        self.edges.close(&mut self.tally.scanner);
         self.tally.check()?;
         Ok(self.tally.into_table())
     }

@@ -3,7 +3,7 @@
 use crate::engine::{AHEAD, InstructionSet, Job, Keys, Simd, Vocabulary, bytes, key_of};
 
 #[derive(Debug)]
-pub struct Numbers {
+pub struct Interner {
     /// Maps short words to their id plus one, since 0 means absent.
     short: Keys<[u64; 2]>,
     long: Vocabulary,
@@ -15,18 +15,18 @@ pub struct Numbers {
 
 /// A pending lookup: the key of a short word, or `[0, id + 1]` for a long one.
 #[derive(Clone, Copy, Debug)]
-pub struct Waiting([u64; 2]);
+pub struct Pending([u64; 2]);
 
-impl Numbers {
-    pub fn new() -> Numbers {
+impl Interner {
+    pub fn new() -> Interner {
         let (short, long) = (Keys::new(), Vocabulary::new());
-        Numbers { short, long, long_numbers: Vec::new(), arena: Vec::new(), ends: Vec::new() }
+        Interner { short, long, long_numbers: Vec::new(), arena: Vec::new(), ends: Vec::new() }
     }
 
     /// Starts a lookup. Short words are resolved later, in batches, so that their slots can be prefetched.
     #[inline(always)]
-    pub fn ask(&mut self, word: &[u8]) -> Waiting {
-        Waiting(key_of(word).unwrap_or_else(|| [0, u64::from(self.of_long(word)) + 1]))
+    pub fn prepare(&mut self, word: &[u8]) -> Pending {
+        Pending(key_of(word).unwrap_or_else(|| [0, u64::from(self.of_long(word)) + 1]))
     }
 
     /// Returns the id plus one.
@@ -57,8 +57,8 @@ impl Numbers {
     }
 
     /// Resolves pending lookups and appends their ids.
-    pub fn tell(&mut self, words: &[Waiting], numbers: &mut Vec<u32>) {
-        InstructionSet::best().run(Telling { words, known: self, numbers });
+    pub fn resolve(&mut self, words: &[Pending], numbers: &mut Vec<u32>) {
+        InstructionSet::best().run(Resolve { words, known: self, numbers });
     }
 
     /// Returns all words, concatenated.
@@ -82,21 +82,21 @@ impl Numbers {
     }
 }
 
-struct Telling<'a> {
-    words: &'a [Waiting],
-    known: &'a mut Numbers,
+struct Resolve<'a> {
+    words: &'a [Pending],
+    known: &'a mut Interner,
     numbers: &'a mut Vec<u32>,
 }
 
-impl Job for Telling<'_> {
+impl Job for Resolve<'_> {
     type Output = ();
 
     #[inline(always)]
     fn run<S: Simd>(self, simd: S) {
-        let Telling { words, known, numbers } = self;
+        let Resolve { words, known, numbers } = self;
         for words in words.chunks(AHEAD) {
             words.iter().for_each(|word| known.short.prefetch(simd, word.0));
-            for &Waiting(key) in words {
+            for &Pending(key) in words {
                 let next = match key {
                     [0, next] => next,
                     key => known.of_short(key),

@@ -1,10 +1,10 @@
 //! Builds an n-gram table by sorting. N-grams are packed into integers, radix-sorted, and converted to text only when
 //! they are written.
 
-use super::SequenceLength;
-use super::numbers::Numbers;
+use super::NgramLength;
+use super::interner::Interner;
 use super::order::Order;
-use super::rows::{Listener, Row, Rows};
+use super::window::{Listener, Scanner, Window};
 use crate::edges::CountError;
 use crate::mode::Mode;
 use crate::table::{Table, TableWriter};
@@ -17,7 +17,7 @@ const SORTING_BYTES: usize = 2 * size_of::<u128>();
 
 #[derive(Debug)]
 pub struct Tally {
-    pub rows: Rows<Stream>,
+    pub scanner: Scanner<Stream>,
     bytes_max: usize,
     /// Tables flushed earlier to save memory.
     tables: Vec<Table>,
@@ -29,24 +29,24 @@ pub struct Stream(Vec<u32>);
 
 impl Listener for Stream {
     #[inline(always)]
-    fn hear(&mut self, row: &Row, _: &Numbers) {
-        if row.words == 1 {
+    fn on_word(&mut self, window: &Window, _: &Interner) {
+        if window.words == 1 {
             self.0.push(BEGIN);
         }
-        self.0.push(row.number(0));
+        self.0.push(window.number(0));
     }
 }
 
 impl Tally {
-    pub fn new(mode: Mode, length: SequenceLength, bytes_max: usize) -> Tally {
-        Tally { rows: Rows::new(mode, length, Stream::default()), bytes_max, tables: Vec::new() }
+    pub fn new(mode: Mode, length: NgramLength, bytes_max: usize) -> Tally {
+        Tally { scanner: Scanner::new(mode, length, Stream::default()), bytes_max, tables: Vec::new() }
     }
 
     /// Checks for errors, and flushes to a table if over the memory limit. Call this between pieces.
     pub fn check(&mut self) -> Result<(), CountError> {
-        self.rows.check()?;
-        let numbers = self.rows.listener.0.len();
-        if numbers * SORTING_BYTES + self.rows.words.memory_bytes() > self.bytes_max {
+        self.scanner.check()?;
+        let numbers = self.scanner.listener.0.len();
+        if numbers * SORTING_BYTES + self.scanner.words.memory_bytes() > self.bytes_max {
             let table = self.take_table();
             self.tables.push(table);
         }
@@ -60,20 +60,19 @@ impl Tally {
             return last;
         }
         self.tables.push(last);
-        Table::merge(self.rows.mode, &self.tables)
+        Table::merge(self.scanner.mode, &self.tables)
     }
 
     fn take_table(&mut self) -> Table {
-        let Rows { mode, length, words, listener, bytes, lines, .. } = &mut self.rows;
-        let words = [std::mem::replace(words, Numbers::new())];
+        let Scanner { mode, length, words, listener, bytes, lines, .. } = &mut self.scanner;
+        let words = [std::mem::replace(words, Interner::new())];
         let numbers = std::mem::take(&mut listener.0);
         let order = Order::of(&words);
         let mut writer = TableWriter::new(*mode);
-        let sequences =
-            Sequences { words: &words, order: &order, length: *length, word_bits: bits(order.len()) };
-        match sequences.bits() <= u64::BITS {
-            true => sequences.write::<u64>(numbers, &mut writer),
-            false => sequences.write::<u128>(numbers, &mut writer),
+        let packing = Packing { words: &words, order: &order, length: *length, word_bits: bits(order.len()) };
+        match packing.bits() <= u64::BITS {
+            true => packing.write::<u64>(numbers, &mut writer),
+            false => packing.write::<u128>(numbers, &mut writer),
         }
         writer.into_table(std::mem::take(bytes), std::mem::take(lines))
     }
@@ -114,14 +113,14 @@ impl Key for u128 {
     }
 }
 
-struct Sequences<'a> {
-    words: &'a [Numbers; 1],
+struct Packing<'a> {
+    words: &'a [Interner; 1],
     order: &'a Order,
     length: usize,
     word_bits: u32,
 }
 
-impl Sequences<'_> {
+impl Packing<'_> {
     fn bits(&self) -> u32 {
         self.word_bits * self.length as u32
     }
@@ -130,7 +129,7 @@ impl Sequences<'_> {
         let mut keys = self.keys::<K>(&numbers);
         drop(numbers);
         sort(&mut keys, self.bits());
-        let (mut text, mut starts) = (Vec::new(), [0; SequenceLength::MAX as usize]);
+        let (mut text, mut starts) = (Vec::new(), [0; NgramLength::MAX as usize]);
         let mut previous = None;
         for same in keys.chunk_by(|one, other| one == other) {
             let key = same[0].number();
@@ -143,8 +142,8 @@ impl Sequences<'_> {
             let others = (0..(self.length - common) as u32).rev();
             for (start, back) in starts[common..self.length].iter_mut().zip(others) {
                 *start = text.len();
-                let place = (key >> (self.word_bits * back)) as u32 & ((1 << self.word_bits) - 1);
-                text.extend_from_slice(self.order.word(self.words, place, back == 0));
+                let rank = (key >> (self.word_bits * back)) as u32 & ((1 << self.word_bits) - 1);
+                text.extend_from_slice(self.order.word(self.words, rank, back == 0));
                 if back > 0 {
                     text.push(b' ');
                 }
@@ -154,7 +153,7 @@ impl Sequences<'_> {
     }
 
     fn keys<K: Key>(&self, numbers: &[u32]) -> Vec<K> {
-        let [inner, last] = self.order.places(0);
+        let [inner, last] = self.order.ranks(0);
         let mask = u128::MAX >> (u128::BITS - self.bits().max(1));
         let mut keys = Vec::with_capacity(numbers.len());
         let (mut before, mut words) = (0u128, 0);

@@ -1,21 +1,21 @@
 //! Slides a window of word ids over a text. Both n-gram counters are built on this.
 
-use super::numbers::{Numbers, Waiting};
-use super::{Border, SequenceLength};
+use super::interner::{Interner, Pending};
+use super::{Border, NgramLength};
 use crate::edges::CountError;
 use crate::engine::{InOrder, count_lines};
 use crate::mode::Mode;
 use base::limits;
 
 /// The longest n-gram of words of this size, with its spaces, still fits in a table entry.
-const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / SequenceLength::MAX as usize - 1;
+const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / NgramLength::MAX as usize - 1;
 
 /// The batch size for lookups.
 const AT_ONCE: usize = 1024;
 
 /// The last five word ids.
 #[derive(Debug, Default)]
-pub struct Row {
+pub struct Window {
     /// Four ids, with the newest in the low bits. Packed like this, they stay in registers.
     last: u128,
     fifth: u32,
@@ -23,7 +23,7 @@ pub struct Row {
     pub words: usize,
 }
 
-impl Row {
+impl Window {
     #[inline(always)]
     fn push(&mut self, number: u32) {
         self.fifth = (self.last >> 96) as u32;
@@ -39,46 +39,46 @@ impl Row {
 
     /// Encodes the ids, newest first.
     #[inline(always)]
-    pub fn bytes(&self) -> [u8; ROW_BYTES] {
-        let mut bytes = [0; ROW_BYTES];
+    pub fn bytes(&self) -> [u8; WINDOW_BYTES] {
+        let mut bytes = [0; WINDOW_BYTES];
         bytes[..16].copy_from_slice(&self.last.to_le_bytes());
         bytes[16..].copy_from_slice(&self.fifth.to_le_bytes());
         bytes
     }
 }
 
-pub const ROW_BYTES: usize = SequenceLength::MAX as usize * size_of::<u32>();
+pub const WINDOW_BYTES: usize = NgramLength::MAX as usize * size_of::<u32>();
 
 /// Receives the window after each word.
 pub trait Listener {
-    fn hear(&mut self, row: &Row, words: &Numbers);
+    fn on_word(&mut self, window: &Window, words: &Interner);
 }
 
 #[derive(Debug)]
-pub struct Rows<L> {
+pub struct Scanner<L> {
     pub mode: Mode,
     pub length: usize,
     reader: InOrder,
-    pub words: Numbers,
-    waiting: Vec<Waiting>,
+    pub words: Interner,
+    waiting: Vec<Pending>,
     numbers: Vec<u32>,
-    row: Row,
+    window: Window,
     pub has_long_word: bool,
     pub bytes: u64,
     pub lines: u64,
     pub listener: L,
 }
 
-impl<L: Listener> Rows<L> {
-    pub fn new(mode: Mode, length: SequenceLength, listener: L) -> Rows<L> {
-        Rows {
+impl<L: Listener> Scanner<L> {
+    pub fn new(mode: Mode, length: NgramLength, listener: L) -> Scanner<L> {
+        Scanner {
             mode,
             length: length.get().into(),
             reader: InOrder::new(mode),
-            words: Numbers::new(),
+            words: Interner::new(),
             waiting: Vec::new(),
             numbers: Vec::new(),
-            row: Row::default(),
+            window: Window::default(),
             has_long_word: false,
             bytes: 0,
             lines: 0,
@@ -95,7 +95,7 @@ impl<L: Listener> Rows<L> {
     pub fn count(&mut self, text: &[u8]) -> Border {
         self.bytes += text.len() as u64;
         self.lines += count_lines(text);
-        self.row.words = 0;
+        self.window.words = 0;
         let mut first = Vec::new();
         let mut reader = std::mem::replace(&mut self.reader, InOrder::new(self.mode));
         reader.for_each(text, |word| {
@@ -105,16 +105,16 @@ impl<L: Listener> Rows<L> {
             self.push(word);
         });
         self.reader = reader;
-        self.settle();
-        let last = (0..self.row.words.min(self.length - 1)).rev();
-        Border { first, last: last.map(|back| self.words.word(self.row.number(back)).to_vec()).collect() }
+        self.flush();
+        let last = (0..self.window.words.min(self.length - 1)).rev();
+        Border { first, last: last.map(|back| self.words.word(self.window.number(back)).to_vec()).collect() }
     }
 
     /// Scans the n-grams that span two neighbouring pieces.
     pub fn link(&mut self, mut left: Border, right: Border) -> Border {
-        self.row.words = 0;
+        self.window.words = 0;
         left.last.iter().chain(&right.first).for_each(|word| self.push(word));
-        self.settle();
+        self.flush();
         let max = self.length - 1;
         left.first.extend(right.first);
         left.first.truncate(max);
@@ -125,21 +125,21 @@ impl<L: Listener> Rows<L> {
 
     fn push(&mut self, word: &[u8]) {
         self.has_long_word |= word.len() > WORD_BYTES_MAX;
-        self.waiting.push(self.words.ask(word));
+        self.waiting.push(self.words.prepare(word));
         if self.waiting.len() == AT_ONCE {
-            self.settle();
+            self.flush();
         }
     }
 
-    fn settle(&mut self) {
-        self.words.tell(&self.waiting, &mut self.numbers);
+    fn flush(&mut self) {
+        self.words.resolve(&self.waiting, &mut self.numbers);
         self.waiting.clear();
         // A local variable can stay in registers.
-        let mut row = std::mem::take(&mut self.row);
+        let mut window = std::mem::take(&mut self.window);
         for number in self.numbers.drain(..) {
-            row.push(number);
-            self.listener.hear(&row, &self.words);
+            window.push(number);
+            self.listener.on_word(&window, &self.words);
         }
-        self.row = row;
+        self.window = window;
     }
 }
