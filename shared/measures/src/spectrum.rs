@@ -2,7 +2,7 @@
 
 use crate::figures::{number, ratio};
 use std::collections::BTreeMap;
-use words::Found;
+use words::WordCounts;
 
 /// A frequency spectrum: how many distinct words occur once, twice, and so on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -13,7 +13,7 @@ const POINTS_MAX: u32 = 200;
 
 impl Spectrum {
     /// Computes the spectrum of a word list.
-    pub fn of(words: &Found) -> Spectrum {
+    pub fn of(words: &WordCounts) -> Spectrum {
         let mut spectrum = Spectrum::default();
         words.for_each(|_, count| spectrum.add(count));
         spectrum

@@ -4,7 +4,7 @@ use crate::lanes::{CounterPool, lock};
 use crate::stretch::Stretch;
 use std::sync::{Mutex, PoisonError};
 use words::{
-    CountError, EdgeMerger, Edges, Found, Mode, SINGLE_THREAD, Table, ThreadCounter, for_each_place,
+    CountError, EdgeMerger, Edges, Mode, SINGLE_THREAD, Table, ThreadCounter, WordCounts, for_each_place,
 };
 
 /// Builds a word list from segments, which any thread may add in any order.
@@ -43,7 +43,7 @@ impl Counter {
     }
 
     /// Returns the counts without sorting them.
-    pub fn into_words(self) -> Found {
+    pub fn into_words(self) -> WordCounts {
         let (_, merger) = self.merger.into_inner().unwrap_or_else(PoisonError::into_inner);
         merger.find(SINGLE_THREAD, self.counters.into_idle())
     }

@@ -5,7 +5,7 @@ use crate::stretch::Stretch;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::{Mutex, PoisonError};
-use words::{CountError, EdgeMerger, Found, Mode, SINGLE_THREAD, for_each_place};
+use words::{CountError, EdgeMerger, Mode, SINGLE_THREAD, WordCounts, for_each_place};
 
 /// Feeds the hash of each word to a listener, in text order. A word hyphenated at a line end counts as two.
 #[derive(Debug)]
@@ -59,7 +59,7 @@ impl<V: Extend<u64>> Reader<V> {
     }
 
     /// Returns the listener, and the word list if one was requested. All segments must have been added.
-    pub fn finish(self) -> (V, Option<Found>) {
+    pub fn finish(self) -> (V, Option<WordCounts>) {
         let order = self.order.into_inner().unwrap_or_else(PoisonError::into_inner);
         let words = self.counted.map(|(counters, merger)| {
             merger

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 
 impl Table {
     /// Calls `each` for every word in either table, in byte order, with its counts in `self` and `other` (an outer join).
-    pub fn beside(&self, other: &Table, mut each: impl FnMut(&[u8], [u64; 2])) {
+    pub fn for_each_with(&self, other: &Table, mut each: impl FnMut(&[u8], [u64; 2])) {
         let (mut here, mut there) = (self.entries(), other.entries());
         let (mut is_here, mut is_there) = (here.advance(), there.advance());
         while is_here || is_there {
@@ -23,6 +23,11 @@ impl Table {
             is_there = if order.is_ge() { there.advance() } else { is_there };
         }
     }
+
+    #[doc(hidden)] // renamed to for_each_with
+    pub fn beside(&self, other: &Table, each: impl FnMut(&[u8], [u64; 2])) {
+        self.for_each_with(other, each)
+    }
 }
 
 #[cfg(test)]
@@ -34,8 +39,8 @@ mod tests {
         let table = |text: &str| count_all(Mode::Words, [text.as_bytes()]).unwrap();
         let (one, other) = (table("a b b d"), table("b c d e"));
         let mut found = Vec::new();
-        one.beside(&other, |word, counts| found.push((word[0], counts)));
+        one.for_each_with(&other, |word, counts| found.push((word[0], counts)));
         assert_eq!(found, [(b'a', [1, 0]), (b'b', [2, 1]), (b'c', [0, 1]), (b'd', [1, 1]), (b'e', [0, 1])]);
-        one.beside(&table(""), |_, counts| assert_eq!(counts[1], 0));
+        one.for_each_with(&table(""), |_, counts| assert_eq!(counts[1], 0));
     }
 }

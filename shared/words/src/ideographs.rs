@@ -22,10 +22,10 @@ const KATAKANA_COSTS: [u32; 9] = [8192, 984, 408, 240, 204, 252, 300, 372, 480];
 /// Longer runs are several words.
 const KATAKANA_LETTERS_MAX: usize = 19;
 
-type Words = Char16TrieIterator<'static>;
+type Trie = Char16TrieIterator<'static>;
 
 pub struct Ideographs {
-    dictionary: Words,
+    dictionary: Trie,
     /// The trie state after each of the [`LETTERS`]. The root has the most branches, so this saves the slowest step.
     beginnings: Vec<Beginning>,
     /// A direct-mapped cache. Each slot packs two characters and their [`Pair`].
@@ -37,7 +37,7 @@ pub struct Ideographs {
 struct Beginning {
     /// The cost of the character as a word by itself.
     cost: u32,
-    words: Words,
+    words: Trie,
 }
 
 /// The result of looking up a two-character prefix. Most prefixes recur often, and few lead to longer words.
@@ -77,7 +77,7 @@ impl Ideographs {
         let loaded: Result<DataResponse<SegmenterDictionaryAutoV1>, DataError> = Baked.load(request);
         let data = loaded.ok().and_then(|response| response.payload.get_static());
         let trie = &data.expect("it is compiled in").trie_data;
-        let (dictionary, joints) = (Words::new(trie), Joints::new(&trie.to_vec()));
+        let (dictionary, joints) = (Trie::new(trie), Joints::new(&trie.to_vec()));
         let beginnings = LETTERS.map(|letter| Beginning::new(&dictionary, letter)).collect();
         let pairs = (0..1 << PAIRS_LOG2).map(|_| AtomicU64::new(0)).collect();
         Ideographs { dictionary, beginnings, pairs, joints }
@@ -189,7 +189,7 @@ impl Ideographs {
 }
 
 impl Beginning {
-    fn new(dictionary: &Words, letter: char) -> Beginning {
+    fn new(dictionary: &Trie, letter: char) -> Beginning {
         let mut words = dictionary.clone();
         let cost = match words.next(letter) {
             TrieResult::FinalValue(cost) | TrieResult::Intermediate(cost) => cost.unsigned_abs(),

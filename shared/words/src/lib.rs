@@ -94,7 +94,7 @@ pub use codec::{DecodeError, ENCODING_VERSION};
 pub use cut::{Chunker, is_cut, safe_cut};
 pub use edges::{CountError, Edges};
 pub use engine::{
-    Found, InOrder, InstructionSet, Pool, SINGLE_THREAD, Sums, Task, Words, count_by, next_hidden,
+    InOrder, InstructionSet, Pool, SINGLE_THREAD, Sums, Task, WordCounts, WordMap, count_by, next_hidden,
 };
 pub use hyphens::{CutWords, cut_words, is_pair};
 pub use letters::{LetterCount, Letters};
@@ -149,6 +149,12 @@ pub type FoundSequences = NgramPartitions;
 
 #[doc(hidden)] // renamed to NgramStats
 pub type SeenSequences = NgramStats;
+
+#[doc(hidden)] // renamed to WordMap
+pub type Words = WordMap;
+
+#[doc(hidden)] // renamed to WordCounts
+pub type Found = WordCounts;
 
 #[cfg(test)]
 mod tests;

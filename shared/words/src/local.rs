@@ -3,7 +3,7 @@
 //! Each thread feeds chunks to its own [`ThreadCounter`], and passes their open edges, in any order, to a shared [`EdgeMerger`].
 
 use super::edges::{CountError, Edges};
-use super::engine::{Found, Pool, SINGLE_THREAD, Sums, Tally};
+use super::engine::{Pool, SINGLE_THREAD, Sums, Tally, WordCounts};
 use super::mode::Mode;
 use super::partial::Partial;
 use super::table::Table;
@@ -86,15 +86,15 @@ impl EdgeMerger {
     }
 
     /// Ends the text and returns its unsorted counts. Runs one task per counter on `pool`.
-    pub fn find(mut self, pool: Pool<'_>, counters: Vec<ThreadCounter>) -> Found {
+    pub fn find(mut self, pool: Pool<'_>, counters: Vec<ThreadCounter>) -> WordCounts {
         self.close();
-        self.into_found(counters, true, pool)
+        self.into_counts(counters, true, pool)
     }
 
     /// Like [`Self::finish`] for one part of a text: [hyphenated words](super::CutWords) stay unresolved.
     pub fn finish_part(mut self, counters: Vec<ThreadCounter>) -> Table {
         self.close();
-        self.into_found(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD)
+        self.into_counts(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD)
     }
 
     /// Ends the text and returns its totals.
@@ -108,7 +108,7 @@ impl EdgeMerger {
     /// Returns a partial whose outer edges are still open.
     pub fn into_partial(mut self, counters: Vec<ThreadCounter>) -> Partial {
         let edges = std::mem::replace(&mut self.joined, Edges::Open(Vec::new()));
-        Partial::from_parts(edges, self.into_found(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD))
+        Partial::from_parts(edges, self.into_counts(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD))
     }
 
     /// Counts the two outer edges.
@@ -122,14 +122,14 @@ impl EdgeMerger {
         assert!(self.waiting.is_empty(), "chunks {:?} wait for an earlier one", self.waiting.keys());
     }
 
-    fn into_found(self, counters: Vec<ThreadCounter>, is_whole: bool, pool: Pool<'_>) -> Found {
+    fn into_counts(self, counters: Vec<ThreadCounter>, is_whole: bool, pool: Pool<'_>) -> WordCounts {
         self.assert_complete();
         let mut tallies: Vec<Tally> = counters.into_iter().map(|counter| counter.tally).collect();
         match tallies.first_mut() {
             Some(first) => first.absorb(self.tally),
             None => tallies.push(self.tally),
         }
-        Found::of(self.mode, tallies, is_whole, pool)
+        WordCounts::of(self.mode, tallies, is_whole, pool)
     }
 }
 

@@ -1,7 +1,7 @@
 //! A hash table for short words. Words are packed into integers and stored inline with their counts, so hashing and
 //! comparing take a few instructions, and follow no pointer.
 
-use super::found::Part;
+use super::counts::Part;
 use super::simd::Simd;
 use std::collections::BTreeMap;
 

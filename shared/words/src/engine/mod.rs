@@ -8,7 +8,7 @@
 //! `docs/decisions/0008-words-by-bit-masks.md` has the measurements behind this design.
 
 mod batch;
-mod found;
+mod counts;
 mod hidden;
 mod in_order;
 mod keys;
@@ -24,7 +24,7 @@ mod segments;
 mod simd;
 mod sorted;
 mod vocabulary;
-mod words;
+mod word_map;
 
 use super::hyphens::for_each_pair;
 use super::mode::Mode;
@@ -34,8 +34,8 @@ use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
 pub(super) use batch::count_lines;
 use batch::{Batch, Front, Summing};
-pub(super) use found::bytes;
-pub use found::{Found, Pool, SINGLE_THREAD, Task};
+pub(super) use counts::bytes;
+pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
 pub use in_order::InOrder;
 pub(super) use keys::{AHEAD, Keys};
@@ -44,7 +44,7 @@ use lists::Lists;
 pub use simd::InstructionSet;
 pub(super) use simd::{Job, Simd};
 pub(super) use vocabulary::{Vocabulary, fold, hash};
-pub use words::Words;
+pub use word_map::WordMap;
 
 /// The words so far, with their counts.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ pub(super) struct Tally {
     instructions: InstructionSet,
     sums: Sums,
     /// `None` if only totals are kept.
-    words: Option<Words>,
+    words: Option<WordMap>,
     /// Allocated on first use, since many tallies stay empty.
     desk: Option<Box<Desk>>,
     scratch: Vec<u8>,
@@ -108,7 +108,7 @@ impl Tally {
     }
 
     pub fn with(instructions: InstructionSet, mode: Mode) -> Tally {
-        Tally { words: Some(Words::new()), ..Tally::empty(instructions, mode) }
+        Tally { words: Some(WordMap::new()), ..Tally::empty(instructions, mode) }
     }
 
     /// Creates a tally that keeps only totals.
@@ -198,17 +198,17 @@ impl Tally {
 
     /// Returns the approximate memory used by its words.
     pub fn memory_bytes(&self) -> usize {
-        self.words.as_ref().map_or(0, Words::memory_bytes)
+        self.words.as_ref().map_or(0, WordMap::memory_bytes)
     }
 
     /// Returns the table, with hyphenation pairs unresolved. Panics if the tally keeps only totals.
     pub fn into_table(self) -> Table {
-        Found::of(self.mode, vec![self], false, SINGLE_THREAD).into_table(SINGLE_THREAD)
+        WordCounts::of(self.mode, vec![self], false, SINGLE_THREAD).into_table(SINGLE_THREAD)
     }
 
     /// The table of a whole text.
     pub fn into_settled_table(self) -> Table {
-        Found::of(self.mode, vec![self], true, SINGLE_THREAD).into_table(SINGLE_THREAD)
+        WordCounts::of(self.mode, vec![self], true, SINGLE_THREAD).into_table(SINGLE_THREAD)
     }
 }
 
@@ -234,7 +234,7 @@ impl Desk {
 /// Counts the words of a batch.
 struct Counting<'a> {
     desk: &'a mut Desk,
-    words: &'a mut Words,
+    words: &'a mut WordMap,
 }
 
 impl simd::Job for Counting<'_> {

@@ -15,7 +15,7 @@ use crate::unspaced::{is_plain_ideograph, part_between};
 #[inline(always)]
 pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), Hard> {
     let mut open = 0;
-    let mut others = Others::new(text);
+    let mut others = NonAscii::new(text);
     let (mut before, in_runs) = (Last::default(), batch.kinds.in_runs);
     let (mut hyphen_before, mut gaps, mut open_by_space) = (0, Gaps::default(), 0);
     for at in blocks(text) {
@@ -41,16 +41,16 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
             open_by_space = words >> 63;
         }
         let found = if (high | before.katakana | before.singles) == 0 {
-            Found {
+            BlockMasks {
                 runs: classes.runs(before, after),
                 forced: 0,
                 odd: classes.connectors,
                 last: classes.last(),
             }
         } else {
-            others.find(&mut batch.kinds, classes, before, after, Firsts::of(block, in_runs), high, at)?
+            others.find(&mut batch.kinds, classes, before, after, LeadBytes::of(block, in_runs), high, at)?
         };
-        let Found { runs, forced, odd, last } = found;
+        let BlockMasks { runs, forced, odd, last } = found;
         let left = runs << 1 | open;
         let starts = runs & (!left | forced);
         batch.note(simd, at, block, starts, left & (!runs | forced));
@@ -64,7 +64,7 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
 }
 
 /// The masks computed for a block.
-struct Found {
+struct BlockMasks {
     /// Bytes that are part of a word.
     runs: u64,
     /// Bytes that have a boundary before them, even inside a run.
@@ -142,7 +142,7 @@ fn between(before: u64, own: u64, after: u64) -> u64 {
 
 /// Masks of a block's UTF-8 lead bytes. Many lead bytes determine the class, which saves decoding and a lookup.
 #[derive(Clone, Copy)]
-struct Firsts {
+struct LeadBytes {
     all: u64,
     /// Latin, Cyrillic, Hangul.
     letters: u64,
@@ -152,9 +152,9 @@ struct Firsts {
     unparted: u64,
 }
 
-impl Firsts {
+impl LeadBytes {
     #[inline(always)]
-    fn of<B: Block>(block: B, in_runs: bool) -> Firsts {
+    fn of<B: Block>(block: B, in_runs: bool) -> LeadBytes {
         // What follows the last bytes is not known here.
         let before = |second: u64| second >> 1;
         let signs = block.is("×".as_bytes()[1]) | block.is("÷".as_bytes()[1]);
@@ -172,7 +172,7 @@ impl Firsts {
         let singles = block.within(0xE5, 0xE9) | hiragana | block.is(0xE4) & before(!hexagrams);
         let (joined, unparted) = if in_runs { (singles, block.within(0xE3, 0xE9)) } else { (0, 0) };
         let (letters, singles) = (letters | joined, singles ^ joined);
-        Firsts { all: block.within(0xC0, 0xFF), letters, singles, unparted }
+        LeadBytes { all: block.within(0xC0, 0xFF), letters, singles, unparted }
     }
 
     /// Returns the lead bytes whose characters need a lookup.
@@ -194,18 +194,18 @@ impl Firsts {
 }
 
 /// The state for classifying non-ASCII characters.
-struct Others<'a> {
+struct NonAscii<'a> {
     text: &'a [u8],
     characters: Characters<'a>,
     /// The class of the previous such character; for a mark, that of its base.
     last: Class,
 }
 
-impl<'a> Others<'a> {
+impl<'a> NonAscii<'a> {
     #[inline(always)]
-    fn new(text: &'a [u8]) -> Others<'a> {
+    fn new(text: &'a [u8]) -> NonAscii<'a> {
         let characters = Characters::new(text);
-        Others { text, characters, last: Class::Other }
+        NonAscii { text, characters, last: Class::Other }
     }
 
     /// Computes the masks of a block that contains or follows non-ASCII bytes. `high` marks those bytes.
@@ -217,10 +217,10 @@ impl<'a> Others<'a> {
         mut classes: Classes,
         before: Last,
         after: First,
-        firsts: Firsts,
+        firsts: LeadBytes,
         high: u64,
         at: usize,
-    ) -> Result<Found, Hard> {
+    ) -> Result<BlockMasks, Hard> {
         let mut by_class = [0; CLASSES];
         by_class[Class::Letter as usize] = firsts.letters;
         by_class[Class::Single as usize] = firsts.singles;
@@ -251,7 +251,7 @@ impl<'a> Others<'a> {
         let begins = katakana & !after_katakana & !connected;
         let ends = !katakana & after_katakana & !classes.connectors;
         let after_singles = (singles << 1 | before.singles) & !singles;
-        Ok(Found {
+        Ok(BlockMasks {
             runs: classes.runs(before, after) | katakana | singles,
             forced: single_firsts | after_singles | begins | ends | self.parted(firsts.unparted, at),
             odd,
@@ -298,7 +298,7 @@ impl<'a> Others<'a> {
         by_class: &mut [u64; CLASSES],
         single_firsts: &mut u64,
         odd: &mut u64,
-        firsts: Firsts,
+        firsts: LeadBytes,
         at: usize,
     ) -> Result<(), Hard> {
         for place in ones(firsts.others()) {
@@ -379,7 +379,7 @@ mod tests {
             let mut block = [b' '; LANES];
             character.encode_utf8(&mut block);
             let kind = Kind::of(character);
-            if let Some(class) = Firsts::of(block, false).class_of_last(1) {
+            if let Some(class) = LeadBytes::of(block, false).class_of_last(1) {
                 let is_so = kind.is_certain && kind.is_alphanumeric && kind.class == class;
                 assert!(is_so, "{character:?} is {kind:?}");
             }

@@ -1,7 +1,7 @@
 //! Turns unsorted counts into a table. The maps are sorted in parallel, then merged in parallel by word range.
 
-use super::Words;
-use super::found::{Found, Pool, each};
+use super::WordMap;
+use super::counts::{Pool, WordCounts, each};
 use super::keys::Key;
 use super::vocabulary::Vocabulary;
 use crate::merge::WordRange;
@@ -11,10 +11,10 @@ use std::iter::Peekable;
 /// A smaller range takes less time to write than a thread takes to start.
 const RANGE_WORDS_MIN: usize = 10_000;
 
-impl Found {
+impl WordCounts {
     /// Sorts the words into a table.
     pub fn into_table(self, pool: Pool<'_>) -> Table {
-        let Found { mode, lists, sums } = self;
+        let WordCounts { mode, lists, sums } = self;
         let ranges_max = lists.len();
         let lists = each(lists, pool, Sorted::of);
         let ranges = each(ranges(&lists, ranges_max), pool, |range| {
@@ -42,7 +42,7 @@ struct Sorted {
 }
 
 impl Sorted {
-    fn of(Words { short, middle, other, pairs: _ }: Words) -> Sorted {
+    fn of(WordMap { short, middle, other, pairs: _ }: WordMap) -> Sorted {
         Sorted { short: short.sorted(), middle: middle.sorted(), other: other.sorted() }
     }
 

@@ -1,8 +1,8 @@
 //! Summaries, lists and reports.
 
 use super::super::{
-    ByCount, CSV_HEADER, CountReport, CountedWord, EdgeMerger, Found, Mode, Overview, ReportWord,
-    SINGLE_THREAD, Summary, Table, Task, ThreadCounter, Top, count_all, put_csv_line,
+    ByCount, CSV_HEADER, CountReport, CountedWord, EdgeMerger, Mode, Overview, ReportWord, SINGLE_THREAD,
+    Summary, Table, Task, ThreadCounter, Top, WordCounts, count_all, put_csv_line,
 };
 use super::texts::{mode, text};
 use super::{plain, table_of};
@@ -41,7 +41,7 @@ proptest! {
 
     #[test]
     fn texts_are_put_together_as_their_tables_are(texts in prop::collection::vec(text(40), 0..6), mode in mode()) {
-        let mut threads = [Found::empty(mode), Found::empty(mode)];
+        let mut threads = [WordCounts::empty(mode), WordCounts::empty(mode)];
         for (number, text) in texts.iter().enumerate() {
             let (mut counter, mut merger) = (ThreadCounter::new(mode), EdgeMerger::new(mode));
             merger.add(0, counter.count(text).unwrap()).unwrap();
@@ -50,7 +50,7 @@ proptest! {
             threads[number % 2].absorb(found);
         }
         let [mut all, others] = threads;
-        all.put_beside(others);
+        all.append(others);
         let tables: Vec<Table> = texts.iter().map(|text| count_all(mode, [text]).unwrap()).collect();
         let merged = Table::merge(mode, &tables);
         prop_assert_eq!(all.overview(3, SINGLE_THREAD), Overview::of(&merged, 3));

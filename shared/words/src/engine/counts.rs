@@ -2,7 +2,7 @@
 //! requested.
 
 use super::vocabulary::Vocabulary;
-use super::{Sums, Tally, Words};
+use super::{Sums, Tally, WordMap};
 use crate::hyphens::CutWords;
 use crate::mode::Mode;
 use crate::overview::{Overview, OverviewBuilder};
@@ -19,19 +19,19 @@ pub const SINGLE_THREAD: Pool<'static> = &|tasks| tasks.into_iter().for_each(|ta
 
 /// The unsorted word counts of one or more texts. There is one map per thread, so a word may be in several.
 #[derive(Debug)]
-pub struct Found {
+pub struct WordCounts {
     pub(super) mode: Mode,
-    pub(super) lists: Vec<Words>,
+    pub(super) lists: Vec<WordMap>,
     pub(super) sums: Sums,
 }
 
-impl Found {
+impl WordCounts {
     /// If `is_whole` is set, the text is complete, and [hyphenated words](crate::hyphens) are resolved.
-    pub(crate) fn of(mode: Mode, tallies: Vec<Tally>, is_whole: bool, pool: Pool<'_>) -> Found {
+    pub(crate) fn of(mode: Mode, tallies: Vec<Tally>, is_whole: bool, pool: Pool<'_>) -> WordCounts {
         let mut sums = Sums::default();
         tallies.iter().for_each(|tally| sums += tally.sums);
         let words = tallies.into_iter().map(|tally| tally.words.expect("words were told apart")).collect();
-        let mut lists = each(words, pool, |mut words: Words| {
+        let mut lists = each(words, pool, |mut words: WordMap| {
             words.respell_for(mode);
             if !is_whole {
                 words.keep_pairs();
@@ -39,12 +39,12 @@ impl Found {
             words
         });
         settle(&mut lists);
-        Found { mode, lists, sums }
+        WordCounts { mode, lists, sums }
     }
 
     /// Returns the counts of an empty text.
-    pub fn empty(mode: Mode) -> Found {
-        Found { mode, lists: Vec::new(), sums: Sums::default() }
+    pub fn empty(mode: Mode) -> WordCounts {
+        WordCounts { mode, lists: Vec::new(), sums: Sums::default() }
     }
 
     /// Returns the sums taken while scanning. [`Self::totals`] has the number of words after normalisation.
@@ -53,7 +53,7 @@ impl Found {
     }
 
     /// Adds the counts of another text, which is faster than merging tables. Panics if the modes differ.
-    pub fn absorb(&mut self, other: Found) {
+    pub fn absorb(&mut self, other: WordCounts) {
         assert_eq!(self.mode, other.mode, "only words of one mode can be put together");
         self.sums += other.sums;
         let mut lists = other.lists.into_iter();
@@ -62,20 +62,25 @@ impl Found {
     }
 
     /// Like [`Self::absorb`], but keeps the other thread's maps separate, so later steps run one task per map.
-    pub fn put_beside(&mut self, other: Found) {
+    pub fn append(&mut self, other: WordCounts) {
         assert_eq!(self.mode, other.mode, "only words of one mode can be put together");
         self.sums += other.sums;
         self.lists.extend(other.lists);
     }
 
+    #[doc(hidden)] // renamed to append
+    pub fn put_beside(&mut self, other: WordCounts) {
+        self.append(other)
+    }
+
     /// Returns the approximate memory use.
     pub fn memory_bytes(&self) -> usize {
-        self.lists.iter().map(Words::memory_bytes).sum()
+        self.lists.iter().map(WordMap::memory_bytes).sum()
     }
 
     /// Calls `each` with every distinct word and its count, in unspecified order.
     pub fn for_each(&self, mut each: impl FnMut(&[u8], u64)) {
-        (0..self.lists.len()).for_each(|list| self.look_at(list, Part::ALL, &mut each));
+        (0..self.lists.len()).for_each(|list| self.visit(list, Part::ALL, &mut each));
     }
 
     /// Returns how often a word occurs.
@@ -90,7 +95,7 @@ impl Found {
         let add = |(total, unique): &mut (u64, u64), _: &[u8], count| {
             (*total, *unique) = (total.saturating_add(count), *unique + 1);
         };
-        for (total, unique) in self.see(pool, || (0, 0), add) {
+        for (total, unique) in self.fold(pool, || (0, 0), add) {
             totals += Totals { total, unique, bytes: 0, lines: 0 };
         }
         totals
@@ -98,7 +103,7 @@ impl Found {
 
     /// Computes an overview with the `top` most frequent words, which is faster than building a table.
     pub fn overview(&self, top: usize, pool: Pool<'_>) -> Overview {
-        let all = self.see(pool, || OverviewBuilder::new(top), OverviewBuilder::add).into_iter();
+        let all = self.fold(pool, || OverviewBuilder::new(top), OverviewBuilder::add).into_iter();
         let all = all.reduce(|mut all, more| {
             all.absorb(more);
             all
@@ -107,7 +112,7 @@ impl Found {
     }
 
     /// A parallel fold: passes each distinct word and its count to exactly one of the returned accumulators.
-    fn see<S: Send>(
+    fn fold<S: Send>(
         &self,
         pool: Pool<'_>,
         begin: impl Fn() -> S + Sync,
@@ -116,14 +121,14 @@ impl Found {
         let parts = self.lists.len();
         each((0..parts).map(|part| Part { part, parts }).collect(), pool, |part| {
             let mut seen = begin();
-            (0..parts).for_each(|list| self.look_at(list, part, |word, count| add(&mut seen, word, count)));
+            (0..parts).for_each(|list| self.visit(list, part, |word, count| add(&mut seen, word, count)));
             seen
         })
     }
 
     /// Visits the words in part of one map, skipping those in earlier maps and adding the counts from later ones. The
     /// maps have similar slot orders, so the lookups have good locality.
-    fn look_at(&self, at: usize, part: Part, mut add: impl FnMut(&[u8], u64)) {
+    fn visit(&self, at: usize, part: Part, mut add: impl FnMut(&[u8], u64)) {
         let (before, [list, after @ ..]) = self.lists.split_at(at) else { return };
         list.for_each_in(part, |word, count| {
             if !before.iter().any(|list| list.count(word) > 0) {
@@ -168,7 +173,7 @@ pub(super) fn each<T: Send, R: Send>(items: Vec<T>, pool: Pool<'_>, work: impl F
 }
 
 /// Rejoins hyphenated words that also occur unhyphenated.
-fn settle(lists: &mut [Words]) {
+fn settle(lists: &mut [WordMap]) {
     let mut cut = CutWords::default();
     for list in &mut *lists {
         let pairs = std::mem::replace(&mut list.pairs, Vocabulary::new());

@@ -1,6 +1,6 @@
 //! A map from words to counts, with a specialised hash table for each length class.
 
-use super::found::{Part, bytes};
+use super::counts::{Part, bytes};
 use super::key_of;
 use super::keys::Keys;
 use super::vocabulary::Vocabulary;
@@ -12,7 +12,7 @@ use crate::tokens::{has_uppercase, lowercase};
 
 /// A map from words to counts, optimised for short words. It stores words as given, without normalising them.
 #[derive(Debug)]
-pub struct Words {
+pub struct WordMap {
     pub(super) short: Keys<u64>,
     pub(super) middle: Keys<[u64; 2]>,
     /// Words that are longer than 16 bytes or contain NUL.
@@ -21,16 +21,16 @@ pub struct Words {
     pub(super) pairs: Vocabulary,
 }
 
-impl Default for Words {
-    fn default() -> Words {
-        Words::new()
+impl Default for WordMap {
+    fn default() -> WordMap {
+        WordMap::new()
     }
 }
 
-impl Words {
-    pub(super) fn new() -> Words {
+impl WordMap {
+    pub(super) fn new() -> WordMap {
         let (short, middle) = (Keys::new(), Keys::new());
-        Words { short, middle, other: Vocabulary::new(), pairs: Vocabulary::new() }
+        WordMap { short, middle, other: Vocabulary::new(), pairs: Vocabulary::new() }
     }
 
     /// Adds `count` occurrences of a non-empty word.
@@ -69,7 +69,7 @@ impl Words {
     }
 
     /// Adds all counts of another map.
-    pub fn absorb(&mut self, others: Words) {
+    pub fn absorb(&mut self, others: WordMap) {
         self.short.absorb(others.short);
         self.middle.absorb(others.middle);
         others.other.for_each(|word, count| self.other.add(word, count));
@@ -77,7 +77,7 @@ impl Words {
     }
 
     pub(super) fn memory_bytes(&self) -> usize {
-        let Words { short, middle, other, pairs } = self;
+        let WordMap { short, middle, other, pairs } = self;
         short.memory_bytes() + middle.memory_bytes() + other.memory_bytes() + pairs.memory_bytes()
     }
 
@@ -157,7 +157,7 @@ impl Words {
         is_asked: impl Fn(bool) -> bool,
         spell: impl Fn(&[u8], &mut Vec<u8>, &mut dyn FnMut(&[u8])),
     ) {
-        let (mut changed, mut scratch) = (Words::new(), Vec::new());
+        let (mut changed, mut scratch) = (WordMap::new(), Vec::new());
         let mut change = |word: &[u8], count: &mut u64| {
             if is_asked(word.is_ascii()) {
                 let times = std::mem::take(count);
