@@ -4,7 +4,7 @@ use crate::lanes::{CounterPool, lock};
 use crate::stretch::Stretch;
 use std::sync::{Mutex, PoisonError};
 use words::{
-    CountError, EdgeMerger, Edges, Mode, SINGLE_THREAD, Table, ThreadCounter, WordCounts, for_each_place,
+    CountError, EdgeMerger, Edges, Mode, SINGLE_THREAD, Table, ThreadCounter, WordCounts, for_each_token,
 };
 
 /// Builds a word list from segments, which any thread may add in any order.
@@ -76,7 +76,7 @@ impl Sizes {
             Edges::Open(all) => [all, Vec::new()],
             Edges::Cut { head, tail } => [head, tail],
         };
-        ends.iter().for_each(|end| for_each_place(self.mode, end, |_, _| words += 1));
+        ends.iter().for_each(|end| for_each_token(self.mode, end, |_, _| words += 1));
         Ok(words)
     }
 }

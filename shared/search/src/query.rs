@@ -7,7 +7,7 @@ use crate::needle::Needle;
 use crate::pattern::{Part, Pattern};
 use base::limits;
 use std::ops::Range;
-use words::{Mode, STAND_INS, for_each_place};
+use words::{Mode, PLACEHOLDERS, for_each_token};
 
 /// A parsed query. It follows the rules of its mode: `Sea` finds `sea`, and `well-known` is a phrase of two words.
 #[derive(Clone, Debug)]
@@ -123,12 +123,12 @@ fn parts(wanted: &str) -> impl Iterator<Item = &str> {
 
 fn phrase(mode: Mode, phrase: &str) -> Result<Phrase, QueryError> {
     // There are more placeholders than fit in a query, so two are always unused.
-    let mut free = STAND_INS.filter(|letter| !phrase.contains(*letter));
+    let mut free = PLACEHOLDERS.filter(|letter| !phrase.contains(*letter));
     let [any, one] = [(); 2].map(|()| free.next().expect("a phrase has fewer letters"));
     let mut text = String::with_capacity(phrase.len() * 5);
     let mut letters = phrase.char_indices().peekable();
     while let Some((at, letter)) = letters.next() {
-        let stand_in = match letter {
+        let placeholder = match letter {
             '*' => any,
             '?' => one,
             '\\' => {
@@ -142,11 +142,11 @@ fn phrase(mode: Mode, phrase: &str) -> Result<Phrase, QueryError> {
             }
         };
         let around = if is_in_number(phrase, at) { DIGIT } else { "" };
-        text.extend([around, stand_in.encode_utf8(&mut [0; 4]), around]);
+        text.extend([around, placeholder.encode_utf8(&mut [0; 4]), around]);
     }
     let mut words = Phrase::new();
     let mut last = 0;
-    for_each_place(mode, text.as_bytes(), |word, Range { start, end }| {
+    for_each_token(mode, text.as_bytes(), |word, Range { start, end }| {
         let word = pattern(word, [any, one]);
         match words.last_mut() {
             // In an unspaced script, the tokenizer splits the placeholder off. Reattach it.

@@ -5,7 +5,7 @@ use crate::stretch::Stretch;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::{Mutex, PoisonError};
-use words::{CountError, EdgeMerger, Mode, SINGLE_THREAD, WordCounts, for_each_place};
+use words::{CountError, EdgeMerger, Mode, SINGLE_THREAD, WordCounts, for_each_token};
 
 /// Feeds the hash of each word to a listener, in text order. A word hyphenated at a line end counts as two.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ impl<V: Extend<u64>> Reader<V> {
     /// Adds a segment, in any order. Returns the approximate memory use of the word list in bytes.
     pub fn add(&self, stretch: &Stretch) -> Result<usize, CountError> {
         let mut words = Vec::new();
-        for_each_place(self.mode, stretch.own(), |word, _| {
+        for_each_token(self.mode, stretch.own(), |word, _| {
             let mut hasher = DefaultHasher::new();
             hasher.write(word);
             words.push(hasher.finish());

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 /// Counts whitespace-separated words, as word processors do, in a text that arrives in pieces. Keeps only the total.
 #[derive(Debug, Default)]
-pub(super) struct BySpace {
+pub(super) struct WhitespaceCounter {
     words: u64,
     is_within: bool,
     /// The end of the previous piece, if it could start a multi-byte whitespace character.
@@ -16,7 +16,7 @@ pub(super) struct BySpace {
 /// The block size of the ASCII fast path.
 const PART_BYTES: usize = 4096;
 
-impl BySpace {
+impl WhitespaceCounter {
     pub fn add(&mut self, piece: &[u8]) {
         let joined = match std::mem::take(&mut self.cut) {
             cut if cut.is_empty() => Cow::Borrowed(piece),
@@ -72,7 +72,7 @@ mod tests {
         let text = [fragments.collect::<Vec<_>>().concat(), b"plain words ".repeat(1000)].concat();
         let expected = reference::words(Mode::Whitespace, &text).len() as u64;
         for bytes in [1, 2, 3, 7, 5000, text.len()] {
-            let mut words = BySpace::default();
+            let mut words = WhitespaceCounter::default();
             text.chunks(bytes).for_each(|piece| words.add(piece));
             assert_eq!(words.words(), expected, "pieces of {bytes} bytes");
         }

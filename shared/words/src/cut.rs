@@ -1,7 +1,7 @@
 //! Safe cuts and chunking. A cut is safe if counting the two sides separately gives the same words as counting the whole.
 
-use super::by_space::BySpace;
-use super::hyphens::may_go_on;
+use super::by_space::WhitespaceCounter;
+use super::hyphens::may_continue;
 use super::mode::Mode;
 use base::limits;
 use bytes::{Bytes, BytesMut};
@@ -33,7 +33,7 @@ pub fn is_cut(mode: Mode, text: &[u8], at: usize) -> bool {
         Mode::Unicode => is_cut_in_every_mode(before, text.get(at).copied().unwrap_or(UNKNOWN)),
         Mode::Words | Mode::WordsWith(_) => {
             is_cut_in_every_mode(before, text.get(at).copied().unwrap_or(UNKNOWN))
-                && (before != b'\n' || !may_go_on(line))
+                && (before != b'\n' || !may_continue(line))
         }
         Mode::Whitespace | Mode::Ascii => is_ascii_space(before),
     }
@@ -73,7 +73,7 @@ pub struct Chunker {
     looked_at: usize,
     target: usize,
     max: usize,
-    by_space: BySpace,
+    by_space: WhitespaceCounter,
 }
 
 impl Default for Chunker {
@@ -91,7 +91,7 @@ impl Chunker {
     /// Creates a chunker with custom sizes in bytes. `target` is raised to at least 1, and `max` to at least `target`.
     pub fn with_sizes(target: usize, max: usize) -> Chunker {
         let target = target.max(1);
-        let by_space = BySpace::default();
+        let by_space = WhitespaceCounter::default();
         Chunker { buffer: BytesMut::new(), looked_at: 0, target, max: max.max(target), by_space }
     }
 

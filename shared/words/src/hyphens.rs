@@ -3,10 +3,10 @@
 //! `repre-` and `sentatives` count as one word if `representatives` occurs elsewhere in the text, which is known only
 //! when the count is complete. Until then, a table holds both parts as ordinary words, plus a *pair* entry
 //! `\nrepre\nsentatives`. No word contains a line feed, so pairs sort near the start of a table, and merge like
-//! words. [`CutWords`] collects them and computes the corrections.
+//! words. [`HyphenatedWords`] collects them and computes the corrections.
 
 use super::cut::is_ascii_space;
-use super::seen::for_each_seen;
+use super::normalise::for_each_normalised;
 use super::segment::segments;
 use super::table::{Table, TableWriter};
 use super::unicode::is_lowercase;
@@ -22,7 +22,7 @@ pub(super) const HYPHENS: [&[u8]; 3] = [b"-", "\u{ad}".as_bytes(), "\u{2010}".as
 const MARK: u8 = b'\n';
 
 /// Whether a word may continue on the next line.
-pub(super) fn may_go_on(line: &[u8]) -> bool {
+pub(super) fn may_continue(line: &[u8]) -> bool {
     let line = line.strip_suffix(b"\r").unwrap_or(line);
     // Nothing before the line feed: the line began in an earlier piece.
     line.is_empty() || HYPHENS.iter().any(|hyphen| line.last() == hyphen.last())
@@ -81,7 +81,7 @@ fn part_after(text: &[u8], line: usize) -> Option<Vec<u8>> {
 
 fn only_word(segment: &str) -> Option<Vec<u8>> {
     let mut words = Vec::new();
-    for_each_seen(segment, &mut Vec::new(), |word| words.push(word.to_vec()));
+    for_each_normalised(segment, &mut Vec::new(), |word| words.push(word.to_vec()));
     words.pop().filter(|_| words.is_empty())
 }
 
@@ -95,14 +95,14 @@ pub(super) fn respell_pair<'a>(
     Some([&[MARK][..], &before, &[MARK], &after].concat())
 }
 
-/// Whether a table entry is a [hyphenation pair](CutWords) rather than a word.
+/// Whether a table entry is a [hyphenation pair](HyphenatedWords) rather than a word.
 pub fn is_pair(entry: &[u8]) -> bool {
     entry.first() == Some(&MARK)
 }
 
 /// The pairs of word parts around a text's line-end hyphens, keyed by the word that each would form.
 #[derive(Debug, Default)]
-pub struct CutWords {
+pub struct HyphenatedWords {
     pairs: BTreeMap<Vec<u8>, Vec<Pair>>,
 }
 
@@ -113,7 +113,7 @@ struct Pair {
     count: u64,
 }
 
-impl CutWords {
+impl HyphenatedWords {
     /// Records a table entry if it is a pair. Returns false once no later entry can be one.
     pub fn take(&mut self, entry: &[u8], count: u64) -> bool {
         let Some(parts) = entry.strip_prefix(&[MARK]) else { return entry.first() < Some(&MARK) };
@@ -141,9 +141,9 @@ impl CutWords {
     }
 
     /// Returns the change in each word's count, given the joined words that occur elsewhere in the text.
-    pub fn changes(&self, standing: &BTreeSet<Vec<u8>>) -> BTreeMap<Vec<u8>, i64> {
+    pub fn changes(&self, attested: &BTreeSet<Vec<u8>>) -> BTreeMap<Vec<u8>, i64> {
         let mut changes = BTreeMap::new();
-        for (whole, pairs) in self.pairs.iter().filter(|(whole, _)| standing.contains(*whole)) {
+        for (whole, pairs) in self.pairs.iter().filter(|(whole, _)| attested.contains(*whole)) {
             for Pair { before, after, count } in pairs {
                 *changes.entry(whole.clone()).or_default() += *count as i64;
                 *changes.entry(before.clone()).or_default() -= *count as i64;
@@ -155,25 +155,25 @@ impl CutWords {
 }
 
 /// Collects the hyphenation pairs of a table.
-pub fn cut_words(table: &Table) -> CutWords {
-    let (mut cut, mut entries) = (CutWords::default(), table.entries());
+pub fn hyphenated_words(table: &Table) -> HyphenatedWords {
+    let (mut cut, mut entries) = (HyphenatedWords::default(), table.entries());
     while entries.next_entry().is_some_and(|entry| cut.take(entry.word, entry.count)) {}
     cut
 }
 
 /// Resolves and removes the pairs in the table of a complete text.
 pub(super) fn settle(table: Table) -> Table {
-    let cut = cut_words(&table);
+    let cut = hyphenated_words(&table);
     if cut.is_empty() {
         return table;
     }
-    let (mut standing, mut entries) = (BTreeSet::new(), table.entries());
+    let (mut attested, mut entries) = (BTreeSet::new(), table.entries());
     while let Some(entry) = entries.next_entry() {
         if cut.pairs.contains_key(entry.word) {
-            standing.insert(entry.word.to_vec());
+            attested.insert(entry.word.to_vec());
         }
     }
-    let (changes, mut entries) = (cut.changes(&standing), table.entries());
+    let (changes, mut entries) = (cut.changes(&attested), table.entries());
     let mut writer = TableWriter::like(&table);
     while let Some(entry) = entries.next_entry() {
         let count = entry.count.saturating_add_signed(changes.get(entry.word).copied().unwrap_or(0));

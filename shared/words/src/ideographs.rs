@@ -4,7 +4,7 @@
 //! The dictionary, its costs and the Katakana rule are ICU's (`CjkBreakEngine` in `dictbe.cpp`, ICU 78), so the
 //! results match those of browsers and most other programs.
 
-use super::joints::Joints;
+use super::bigrams::Bigrams;
 use icu_collections::char16trie::{Char16TrieIterator, TrieResult};
 use icu_provider::prelude::*;
 use icu_segmenter::provider::{Baked, SegmenterDictionaryAutoV1};
@@ -30,7 +30,7 @@ pub struct Ideographs {
     beginnings: Vec<Beginning>,
     /// A direct-mapped cache. Each slot packs two characters and their [`Pair`].
     pairs: Vec<AtomicU64>,
-    joints: Joints,
+    bigrams: Bigrams,
 }
 
 #[derive(Clone)]
@@ -55,7 +55,7 @@ const LETTERS: std::ops::RangeInclusive<char> = '\u{3040}'..='\u{9fff}';
 
 /// A position in a run, with the cheapest path to it.
 #[derive(Clone, Copy)]
-struct Place {
+struct Position {
     /// The character at this position, and its byte offset.
     letter: char,
     start: usize,
@@ -66,7 +66,7 @@ struct Place {
 }
 
 /// Most runs fit in a stack array of this size.
-const FEW_PLACES: usize = 24;
+const INLINE_POSITIONS: usize = 24;
 
 impl Ideographs {
     pub fn new() -> Ideographs {
@@ -77,82 +77,82 @@ impl Ideographs {
         let loaded: Result<DataResponse<SegmenterDictionaryAutoV1>, DataError> = Baked.load(request);
         let data = loaded.ok().and_then(|response| response.payload.get_static());
         let trie = &data.expect("it is compiled in").trie_data;
-        let (dictionary, joints) = (Trie::new(trie), Joints::new(&trie.to_vec()));
+        let (dictionary, bigrams) = (Trie::new(trie), Bigrams::new(&trie.to_vec()));
         let beginnings = LETTERS.map(|letter| Beginning::new(&dictionary, letter)).collect();
         let pairs = (0..1 << PAIRS_LOG2).map(|_| AtomicU64::new(0)).collect();
-        Ideographs { dictionary, beginnings, pairs, joints }
+        Ideographs { dictionary, beginnings, pairs, bigrams }
     }
 
     /// Whether there is a word boundary between two plain ideographs or kana, whatever the context.
-    pub fn part_between(&self, before: char, after: char) -> bool {
+    pub fn breaks_between(&self, before: char, after: char) -> bool {
         let (Ok(one), Ok(other)) = (u16::try_from(before as u32), u16::try_from(after as u32)) else {
             return false;
         };
-        !(self.joints.has(one, other) || is_katakana(before) && is_katakana(after))
+        !(self.bigrams.has(one, other) || is_katakana(before) && is_katakana(after))
     }
 
     /// Calls `word` with each word of a run of ideographs and kana.
-    pub fn part<'a>(&self, run: &'a str, word: &mut impl FnMut(&'a str)) {
-        let end = Place { letter: ' ', start: run.len(), cost: u32::MAX, from: 0, to: 0 };
-        let (mut few, mut many) = ([end; FEW_PLACES], Vec::new());
+    pub fn split<'a>(&self, run: &'a str, word: &mut impl FnMut(&'a str)) {
+        let end = Position { letter: ' ', start: run.len(), cost: u32::MAX, from: 0, to: 0 };
+        let (mut few, mut many) = ([end; INLINE_POSITIONS], Vec::new());
         let letters = run.chars().count();
-        let places = match few.get_mut(..=letters) {
-            Some(places) => places,
+        let positions = match few.get_mut(..=letters) {
+            Some(positions) => positions,
             None => {
                 many.resize(letters + 1, end);
                 &mut many
             }
         };
-        for (place, (start, letter)) in places.iter_mut().zip(run.char_indices()) {
+        for (place, (start, letter)) in positions.iter_mut().zip(run.char_indices()) {
             (place.letter, place.start) = (letter, start);
         }
-        places[0].cost = 0;
+        positions[0].cost = 0;
         let mut after_katakana = false;
         for from in 0..letters {
-            self.go_on(&mut places[from..], from, after_katakana);
-            after_katakana = is_katakana(places[from].letter);
+            self.extend_paths(&mut positions[from..], from, after_katakana);
+            after_katakana = is_katakana(positions[from].letter);
         }
         let mut at = letters;
         while at > 0 {
-            let from = places[at].from;
-            places[from].to = at;
+            let from = positions[at].from;
+            positions[from].to = at;
             at = from;
         }
         while at < letters {
-            let to = places[at].to;
-            word(&run[places[at].start..places[to].start]);
+            let to = positions[at].to;
+            word(&run[positions[at].start..positions[to].start]);
             at = to;
         }
     }
 
     /// Extends the best path with every word that can start at the slice's first position, whose index in the run is
     /// `from`.
-    fn go_on(&self, places: &mut [Place], from: usize, after_katakana: bool) {
-        let Place { letter: first, cost, .. } = places[0];
-        places[1].reach(from, cost + self.beginning(first).cost);
-        if places.len() > 2 {
-            match self.pair(first, places[1].letter) {
-                Pair::More => self.take_longer(places, from),
+    fn extend_paths(&self, positions: &mut [Position], from: usize, after_katakana: bool) {
+        let Position { letter: first, cost, .. } = positions[0];
+        positions[1].reach(from, cost + self.beginning(first).cost);
+        if positions.len() > 2 {
+            match self.pair(first, positions[1].letter) {
+                Pair::More => self.take_longer(positions, from),
                 Pair::Nothing => {}
-                Pair::Word(more) => places[2].reach(from, cost + more),
+                Pair::Word(more) => positions[2].reach(from, cost + more),
             }
         }
         if is_katakana(first) && !after_katakana {
-            let letters = places[..places.len() - 1].iter();
+            let letters = positions[..positions.len() - 1].iter();
             let letters = letters.take_while(|place| is_katakana(place.letter)).count();
             if letters <= KATAKANA_LETTERS_MAX {
-                places[letters].reach(from, cost + KATAKANA_COSTS[letters.min(KATAKANA_COSTS.len() - 1)]);
+                positions[letters].reach(from, cost + KATAKANA_COSTS[letters.min(KATAKANA_COSTS.len() - 1)]);
             }
         }
     }
 
-    fn take_longer(&self, places: &mut [Place], from: usize) {
-        let Place { letter: first, cost, .. } = places[0];
+    fn take_longer(&self, positions: &mut [Position], from: usize) {
+        let Position { letter: first, cost, .. } = positions[0];
         let mut words = self.beginning(first).words.clone();
-        for length in 2..places.len().min(WORD_LETTERS_MAX + 1) {
-            let result = words.next(places[length - 1].letter);
+        for length in 2..positions.len().min(WORD_LETTERS_MAX + 1) {
+            let result = words.next(positions[length - 1].letter);
             if let TrieResult::FinalValue(more) | TrieResult::Intermediate(more) = result {
-                places[length].reach(from, cost + more.unsigned_abs());
+                positions[length].reach(from, cost + more.unsigned_abs());
             }
             if matches!(result, TrieResult::FinalValue(_) | TrieResult::NoMatch) {
                 break;
@@ -217,7 +217,7 @@ impl Pair {
     }
 }
 
-impl Place {
+impl Position {
     fn reach(&mut self, from: usize, cost: u32) {
         if cost < self.cost {
             (self.cost, self.from) = (cost, from);

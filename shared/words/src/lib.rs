@@ -58,6 +58,7 @@
 #![warn(missing_docs)]
 
 mod beside;
+mod bigrams;
 mod by_space;
 mod codec;
 mod cut;
@@ -65,22 +66,21 @@ mod edges;
 mod engine;
 mod hyphens;
 mod ideographs;
-mod joints;
 mod letters;
 mod local;
 mod merge;
 mod mode;
 mod ngrams;
+mod normalise;
+mod offsets;
 mod options;
 mod overview;
 mod partial;
-mod places;
 mod reader;
 #[cfg(any(test, feature = "references"))]
 pub mod reference;
 mod report;
 pub mod sample;
-mod seen;
 mod segment;
 mod short;
 mod summary;
@@ -94,9 +94,9 @@ pub use codec::{DecodeError, ENCODING_VERSION};
 pub use cut::{Chunker, is_cut, safe_cut};
 pub use edges::{CountError, Edges};
 pub use engine::{
-    InOrder, InstructionSet, Pool, SINGLE_THREAD, Sums, Task, WordCounts, WordMap, count_by, next_hidden,
+    InstructionSet, Pool, SINGLE_THREAD, Sums, Task, Tokenizer, WordCounts, WordMap, count_by, next_hidden,
 };
-pub use hyphens::{CutWords, cut_words, is_pair};
+pub use hyphens::{HyphenatedWords, hyphenated_words, is_pair};
 pub use letters::{LetterCount, Letters};
 pub use local::{EdgeMerger, ThreadCounter, count_all};
 pub use merge::{Merge, Stream, WordRange};
@@ -105,10 +105,10 @@ pub use ngrams::{
     Blocks, NgramCounter, NgramEdgeMerger, NgramEdges, NgramLength, NgramPartitions, NgramStats,
     NgramThreadCounter,
 };
+pub use offsets::{PLACEHOLDERS, as_counted, for_each_token, prefix_as_counted};
 pub use options::WordOptions;
 pub use overview::Overview;
 pub use partial::Partial;
-pub use places::{STAND_INS, as_counted, for_each_place, prefix_as_counted};
 pub use reader::{Cursor, TableReader};
 pub use report::{CSV_HEADER, CountReport, ReportDocument, ReportWord, ReportWorker, put_csv_line};
 pub use summary::{Summary, SummaryBuilder, SummaryWord};
@@ -155,6 +155,21 @@ pub type Words = WordMap;
 
 #[doc(hidden)] // renamed to WordCounts
 pub type Found = WordCounts;
+
+#[doc(hidden)] // renamed to Tokenizer
+pub type InOrder = Tokenizer;
+
+#[doc(hidden)] // renamed to for_each_token
+pub use for_each_token as for_each_place;
+
+#[doc(hidden)] // renamed to PLACEHOLDERS
+pub const STAND_INS: std::ops::RangeInclusive<char> = PLACEHOLDERS;
+
+#[doc(hidden)] // renamed to HyphenatedWords
+pub type CutWords = HyphenatedWords;
+
+#[doc(hidden)] // renamed to hyphenated_words
+pub use hyphenated_words as cut_words;
 
 #[cfg(test)]
 mod tests;

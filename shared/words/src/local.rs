@@ -91,7 +91,7 @@ impl EdgeMerger {
         self.into_counts(counters, true, pool)
     }
 
-    /// Like [`Self::finish`] for one part of a text: [hyphenated words](super::CutWords) stay unresolved.
+    /// Like [`Self::finish`] for one part of a text: [hyphenated words](super::HyphenatedWords) stay unresolved.
     pub fn finish_part(mut self, counters: Vec<ThreadCounter>) -> Table {
         self.close();
         self.into_counts(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD)

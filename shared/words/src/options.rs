@@ -1,7 +1,7 @@
 //! Optional rules of the mode `words`. They run last, once per distinct word; only Turkish casing runs on the text first.
 
 use super::letters::first_base;
-use super::places::STAND_INS;
+use super::offsets::PLACEHOLDERS;
 use super::unicode::is_alphabetic;
 use std::borrow::Cow;
 use unicode_normalization::UnicodeNormalization;
@@ -150,7 +150,7 @@ fn without_elided(mut word: &str) -> &str {
 fn begins_with_vowel(word: &str) -> bool {
     match first_base(word.as_bytes()) {
         Some('a' | 'e' | 'h' | 'i' | 'o' | 'u' | 'y' | 'æ' | 'œ') => true,
-        first => first.is_some_and(|first| STAND_INS.contains(&first)),
+        first => first.is_some_and(|first| PLACEHOLDERS.contains(&first)),
     }
 }
 

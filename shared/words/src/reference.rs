@@ -3,7 +3,7 @@
 use super::cut::is_ascii_space;
 use super::hyphens::{HYPHENS, PART_BYTES_MAX};
 use super::mode::Mode;
-use super::seen::for_each_seen;
+use super::normalise::for_each_normalised;
 use super::segment::{CLASSES, PICTOGRAPHS};
 use super::table::{Table, TableWriter};
 use super::unicode::{NO_LANGUAGE, is_alphanumeric, is_lowercase, split_at_white_space};
@@ -83,7 +83,7 @@ pub fn table(mode: Mode, text: &[u8]) -> Table {
         *counts.entry(word).or_default() += 1;
     }
     if mode.is_words() {
-        join_cut_words(mode, text, &mut counts);
+        dehyphenate(mode, text, &mut counts);
     }
     let mut writer = TableWriter::new(mode);
     for (word, count) in counts {
@@ -93,14 +93,14 @@ pub fn table(mode: Mode, text: &[u8]) -> Table {
 }
 
 /// Rejoins words hyphenated at a line end, if the joined word occurs elsewhere.
-fn join_cut_words(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
+fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
     let text = &*mode.options().map_or(text.into(), |options| options.text(text));
     let segments_of = |part: Option<&[u8]>| -> Option<Vec<String>> {
         let part = std::str::from_utf8(part.filter(|part| part.len() < PART_BYTES_MAX)?).ok()?;
         Some(segments(part).into_iter().map(str::to_owned).collect())
     };
     let seen = |segment: &str| {
-        let mut words = words_as_seen([segment]);
+        let mut words = normalised_words([segment]);
         let word = words.pop().filter(|_| words.is_empty())?;
         mode.options().map_or(Some(word.clone()), |options| Some(options.word(&word)?.into_owned()))
     };
@@ -148,8 +148,8 @@ pub fn words(mode: Mode, text: &[u8]) -> Vec<Vec<u8>> {
             let all = words(Mode::Words, &options.text(text));
             all.iter().filter_map(|word| Some(options.word(word)?.into_owned())).collect()
         }
-        Mode::Words if crate_departs(&lossy) => words_as_seen(in_runs(segments(&lossy))),
-        Mode::Words => words_as_seen(in_runs(lossy.split_word_bounds().collect())),
+        Mode::Words if crate_departs(&lossy) => normalised_words(in_runs(segments(&lossy))),
+        Mode::Words => normalised_words(in_runs(lossy.split_word_bounds().collect())),
         Mode::Whitespace => split_at_white_space(&lossy).map(lower).collect(),
         Mode::Ascii => python_words(text),
     }
@@ -168,12 +168,12 @@ fn in_runs(segments: Vec<&str>) -> Vec<String> {
 }
 
 /// Defines the mode `words`: each segment is normalised separately.
-fn words_as_seen(segments: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<Vec<u8>> {
+fn normalised_words(segments: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<Vec<u8>> {
     let mut words = Vec::new();
     for segment in segments {
         let segment = segment.as_ref();
         if segment.contains(is_alphanumeric) {
-            for_each_seen(segment, &mut Vec::new(), |word| words.push(word.to_vec()));
+            for_each_normalised(segment, &mut Vec::new(), |word| words.push(word.to_vec()));
         }
     }
     words

@@ -2,7 +2,7 @@
 
 use super::cut::is_ascii_space;
 use super::mode::Mode;
-use super::seen::for_each_seen;
+use super::normalise::for_each_normalised;
 use super::segment::unicode_words;
 use super::unicode::{lowercase_of, push_lowercase, split_at_white_space};
 use super::unspaced::runs;
@@ -33,7 +33,7 @@ fn for_each_plain(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl
                 unicode_words(&String::from_utf8_lossy(line), |raw| word(lowercase(raw, scratch)));
             }
             (Mode::Words, false) => {
-                runs(&String::from_utf8_lossy(line), |raw| for_each_seen(raw, scratch, &mut word));
+                runs(&String::from_utf8_lossy(line), |raw| for_each_normalised(raw, scratch, &mut word));
             }
             (_, true) => split_at_ascii_space(line, |raw| word(ascii_lowercase(raw, scratch))),
             (_, false) => {
@@ -45,7 +45,7 @@ fn for_each_plain(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl
     }
 }
 
-/// Calls `run` with the lower-cased runs of the mode `words`, which are [normalised](super::seen) later.
+/// Calls `run` with the lower-cased runs of the mode `words`, which are [normalised](super::normalise) later.
 pub(super) fn for_each_run(text: &[u8], scratch: &mut Vec<u8>, mut run: impl FnMut(&[u8])) {
     for line in text.split_inclusive(|&byte| byte == b'\n') {
         match line.is_ascii() {

@@ -40,10 +40,10 @@ fn dictionaries() -> &'static Dictionaries {
 }
 
 /// Whether two [plain ideographs](is_plain_ideograph) are known to have a word boundary between them in any context.
-pub(super) fn part_between(before: char, after: char) -> bool {
+pub(super) fn breaks_between(before: char, after: char) -> bool {
     #[cfg(not(target_family = "wasm"))]
     load_dictionaries();
-    DICTIONARIES.get().is_some_and(|dictionaries| dictionaries.ideographs.part_between(before, after))
+    DICTIONARIES.get().is_some_and(|dictionaries| dictionaries.ideographs.breaks_between(before, after))
 }
 
 /// Matches Chinese and Japanese characters that need segmentation but no normalisation.
@@ -52,13 +52,13 @@ pub(super) const fn is_plain_ideograph(letter: char) -> bool {
 }
 
 /// Calls `word` with every word of one of the [`runs`].
-pub(super) fn part_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
+pub(super) fn split_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
     if !is_unspaced(run) || run.chars().nth(1).is_none() {
         return word(run);
     }
     let Dictionaries { ideographs, others } = dictionaries();
     if !run.contains(is_south_eastern) {
-        return ideographs.part(run, &mut word);
+        return ideographs.split(run, &mut word);
     }
     let mut from = 0;
     for to in others.segment_str(run) {
@@ -69,9 +69,9 @@ pub(super) fn part_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
     }
 }
 
-/// Like [`part_run`], for a text of plain ideographs only.
-pub(super) fn part_ideographs<'a>(text: &'a str, mut word: impl FnMut(&'a str)) {
-    dictionaries().ideographs.part(text, &mut word);
+/// Like [`split_run`], for a text of plain ideographs only.
+pub(super) fn split_ideographs<'a>(text: &'a str, mut word: impl FnMut(&'a str)) {
+    dictionaries().ideographs.split(text, &mut word);
 }
 
 /// Calls `run` with every UAX #29 word, but keeps adjacent words of unspaced scripts together for the dictionary.
@@ -149,7 +149,7 @@ mod tests {
 
     fn words(text: &str) -> Vec<&str> {
         let mut words = Vec::new();
-        runs(text, |run| part_run(run, |word| words.push(word)));
+        runs(text, |run| split_run(run, |word| words.push(word)));
         words
     }
 

@@ -8,7 +8,7 @@ pub type Word = (Vec<u8>, Range<usize>);
 
 pub fn words(mode: Mode, text: &[u8]) -> Vec<Word> {
     let mut places = Vec::new();
-    words::for_each_place(mode, text, |_, at| places.push(at));
+    words::for_each_token(mode, text, |_, at| places.push(at));
     let lines = text.split_inclusive(|&byte| byte == b'\n');
     let words: Vec<Vec<u8>> = lines.flat_map(|line| reference::words(mode, line)).collect();
     assert_eq!(words.len(), places.len());

@@ -3,7 +3,7 @@
 
 use super::vocabulary::Vocabulary;
 use super::{Sums, Tally, WordMap};
-use crate::hyphens::CutWords;
+use crate::hyphens::HyphenatedWords;
 use crate::mode::Mode;
 use crate::overview::{Overview, OverviewBuilder};
 use crate::table::Totals;
@@ -32,7 +32,7 @@ impl WordCounts {
         tallies.iter().for_each(|tally| sums += tally.sums);
         let words = tallies.into_iter().map(|tally| tally.words.expect("words were told apart")).collect();
         let mut lists = each(words, pool, |mut words: WordMap| {
-            words.respell_for(mode);
+            words.normalise(mode);
             if !is_whole {
                 words.keep_pairs();
             }
@@ -174,15 +174,15 @@ pub(super) fn each<T: Send, R: Send>(items: Vec<T>, pool: Pool<'_>, work: impl F
 
 /// Rejoins hyphenated words that also occur unhyphenated.
 fn settle(lists: &mut [WordMap]) {
-    let mut cut = CutWords::default();
+    let mut cut = HyphenatedWords::default();
     for list in &mut *lists {
         let pairs = std::mem::replace(&mut list.pairs, Vocabulary::new());
         pairs.for_each(|pair, count| _ = cut.take(pair, count));
     }
     let mut stands =
         |whole: &&[u8]| lists.iter_mut().any(|list| list.count_mut(whole).is_some_and(|count| *count > 0));
-    let standing = cut.wholes().filter(|whole| stands(whole)).map(<[u8]>::to_vec).collect();
-    for (word, mut change) in cut.changes(&standing) {
+    let attested = cut.wholes().filter(|whole| stands(whole)).map(<[u8]>::to_vec).collect();
+    for (word, mut change) in cut.changes(&attested) {
         for count in lists.iter_mut().filter_map(|list| list.count_mut(&word)) {
             let before = *count;
             *count = before.saturating_add_signed(change);

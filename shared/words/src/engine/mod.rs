@@ -10,7 +10,6 @@
 mod batch;
 mod counts;
 mod hidden;
-mod in_order;
 mod keys;
 mod kinds;
 mod lists;
@@ -23,12 +22,13 @@ mod registers;
 mod segments;
 mod simd;
 mod sorted;
+mod tokenizer;
 mod vocabulary;
 mod word_map;
 
 use super::hyphens::for_each_pair;
 use super::mode::Mode;
-use super::seen::may_change_number;
+use super::normalise::may_change_number;
 use super::short::number;
 use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
@@ -37,12 +37,12 @@ use batch::{Batch, Front, Summing};
 pub(super) use counts::bytes;
 pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
-pub use in_order::InOrder;
 pub(super) use keys::{AHEAD, Keys};
 pub(super) use kinds::{Class, Kind};
 use lists::Lists;
 pub use simd::InstructionSet;
 pub(super) use simd::{Job, Simd};
+pub use tokenizer::Tokenizer;
 pub(super) use vocabulary::{Vocabulary, fold, hash};
 pub use word_map::WordMap;
 
@@ -136,11 +136,11 @@ impl Tally {
         let mode = self.mode.without_options();
         let respelled = options.map(|options| options.text(text));
         let mut text = respelled.as_deref().unwrap_or(text);
-        let is_seen = mode == Mode::Words && self.words.is_some();
+        let normalises = mode == Mode::Words && self.words.is_some();
         let (whole, mut cut_lines) = (text, Vec::new());
         while !text.is_empty() {
             let start = whole.len() - text.len();
-            let desk = self.desk.get_or_insert_with(|| Desk::new(is_seen));
+            let desk = self.desk.get_or_insert_with(|| Desk::new(normalises));
             desk.batch.is_for_sums = self.words.is_none();
             let taken = match desk.batch.fill(self.instructions, mode, text) {
                 Front::Batch(taken) => {
@@ -154,7 +154,7 @@ impl Tally {
                     taken
                 }
                 Front::Plain(taken) => {
-                    if is_seen {
+                    if normalises {
                         let is_end = |at: &usize| whole[*at] == b'\n';
                         cut_lines.extend((start..start + taken).filter(is_end));
                         let by_space = &mut self.sums.by_space;

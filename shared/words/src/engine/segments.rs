@@ -10,7 +10,7 @@
 use super::batch::{Batch, Characters, Gaps, Hard, block, blocks, ones};
 use super::kinds::{CLASSES, Class, Kind, Kinds};
 use super::simd::{Block, ByteSet, LANES, Simd};
-use crate::unspaced::{is_plain_ideograph, part_between};
+use crate::unspaced::{breaks_between, is_plain_ideograph};
 
 #[inline(always)]
 pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), Hard> {
@@ -272,7 +272,7 @@ impl<'a> NonAscii<'a> {
             let before = start.checked_sub(3).and_then(ideograph);
             // A combining voicing mark turns a kana into a different character.
             let has_mark = || matches!(self.text.get(start + 3..start + 6), Some([0xE3, 0x82, 0x99 | 0x9A]));
-            before.zip(ideograph(start)).is_some_and(|(before, letter)| part_between(before, letter))
+            before.zip(ideograph(start)).is_some_and(|(before, letter)| breaks_between(before, letter))
                 && !has_mark()
         };
         ones(letters).filter(begins_word).fold(0, |parted, place| parted | 1 << place)

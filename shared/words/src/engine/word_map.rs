@@ -6,8 +6,8 @@ use super::keys::Keys;
 use super::vocabulary::Vocabulary;
 use crate::hyphens::respell_pair;
 use crate::mode::Mode;
+use crate::normalise::{for_each_normalised, is_normalised};
 use crate::options::WordOptions;
-use crate::seen::{for_each_seen, is_seen};
 use crate::tokens::{has_uppercase, lowercase};
 
 /// A map from words to counts, optimised for short words. It stores words as given, without normalising them.
@@ -103,7 +103,7 @@ impl WordMap {
         pairs.for_each(|pair, count| self.add(pair, count));
     }
 
-    pub(super) fn respell_for(&mut self, mode: Mode) {
+    pub(super) fn normalise(&mut self, mode: Mode) {
         match mode {
             Mode::Ascii => {}
             Mode::Unicode | Mode::Whitespace => self.respell(|word, scratch, add| {
@@ -116,12 +116,12 @@ impl WordMap {
                 }
             }),
             Mode::WordsWith(options) => {
-                self.respell_for(Mode::Words);
+                self.normalise(Mode::Words);
                 self.apply(options);
             }
             Mode::Words => self.respell(|word, scratch, add| {
-                match Some(word).filter(|word| !is_seen(word)).map(std::str::from_utf8) {
-                    Some(Ok(text)) => for_each_seen(text, scratch, add),
+                match Some(word).filter(|word| !is_normalised(word)).map(std::str::from_utf8) {
+                    Some(Ok(text)) => for_each_normalised(text, scratch, add),
                     _ => add(word),
                 }
             }),

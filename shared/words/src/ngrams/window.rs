@@ -3,7 +3,7 @@
 use super::interner::{Interner, Pending};
 use super::{Border, NgramLength};
 use crate::edges::CountError;
-use crate::engine::{InOrder, count_lines};
+use crate::engine::{Tokenizer, count_lines};
 use crate::mode::Mode;
 use base::limits;
 
@@ -58,7 +58,7 @@ pub trait Listener {
 pub struct Scanner<L> {
     pub mode: Mode,
     pub length: usize,
-    reader: InOrder,
+    reader: Tokenizer,
     pub words: Interner,
     waiting: Vec<Pending>,
     numbers: Vec<u32>,
@@ -74,7 +74,7 @@ impl<L: Listener> Scanner<L> {
         Scanner {
             mode,
             length: length.get().into(),
-            reader: InOrder::new(mode),
+            reader: Tokenizer::new(mode),
             words: Interner::new(),
             waiting: Vec::new(),
             numbers: Vec::new(),
@@ -97,7 +97,7 @@ impl<L: Listener> Scanner<L> {
         self.lines += count_lines(text);
         self.window.words = 0;
         let mut first = Vec::new();
-        let mut reader = std::mem::replace(&mut self.reader, InOrder::new(self.mode));
+        let mut reader = std::mem::replace(&mut self.reader, Tokenizer::new(self.mode));
         reader.for_each(text, |word| {
             if first.len() + 1 < self.length {
                 first.push(word.to_vec());

@@ -4,22 +4,22 @@
 //! cost therefore depends on the vocabulary, not on the length of the text.
 
 use super::engine::{Class, Kind};
-use super::places::within;
+use super::offsets::within;
 use super::tokens::{has_uppercase, lowercase};
 use super::unicode::push_lowercase;
-use super::unspaced::{is_plain_ideograph, is_unspaced, may_be_unspaced, part_ideographs, part_run, runs};
+use super::unspaced::{is_plain_ideograph, is_unspaced, may_be_unspaced, runs, split_ideographs, split_run};
 use std::ops::Range;
 use std::sync::LazyLock;
 use unicode_normalization::char::canonical_combining_class;
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 /// Calls `word` with each normalised word of a segment; nearly always there is one. `scratch` is a reusable buffer.
-pub(super) fn for_each_seen(segment: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
-    for_each_seen_at(segment, scratch, |seen, _| word(seen));
+pub(super) fn for_each_normalised(segment: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
+    for_each_normalised_at(segment, scratch, |normalised, _| word(normalised));
 }
 
-/// Like [`for_each_seen`], with each word's byte range in the segment.
-pub(super) fn for_each_seen_at(
+/// Like [`for_each_normalised`], with each word's byte range in the segment.
+pub(super) fn for_each_normalised_at(
     segment: &str,
     scratch: &mut Vec<u8>,
     mut word: impl FnMut(&[u8], Range<usize>),
@@ -36,11 +36,13 @@ pub(super) fn for_each_seen_at(
     }
     if may_be_several {
         if segment.chars().all(is_plain_ideograph) {
-            return part_ideographs(segment, |part| word(part.as_bytes(), within(segment, part)));
+            return split_ideographs(segment, |part| word(part.as_bytes(), within(segment, part)));
         }
         return runs(segment, |run| {
             let start = within(segment, run).start;
-            for_each_in_run(run, scratch, |seen, at| word(seen, start + at.start..start + at.end));
+            for_each_in_run(run, scratch, |normalised, at| {
+                word(normalised, start + at.start..start + at.end)
+            });
         });
     }
     for_each_in_run(segment, scratch, word);
@@ -48,7 +50,7 @@ pub(super) fn for_each_seen_at(
 
 /// A quick check that a segment, with its ASCII letters already lower-cased, needs no normalisation. It does not
 /// validate UTF-8.
-pub(super) fn is_seen(segment: &[u8]) -> bool {
+pub(super) fn is_normalised(segment: &[u8]) -> bool {
     let mut rest = segment;
     let bits = |byte: &u8| u32::from(byte % 64);
     loop {
@@ -111,7 +113,7 @@ impl Letter {
         let text = letter.encode_utf8(&mut text);
         push_lowercase(text, &mut lower);
         let is_itself =
-            matches!(seen(letter), Seen::Itself) && String::from_utf8_lossy(&lower).chars().all(stays);
+            matches!(mapping(letter), Mapping::Itself) && String::from_utf8_lossy(&lower).chars().all(stays);
         match Kind::of(letter).class {
             Class::Single | Class::Katakana => Letter::Alone,
             _ if is_unspaced(text) => Letter::Alone,
@@ -133,12 +135,12 @@ fn for_each_in_run(run: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8],
         }
     };
     match plain(run) {
-        None => part_run(run, |part| spelled(part, within(run, part))),
+        None => split_run(run, |part| spelled(part, within(run, part))),
         // Segment again: a substituted apostrophe or space may split where the original character joined.
         Some(Plain { text, origins }) => {
             let origin = |at: usize| origins.get(at).copied().unwrap_or(run.len());
             runs(&text, |run| {
-                part_run(run, |part| {
+                split_run(run, |part| {
                     let Range { start, end } = within(&text, part);
                     spelled(part, origin(start)..origin(end));
                 });
@@ -167,17 +169,17 @@ struct Plain {
 
 /// Removes invisible characters and unifies look-alikes. Returns `None` if the segment has neither.
 fn plain(segment: &str) -> Option<Plain> {
-    if !segment.chars().any(|character| !matches!(seen(character), Seen::Itself)) {
+    if !segment.chars().any(|character| !matches!(mapping(character), Mapping::Itself)) {
         return None;
     }
     let (mut plain, mut origins) = (String::with_capacity(segment.len()), Vec::with_capacity(segment.len()));
     for (at, character) in segment.char_indices() {
         let beside = || (plain.chars().next_back(), segment[at + character.len_utf8()..].chars().next());
-        match seen(character) {
-            Seen::Itself => plain.push(character),
-            Seen::As(text) => plain.push_str(text),
+        match mapping(character) {
+            Mapping::Itself => plain.push(character),
+            Mapping::As(text) => plain.push_str(text),
             // Joiners are part of the spelling in Persian and Indic scripts.
-            Seen::Joiner => {
+            Mapping::Joiner => {
                 if let (Some(before), Some(after)) = beside()
                     && is_joined(before)
                     && is_joined(after)
@@ -185,7 +187,7 @@ fn plain(segment: &str) -> Option<Plain> {
                     plain.push(character);
                 }
             }
-            Seen::NarrowSpace => {
+            Mapping::NarrowSpace => {
                 let belongs = |beside: char| beside.is_ascii_digit() || is_mongolian(beside);
                 let is_within =
                     matches!(beside(), (Some(before), Some(after)) if belongs(before) && belongs(after));
@@ -197,16 +199,16 @@ fn plain(segment: &str) -> Option<Plain> {
     Some(Plain { text: plain, origins })
 }
 
-enum Seen {
+enum Mapping {
     Itself,
     As(&'static str),
     Joiner,
     NarrowSpace,
 }
 
-fn seen(character: char) -> Seen {
+fn mapping(character: char) -> Mapping {
     match character {
-        '\u{2bc}' | '\u{2019}' | '\u{ff07}' => Seen::As("'"),
+        '\u{2bc}' | '\u{2019}' | '\u{ff07}' => Mapping::As("'"),
         // Soft hyphens, directional marks, word joiners and variation selectors.
         '\u{ad}'
         | '\u{34f}'
@@ -217,16 +219,16 @@ fn seen(character: char) -> Seen {
         | '\u{2066}'..='\u{206f}'
         | '\u{fe00}'..='\u{fe0f}'
         | '\u{feff}'
-        | '\u{e0100}'..='\u{e01ef}' => Seen::As(""),
-        '\u{200c}' | '\u{200d}' => Seen::Joiner,
-        '\u{202f}' => Seen::NarrowSpace,
-        'ﬀ' => Seen::As("ff"),
-        'ﬁ' => Seen::As("fi"),
-        'ﬂ' => Seen::As("fl"),
-        'ﬃ' => Seen::As("ffi"),
-        'ﬄ' => Seen::As("ffl"),
-        'ﬅ' | 'ﬆ' => Seen::As("st"),
-        _ => Seen::Itself,
+        | '\u{e0100}'..='\u{e01ef}' => Mapping::As(""),
+        '\u{200c}' | '\u{200d}' => Mapping::Joiner,
+        '\u{202f}' => Mapping::NarrowSpace,
+        'ﬀ' => Mapping::As("ff"),
+        'ﬁ' => Mapping::As("fi"),
+        'ﬂ' => Mapping::As("fl"),
+        'ﬃ' => Mapping::As("ffi"),
+        'ﬄ' => Mapping::As("ffl"),
+        'ﬅ' | 'ﬆ' => Mapping::As("st"),
+        _ => Mapping::Itself,
     }
 }
 
@@ -253,9 +255,11 @@ fn is_mongolian(character: char) -> bool {
 mod tests {
     use super::*;
 
-    fn seen(segment: &str) -> Vec<String> {
+    fn normalised(segment: &str) -> Vec<String> {
         let mut words = Vec::new();
-        for_each_seen(segment, &mut Vec::new(), |word| words.push(String::from_utf8(word.to_vec()).unwrap()));
+        for_each_normalised(segment, &mut Vec::new(), |word| {
+            words.push(String::from_utf8(word.to_vec()).unwrap())
+        });
         words
     }
 
@@ -274,7 +278,7 @@ mod tests {
             (&["ǰ", "J\u{30c}"], "ǰ"),
         ] {
             for segment in segments {
-                assert_eq!(seen(segment), [expected], "{}", segment.escape_unicode());
+                assert_eq!(normalised(segment), [expected], "{}", segment.escape_unicode());
             }
         }
     }
@@ -292,15 +296,15 @@ mod tests {
             .filter(|letter| matches!(Letter::of(*letter), Letter::Itself | Letter::Lowercase))
         {
             for segment in [letter.to_string(), format!("a{letter}b"), format!("{letter}{letter}")] {
-                assert_eq!(seen(&segment), slow(&segment), "{segment}");
+                assert_eq!(normalised(&segment), slow(&segment), "{segment}");
             }
         }
     }
 
     #[test]
     fn a_narrow_space_parts_and_an_apostrophe_alone_is_no_word() {
-        assert_eq!(seen("bonjour\u{202f}madame"), ["bonjour", "madame"]);
-        assert_eq!(seen("\u{2bc}"), [""; 0]);
-        assert_eq!(seen("dogs\u{2bc}"), ["dogs"]);
+        assert_eq!(normalised("bonjour\u{202f}madame"), ["bonjour", "madame"]);
+        assert_eq!(normalised("\u{2bc}"), [""; 0]);
+        assert_eq!(normalised("dogs\u{2bc}"), ["dogs"]);
     }
 }

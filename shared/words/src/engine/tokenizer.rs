@@ -3,14 +3,14 @@
 use super::batch::{Batch, Front};
 use super::simd::InstructionSet;
 use crate::mode::Mode;
-use crate::places::for_each_place;
-use crate::seen::{for_each_seen_at, is_seen};
+use crate::normalise::{for_each_normalised_at, is_normalised};
+use crate::offsets::for_each_token;
 use crate::tokens::lowercase;
 use std::ops::Range;
 
 /// A tokenizer that reuses its buffers across texts, or across the pieces of one text.
 #[derive(Debug)]
-pub struct InOrder {
+pub struct Tokenizer {
     mode: Mode,
     instructions: InstructionSet,
     /// Allocated on first use.
@@ -18,10 +18,10 @@ pub struct InOrder {
     scratch: Vec<u8>,
 }
 
-impl InOrder {
+impl Tokenizer {
     /// Creates a tokenizer without allocating.
-    pub fn new(mode: Mode) -> InOrder {
-        InOrder { mode, instructions: InstructionSet::best(), batch: None, scratch: Vec::new() }
+    pub fn new(mode: Mode) -> Tokenizer {
+        Tokenizer { mode, instructions: InstructionSet::best(), batch: None, scratch: Vec::new() }
     }
 
     /// Calls `each` with every normalised word of a text that is complete or cut at safe cuts.
@@ -36,24 +36,29 @@ impl InOrder {
         }
     }
 
-    /// Like [`for_each_place`], but several times faster on long texts in modes without options.
-    pub fn for_each_place(&mut self, text: &[u8], each: impl FnMut(&[u8], Range<usize>)) {
+    /// Like [`for_each_token`], but several times faster on long texts in modes without options.
+    pub fn for_each_token(&mut self, text: &[u8], each: impl FnMut(&[u8], Range<usize>)) {
         match self.mode.options() {
             None => self.for_each_plain(text, each),
-            Some(_) => for_each_place(self.mode, text, each),
+            Some(_) => for_each_token(self.mode, text, each),
         }
+    }
+
+    #[doc(hidden)] // renamed to for_each_token
+    pub fn for_each_place(&mut self, text: &[u8], each: impl FnMut(&[u8], Range<usize>)) {
+        self.for_each_token(text, each)
     }
 
     /// Tokenizes, ignoring the mode's options.
     fn for_each_plain(&mut self, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
-        let InOrder { mode, instructions, batch, scratch } = self;
+        let Tokenizer { mode, instructions, batch, scratch } = self;
         let mode = mode.without_options();
         let mut from = 0;
         while from < text.len() {
             let (rest, batch) = (&text[from..], batch.get_or_insert_with(|| Batch::new(mode == Mode::Words)));
             let taken = match batch.fill(*instructions, mode, rest) {
                 Front::Plain(taken) => {
-                    for_each_place(mode, &rest[..taken], |word, at| {
+                    for_each_token(mode, &rest[..taken], |word, at| {
                         each(word, from + at.start..from + at.end)
                     });
                     taken
@@ -65,13 +70,16 @@ impl InOrder {
                     for edges in batch.words() {
                         let [start, end] = edges.map(usize::from);
                         let (word, at) = (&batch.lower()[start..end], from + start..from + end);
-                        if mode == Mode::Ascii || word.is_ascii() || mode == Mode::Words && is_seen(word) {
+                        if mode == Mode::Ascii
+                            || word.is_ascii()
+                            || mode == Mode::Words && is_normalised(word)
+                        {
                             each(word, at);
                             continue;
                         }
                         match (mode, str::from_utf8(word)) {
                             (_, Err(_)) => each(word, at),
-                            (Mode::Words, Ok(word)) => for_each_seen_at(word, scratch, |seen, part| {
+                            (Mode::Words, Ok(word)) => for_each_normalised_at(word, scratch, |seen, part| {
                                 each(seen, at.start + part.start..at.start + part.end);
                             }),
                             (_, Ok(word)) => each(lowercase(word, scratch), at),
@@ -96,11 +104,11 @@ mod tests {
 
         #[test]
         fn words_are_where_they_are_without_batches(texts in prop::collection::vec(text(60), 1..4), mode in mode()) {
-            let mut reader = InOrder::new(mode);
+            let mut reader = Tokenizer::new(mode);
             for text in texts {
                 let (mut found, mut expected) = (Vec::new(), Vec::new());
-                reader.for_each_place(&text, |word, at| found.push((word.to_vec(), at)));
-                for_each_place(mode, &text, |word, at| expected.push((word.to_vec(), at)));
+                reader.for_each_token(&text, |word, at| found.push((word.to_vec(), at)));
+                for_each_token(mode, &text, |word, at| expected.push((word.to_vec(), at)));
                 prop_assert_eq!(found, expected);
             }
         }

@@ -3,7 +3,7 @@
 
 /// ICU's trie format (`ucharstrie.h`) consists of 16-bit units. The low bits of a node's first unit give its type: a
 /// branch below this value, a linear match from it upwards.
-const IN_A_ROW: u16 = 0x30;
+const LINEAR_MATCH: u16 = 0x30;
 /// A first unit of at least this value also carries the value of the word that ends there.
 const WITH_VALUE: u16 = 0x40;
 const IS_LAST: u16 = 0x8000;
@@ -11,15 +11,15 @@ const IS_LAST: u16 = 0x8000;
 const LISTED_MAX: usize = 5;
 
 /// A hashed bit set of bigrams. It has a few false positives, and no false negatives.
-pub struct Joints {
+pub struct Bigrams {
     bits: Vec<u64>,
 }
 
 const BITS_LOG2: u32 = 21;
 
-impl Joints {
-    pub fn new(trie: &[u16]) -> Joints {
-        let mut joints = Joints { bits: vec![0; 1 << (BITS_LOG2 - 6)] };
+impl Bigrams {
+    pub fn new(trie: &[u16]) -> Bigrams {
+        let mut joints = Bigrams { bits: vec![0; 1 << (BITS_LOG2 - 6)] };
         joints.read_node(trie, 0, None);
         joints
     }
@@ -45,8 +45,8 @@ impl Joints {
             };
             node %= WITH_VALUE;
         }
-        if node >= IN_A_ROW {
-            let letters = &trie[at..=at + usize::from(node - IN_A_ROW)];
+        if node >= LINEAR_MATCH {
+            let letters = &trie[at..=at + usize::from(node - LINEAR_MATCH)];
             let last = letters.iter().fold(before, |before, letter| self.add(before, *letter));
             return self.read_node(trie, at + letters.len(), last);
         }

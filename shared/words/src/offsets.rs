@@ -2,7 +2,7 @@
 
 use super::cut::is_cut_in_every_mode;
 use super::mode::Mode;
-use super::seen::{for_each_seen, for_each_seen_at};
+use super::normalise::{for_each_normalised, for_each_normalised_at};
 use super::segment::unicode_words;
 use super::tokens::{ascii_lowercase, lowercase, split_at_ascii_space, unicode_words_of_ascii};
 use super::unicode::split_at_white_space;
@@ -12,7 +12,7 @@ use std::ops::{Range, RangeInclusive};
 
 /// Calls `each` with the normalised form and byte range of every word. The text must be complete or cut at [safe
 /// cuts](crate::is_cut). A word hyphenated at a line end is reported as two words.
-pub fn for_each_place(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
+pub fn for_each_token(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
     let Some(options) = mode.options() else { return for_each_plain(mode, text, each) };
     let mut scratch = Vec::new();
     for_each_plain(Mode::Words, text, |word, at| {
@@ -24,25 +24,25 @@ pub fn for_each_place(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range
         match options.text(&text[at.clone()]) {
             Cow::Borrowed(_) => give(word),
             // A word that contains an I is never split further.
-            Cow::Owned(raw) => for_each_seen(&String::from_utf8_lossy(&raw), &mut scratch, give),
+            Cow::Owned(raw) => for_each_normalised(&String::from_utf8_lossy(&raw), &mut scratch, give),
         }
     });
 }
 
 /// Letters that replace wildcards while a query is tokenized. Their script (Vai) uses spaces and has one form per
 /// letter, so they pass through unchanged.
-pub const STAND_INS: RangeInclusive<char> = '\u{a500}'..='\u{a60b}';
+pub const PLACEHOLDERS: RangeInclusive<char> = '\u{a500}'..='\u{a60b}';
 
 /// Normalises a word or phrase to its form in a table: lower-cased, with single spaces between words.
 pub fn as_counted(mode: Mode, written: &str) -> Vec<u8> {
     let mut words = Vec::new();
-    for_each_place(mode, written.as_bytes(), |word, _| words.push(word.to_vec()));
+    for_each_token(mode, written.as_bytes(), |word, _| words.push(word.to_vec()));
     words.join(&b' ')
 }
 
 /// Like [`as_counted`], for a prefix of a word or phrase.
 pub fn prefix_as_counted(mode: Mode, written: &str) -> Vec<u8> {
-    let open = STAND_INS.start().to_string();
+    let open = PLACEHOLDERS.start().to_string();
     let mut prefix = as_counted(mode, &format!("{written}{open}"));
     match prefix.strip_suffix(open.as_bytes()).map(<[u8]>::len) {
         // Punctuation in a number joins only digits, so the placeholder may have been split off.
@@ -89,7 +89,7 @@ fn in_part(
         };
     }
     let start = bytes_within(text, part).start;
-    let part = Part::new(part);
+    let part = LossyText::new(part);
     let mut each = |word: &[u8], at: Range<usize>| {
         each(word, start + part.origin(at.start)..start + part.origin(at.end));
     };
@@ -99,7 +99,7 @@ fn in_part(
         }
         Mode::Words | Mode::WordsWith(_) => runs(&part.text, |raw| {
             let from = within(&part.text, raw).start;
-            for_each_seen_at(raw, scratch, |word, at| each(word, from + at.start..from + at.end));
+            for_each_normalised_at(raw, scratch, |word, at| each(word, from + at.start..from + at.end));
         }),
         Mode::Whitespace | Mode::Ascii => {
             for raw in split_at_white_space(&part.text) {
@@ -120,14 +120,14 @@ fn bytes_within(text: &[u8], part: &[u8]) -> Range<usize> {
 }
 
 /// Lossily decoded text that can map its offsets back to the original bytes.
-struct Part<'a> {
+struct LossyText<'a> {
     text: Cow<'a, str>,
     /// The end of each invalid sequence, as an offset in the decoded text and in the original bytes.
     behind_invalid: Vec<(usize, usize)>,
 }
 
-impl Part<'_> {
-    fn new(bytes: &[u8]) -> Part<'_> {
+impl LossyText<'_> {
+    fn new(bytes: &[u8]) -> LossyText<'_> {
         let text = String::from_utf8_lossy(bytes);
         let mut behind_invalid = Vec::new();
         if matches!(text, Cow::Owned(_)) {
@@ -138,7 +138,7 @@ impl Part<'_> {
                 behind_invalid.push((shown, read));
             }
         }
-        Part { text, behind_invalid }
+        LossyText { text, behind_invalid }
     }
 
     fn origin(&self, at: usize) -> usize {
@@ -157,7 +157,7 @@ mod tests {
 
     fn places(mode: Mode, text: &[u8]) -> Vec<(Vec<u8>, Range<usize>)> {
         let mut places = Vec::new();
-        for_each_place(mode, text, |word, at| places.push((word.to_vec(), at)));
+        for_each_token(mode, text, |word, at| places.push((word.to_vec(), at)));
         places
     }
 
