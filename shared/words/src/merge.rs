@@ -80,9 +80,9 @@ impl<S: Stream> Merge<S> {
     /// Starts a merge. Each stream must be positioned at its first word.
     pub fn new(streams: Vec<S>) -> Merge<S> {
         let count = streams.len();
-        let mut winners = vec![Player::GONE; count];
+        let mut winners = vec![Player::EXHAUSTED; count];
         winners.extend(streams.iter().enumerate().map(|(at, stream)| Player::new(stream.word(), at)));
-        let mut players = vec![Player::GONE; count];
+        let mut players = vec![Player::EXHAUSTED; count];
         for at in (1..count).rev() {
             (winners[at], players[at]) = meet(&streams, winners[2 * at], winners[2 * at + 1]);
         }
@@ -100,7 +100,7 @@ impl<S: Stream> Merge<S> {
         mut visit: impl FnMut(&S),
     ) -> Result<Option<(&[u8], u64)>, E> {
         let Some(&first) = self.players.first() else { return Ok(None) };
-        if first == Player::GONE {
+        if first == Player::EXHAUSTED {
             return Ok(None);
         }
         self.word.clear();
@@ -114,7 +114,7 @@ impl<S: Stream> Merge<S> {
             }
             visit(stream);
             count = count.saturating_add(stream.count());
-            next = if advance(stream)? { Player::new(stream.word(), at) } else { Player::GONE };
+            next = if advance(stream)? { Player::new(stream.word(), at) } else { Player::EXHAUSTED };
             let mut at = (at + self.streams.len()) / 2;
             while at > 0 {
                 (next, self.players[at]) = meet(&self.streams, next, self.players[at]);
@@ -148,7 +148,7 @@ impl Player {
     const STREAM_BITS: u32 = 24;
 
     /// An exhausted stream, which sorts last.
-    const GONE: Player = Player(u128::MAX);
+    const EXHAUSTED: Player = Player(u128::MAX);
 
     fn new(word: &[u8], stream: usize) -> Player {
         assert!(stream < 1 << Player::STREAM_BITS, "so many tables are never merged at once");
@@ -189,7 +189,7 @@ mod tests {
         for two in words.windows(2) {
             let (one, other) = (Player::new(&two[0], 5), Player::new(&two[1], 3));
             assert!(one < other || one.is_cut() && one.has_prefix_of(other), "{two:?}");
-            assert!(other < Player::GONE && other.stream() == 3);
+            assert!(other < Player::EXHAUSTED && other.stream() == 3);
         }
     }
 }

@@ -15,13 +15,13 @@ pub const BATCH_BYTES: usize = 16 << 10;
 pub type Lower = [u8; BATCH_BYTES + LANES];
 
 /// The minimum length passed to the scalar tokenizer, so that consistently difficult text is not rescanned repeatedly.
-const PLAIN_BYTES: usize = 1 << 10;
+const SCALAR_BYTES_MIN: usize = 1 << 10;
 
 /// A piece of text with its ASCII letters lower-cased, and its word boundaries.
 #[derive(Debug)]
 pub struct Batch {
     lower: Box<Lower>,
-    edges: Edges,
+    edges: Boundaries,
     /// If set, only totals are computed; boundaries and lower-cased text are not stored.
     pub is_for_sums: bool,
     pub total: u64,
@@ -41,14 +41,14 @@ pub enum Front {
     /// The batch now holds this many bytes.
     Batch(usize),
     /// This many bytes need the scalar tokenizer.
-    Plain(usize),
+    Scalar(usize),
 }
 
 impl Batch {
     pub fn new(in_runs: bool) -> Batch {
         Batch {
             lower: zeros(),
-            edges: Edges { places: zeros(), count: 0 },
+            edges: Boundaries { places: zeros(), count: 0 },
             is_for_sums: false,
             total: 0,
             by_space: 0,
@@ -65,15 +65,17 @@ impl Batch {
         let mut taken = match text.get(..BATCH_BYTES) {
             None => text.len(),
             Some(front) => match last_cut(mode, front) {
-                None => return Front::Plain(stretch(mode, text, BATCH_BYTES)),
+                None => return Front::Scalar(next_cut(mode, text, BATCH_BYTES)),
                 Some(cut) => cut,
             },
         };
         loop {
-            match instructions.run(Marking { mode, text: &text[..taken], batch: self }) {
+            match instructions.run(FindBoundaries { mode, text: &text[..taken], batch: self }) {
                 Ok(()) => return Front::Batch(taken),
-                Err(Hard { at }) => match last_cut(mode, &text[..at]) {
-                    None => return Front::Plain(stretch(mode, text, (at + PLAIN_BYTES).min(text.len()))),
+                Err(NeedsScalar { at }) => match last_cut(mode, &text[..at]) {
+                    None => {
+                        return Front::Scalar(next_cut(mode, text, (at + SCALAR_BYTES_MIN).min(text.len())));
+                    }
                     Some(cut) => taken = cut,
                 },
             }
@@ -90,7 +92,7 @@ impl Batch {
     }
 
     /// Drops the doubtful runs that contain no letter or number.
-    pub fn settle_doubts(&mut self) {
+    pub fn drop_non_words(&mut self) {
         let doubtful = std::mem::take(&mut self.doubtful);
         let mut next = doubtful.iter().peekable();
         self.retain(|start, word| next.next_if_eq(&&start).is_none() || has_alphanumeric(word));
@@ -136,7 +138,7 @@ pub fn zeros<T: Copy + Default, const N: usize>() -> Box<[T; N]> {
 }
 
 /// Returns the first safe cut at or after `known`, or the length of the text.
-fn stretch(mode: Mode, text: &[u8], known: usize) -> usize {
+fn next_cut(mode: Mode, text: &[u8], known: usize) -> usize {
     // A cut also depends on the byte before it.
     let from = known.saturating_sub(1);
     first_cut(mode, &text[from..]).map_or(text.len(), |cut| from + cut)
@@ -144,7 +146,7 @@ fn stretch(mode: Mode, text: &[u8], known: usize) -> usize {
 
 /// Alternating start and end offsets of the words in a batch.
 #[derive(Debug)]
-struct Edges {
+struct Boundaries {
     places: Box<[u16; EDGES_MAX]>,
     count: usize,
 }
@@ -168,7 +170,7 @@ pub static SET_BITS: [[u8; 8]; 256] = {
     places
 };
 
-impl Edges {
+impl Boundaries {
     /// Records the offsets of the set bits. Bit 0 corresponds to byte `at`.
     #[inline(always)]
     fn note<S: Simd>(&mut self, simd: S, starts: u64, ends: u64, at: usize) {
@@ -216,22 +218,22 @@ fn ones_up_to_each_byte(bits: u64) -> u64 {
 
 /// The bit masks cannot segment the text at or just after byte `at`.
 #[derive(Clone, Copy, Debug)]
-pub struct Hard {
+pub struct NeedsScalar {
     pub at: usize,
 }
 
-struct Marking<'a> {
+struct FindBoundaries<'a> {
     mode: Mode,
     text: &'a [u8],
     batch: &'a mut Batch,
 }
 
-impl Job for Marking<'_> {
-    type Output = Result<(), Hard>;
+impl Job for FindBoundaries<'_> {
+    type Output = Result<(), NeedsScalar>;
 
     #[inline(always)]
-    fn run<S: Simd>(self, simd: S) -> Result<(), Hard> {
-        let Marking { mode, text, batch } = self;
+    fn run<S: Simd>(self, simd: S) -> Result<(), NeedsScalar> {
+        let FindBoundaries { mode, text, batch } = self;
         (batch.edges.count, batch.total, batch.by_space, batch.lines) = (0, 0, 0, 0);
         batch.has_zeros = false;
         batch.doubtful.clear();
@@ -263,7 +265,7 @@ pub fn block<S: Simd>(simd: S, text: &[u8], at: usize) -> S::Block {
 
 /// Splits a batch at whitespace.
 #[inline(always)]
-fn spaces<S: Simd>(simd: S, mode: Mode, text: &[u8], batch: &mut Batch) -> Result<(), Hard> {
+fn spaces<S: Simd>(simd: S, mode: Mode, text: &[u8], batch: &mut Batch) -> Result<(), NeedsScalar> {
     let (mut open, mut zeros, mut gaps) = (0, 0, Gaps::default());
     let mut characters = Characters::new(text);
     for at in blocks(text) {
@@ -309,9 +311,9 @@ impl Gaps {
 }
 
 /// Computes a text's totals in the mode `ascii`, in a single pass.
-pub struct Summing<'a>(pub &'a [u8]);
+pub struct SumAscii<'a>(pub &'a [u8]);
 
-impl Job for Summing<'_> {
+impl Job for SumAscii<'_> {
     type Output = Sums;
 
     #[inline(always)]
@@ -340,7 +342,7 @@ impl Sums {
 
 /// Line feeds in a text.
 pub fn count_lines(text: &[u8]) -> u64 {
-    InstructionSet::best().run(Summing(text)).lines
+    InstructionSet::best().run(SumAscii(text)).lines
 }
 
 /// Iterates over the indices of the set bits, lowest first.
@@ -369,13 +371,13 @@ impl<'a> Characters<'a> {
 
     /// Validates the text from `at` onwards, once. The first call must not be past the first non-ASCII block.
     #[inline(always)]
-    pub fn check(&mut self, at: usize) -> Result<(), Hard> {
+    pub fn check(&mut self, at: usize) -> Result<(), NeedsScalar> {
         if self.text.is_none() {
             let rest = &self.bytes[at..];
             // `basic` is faster, but only `compat` reports the position of an error.
             let text = simdutf8::basic::from_utf8(rest)
                 .or_else(|_| simdutf8::compat::from_utf8(rest))
-                .map_err(|error| Hard { at: at + error.valid_up_to() })?;
+                .map_err(|error| NeedsScalar { at: at + error.valid_up_to() })?;
             self.text = Some((at, text));
         }
         Ok(())

@@ -7,20 +7,20 @@ use super::simd::{Block, InstructionSet, Job, LANES, Simd};
 /// ligature, combining accent or soft hyphen. False positives are possible. All other letters keep their byte length
 /// and order.
 pub fn next_hidden(text: &[u8], from: usize) -> Option<usize> {
-    InstructionSet::best().run(Finding { text, from })
+    InstructionSet::best().run(FindHidden { text, from })
 }
 
-struct Finding<'a> {
+struct FindHidden<'a> {
     text: &'a [u8],
     from: usize,
 }
 
-impl Job for Finding<'_> {
+impl Job for FindHidden<'_> {
     type Output = Option<usize>;
 
     #[inline(always)]
     fn run<S: Simd>(self, simd: S) -> Option<usize> {
-        let Finding { text, from } = self;
+        let FindHidden { text, from } = self;
         let mut at = from;
         while at < text.len() {
             let first = block(simd, text, at);

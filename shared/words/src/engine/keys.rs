@@ -20,7 +20,7 @@ pub trait Key: Copy + Eq + Ord {
 }
 
 /// 2^64 divided by the golden ratio (Knuth, The Art of Computer Programming, volume 3, section 6.4).
-pub const FACTOR_AT_FIRST: u64 = 0x9e37_79b9_7f4a_7c15;
+pub const INITIAL_FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// A probe sequence of this length suggests hash flooding.
 const PROBES_MAX: usize = 512;
@@ -73,13 +73,13 @@ pub struct Keys<K> {
     factor: u64,
     /// Words that exceed the probe limit even with an unpredictable factor. 16-byte keys can be crafted to collide
     /// under every factor.
-    crowded: BTreeMap<K, u64>,
+    overflow: BTreeMap<K, u64>,
 }
 
 /// A word and its count. It is a tuple because `vec!` then requests zeroed memory instead of writing zeros.
 type Slot<K> = (K, u64);
 
-const SLOTS_AT_FIRST: usize = 64;
+const INITIAL_SLOTS: usize = 64;
 
 fn is_too_full(taken: usize, slots: usize) -> bool {
     taken * 3 > slots * 2
@@ -90,14 +90,14 @@ fn take<K: Key>(slot: &mut Slot<K>) -> Slot<K> {
 }
 
 /// A table up to this size stays in a processor's own cache.
-const NEAR_BYTES: usize = 1 << 20;
+const CACHE_BYTES: usize = 1 << 20;
 
 /// How many slots are prefetched at a time.
 pub const AHEAD: usize = 32;
 
 impl<K: Key> Keys<K> {
     pub fn new() -> Keys<K> {
-        Keys::with(SLOTS_AT_FIRST, FACTOR_AT_FIRST)
+        Keys::with(INITIAL_SLOTS, INITIAL_FACTOR)
     }
 
     fn with(slots: usize, factor: u64) -> Keys<K> {
@@ -106,14 +106,14 @@ impl<K: Key> Keys<K> {
             taken: 0,
             shift: 64 - slots.trailing_zeros(),
             factor,
-            crowded: BTreeMap::new(),
+            overflow: BTreeMap::new(),
         }
     }
 
     /// Counts each of the words once.
     #[inline(always)]
     pub fn add_all<S: Simd>(&mut self, simd: S, words: &[K]) {
-        if self.memory_bytes() <= NEAR_BYTES {
+        if self.memory_bytes() <= CACHE_BYTES {
             return self.add_each(words);
         }
         // A large table misses the cache, so prefetch its slots.
@@ -186,8 +186,8 @@ impl<K: Key> Keys<K> {
                 return;
             }
         }
-        if self.is_on_guard() {
-            *self.crowded.entry(key).or_default() += count;
+        if self.is_reseeded() {
+            *self.overflow.entry(key).or_default() += count;
             return;
         }
         // Rehash with a factor derived from all words so far.
@@ -226,14 +226,14 @@ impl<K: Key> Keys<K> {
     pub fn count(&self, key: K) -> u64 {
         match self.place(key) {
             Some(at) => self.slots[at].1,
-            None => self.crowded.get(&key).copied().unwrap_or_default(),
+            None => self.overflow.get(&key).copied().unwrap_or_default(),
         }
     }
 
     pub fn count_mut(&mut self, key: K) -> Option<&mut u64> {
         match self.place(key) {
             Some(at) => Some(&mut self.slots[at].1),
-            None => self.crowded.get_mut(&key),
+            None => self.overflow.get_mut(&key),
         }
     }
 
@@ -245,15 +245,15 @@ impl<K: Key> Keys<K> {
     }
 
     pub fn len(&self) -> usize {
-        self.taken + self.crowded.len()
+        self.taken + self.overflow.len()
     }
 
     pub fn memory_bytes(&self) -> usize {
         size_of_val(self.slots.as_slice())
     }
 
-    pub fn is_on_guard(&self) -> bool {
-        self.factor != FACTOR_AT_FIRST
+    pub fn is_reseeded(&self) -> bool {
+        self.factor != INITIAL_FACTOR
     }
 
     /// Doubles the table in place. Moving words from last to first never disturbs unmoved ones: the new home is twice
@@ -264,7 +264,7 @@ impl<K: Key> Keys<K> {
         let slots = self.slots.len();
         self.slots.resize(2 * slots, (K::EMPTY, 0));
         self.shift -= 1;
-        let (crowded, first) = (std::mem::take(&mut self.crowded), slots.min(2 * PROBES_MAX));
+        let (overflow, first) = (std::mem::take(&mut self.overflow), slots.min(2 * PROBES_MAX));
         let first: Vec<_> = self.slots[..first].iter_mut().map(take).collect();
         let factor = self.factor;
         self.taken = 0;
@@ -276,7 +276,7 @@ impl<K: Key> Keys<K> {
                 break;
             }
         }
-        first.into_iter().chain(crowded).for_each(|(key, count)| self.put_back(key, count));
+        first.into_iter().chain(overflow).for_each(|(key, count)| self.put_back(key, count));
     }
 
     fn put_back(&mut self, key: K, count: u64) {
@@ -299,26 +299,27 @@ impl<K: Key> Keys<K> {
     }
 
     pub fn into_counts(self) -> impl Iterator<Item = (K, u64)> {
-        self.slots.into_iter().chain(self.crowded).filter(|(_, count)| *count > 0)
+        self.slots.into_iter().chain(self.overflow).filter(|(_, count)| *count > 0)
     }
 
     pub fn counts_in(&self, part: Part) -> impl Iterator<Item = (K, u64)> {
-        let crowded = self.crowded.iter().filter(move |_| part.is_first()).map(|(key, count)| (*key, *count));
+        let overflow =
+            self.overflow.iter().filter(move |_| part.is_first()).map(|(key, count)| (*key, *count));
         let slots = self.slots[part.of(self.slots.len())].iter().copied();
-        slots.chain(crowded).filter(|(_, count)| *count > 0)
+        slots.chain(overflow).filter(|(_, count)| *count > 0)
     }
 
     /// Iterates over the words with mutable counts. Setting a count to 0 removes the word.
     pub fn counts_mut(&mut self) -> impl Iterator<Item = (K, &mut u64)> {
         let slots = self.slots.iter_mut().map(|(key, count)| (*key, count));
-        let crowded = self.crowded.iter_mut().map(|(key, count)| (*key, count));
-        slots.chain(crowded).filter(|(_, count)| **count > 0)
+        let overflow = self.overflow.iter_mut().map(|(key, count)| (*key, count));
+        slots.chain(overflow).filter(|(_, count)| **count > 0)
     }
 
     /// Returns the words as sorted [big-endian keys](Key::in_order), reusing the table's memory.
     pub fn sorted(self) -> Vec<(K, u64)> {
         let mut words = self.slots;
-        words.extend(self.crowded);
+        words.extend(self.overflow);
         words.retain(|(_, count)| *count > 0);
         words.iter_mut().for_each(|(key, _)| *key = key.in_order());
         words.sort_unstable_by_key(|(key, _)| *key);

@@ -33,7 +33,7 @@ use super::short::number;
 use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
 pub(super) use batch::count_lines;
-use batch::{Batch, Front, Summing};
+use batch::{Batch, Front, SumAscii};
 pub(super) use counts::bytes;
 pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
@@ -55,7 +55,7 @@ pub(super) struct Tally {
     /// `None` if only totals are kept.
     words: Option<WordMap>,
     /// Allocated on first use, since many tallies stay empty.
-    desk: Option<Box<Desk>>,
+    buffers: Option<Box<Buffers>>,
     scratch: Vec<u8>,
 }
 
@@ -83,7 +83,7 @@ impl std::ops::AddAssign for Sums {
 
 /// Reusable buffers for one batch.
 #[derive(Debug)]
-struct Desk {
+struct Buffers {
     batch: Batch,
     lists: Lists,
 }
@@ -117,13 +117,13 @@ impl Tally {
     }
 
     fn empty(instructions: InstructionSet, mode: Mode) -> Tally {
-        Tally { mode, instructions, sums: Sums::default(), words: None, desk: None, scratch: Vec::new() }
+        Tally { mode, instructions, sums: Sums::default(), words: None, buffers: None, scratch: Vec::new() }
     }
 
     /// Counts a closed text.
     pub fn count(&mut self, text: &[u8]) {
         if self.words.is_none() && self.mode == Mode::Ascii {
-            self.sums += self.instructions.run(Summing(text));
+            self.sums += self.instructions.run(SumAscii(text));
             return;
         }
         self.sums.bytes += text.len() as u64;
@@ -140,20 +140,20 @@ impl Tally {
         let (whole, mut cut_lines) = (text, Vec::new());
         while !text.is_empty() {
             let start = whole.len() - text.len();
-            let desk = self.desk.get_or_insert_with(|| Desk::new(normalises));
-            desk.batch.is_for_sums = self.words.is_none();
-            let taken = match desk.batch.fill(self.instructions, mode, text) {
+            let buffers = self.buffers.get_or_insert_with(|| Buffers::new(normalises));
+            buffers.batch.is_for_sums = self.words.is_none();
+            let taken = match buffers.batch.fill(self.instructions, mode, text) {
                 Front::Batch(taken) => {
-                    cut_lines.extend(desk.batch.cut_lines.iter().map(|end| start + usize::from(*end)));
-                    self.sums.lines += desk.batch.lines;
-                    self.sums.by_space += desk.batch.by_space;
+                    cut_lines.extend(buffers.batch.cut_lines.iter().map(|end| start + usize::from(*end)));
+                    self.sums.lines += buffers.batch.lines;
+                    self.sums.by_space += buffers.batch.by_space;
                     self.sums.total += match &mut self.words {
-                        Some(words) => self.instructions.run(Counting { desk, words }),
-                        None => desk.number(self.instructions, mode, &text[..taken]),
+                        Some(words) => self.instructions.run(CountBatch { buffers, words }),
+                        None => buffers.number(self.instructions, mode, &text[..taken]),
                     };
                     taken
                 }
-                Front::Plain(taken) => {
+                Front::Scalar(taken) => {
                     if normalises {
                         let is_end = |at: &usize| whole[*at] == b'\n';
                         cut_lines.extend((start..start + taken).filter(is_end));
@@ -212,10 +212,10 @@ impl Tally {
     }
 }
 
-impl Desk {
+impl Buffers {
     /// If `in_runs` is set, ideographs stay in runs until they are segmented at the end.
-    fn new(in_runs: bool) -> Box<Desk> {
-        Box::new(Desk { batch: Batch::new(in_runs), lists: Lists::new() })
+    fn new(in_runs: bool) -> Box<Buffers> {
+        Box::new(Buffers { batch: Batch::new(in_runs), lists: Lists::new() })
     }
 
     /// Returns the number of words in the batch, which must have been filled from `text`.
@@ -226,29 +226,29 @@ impl Desk {
         }
         batch.is_for_sums = false;
         batch.fill(instructions, mode, text);
-        batch.settle_doubts();
+        batch.drop_non_words();
         batch.words().len() as u64
     }
 }
 
 /// Counts the words of a batch.
-struct Counting<'a> {
-    desk: &'a mut Desk,
+struct CountBatch<'a> {
+    buffers: &'a mut Buffers,
     words: &'a mut WordMap,
 }
 
-impl simd::Job for Counting<'_> {
+impl simd::Job for CountBatch<'_> {
     type Output = u64;
 
     #[inline(always)]
     fn run<S: simd::Simd>(self, simd: S) -> u64 {
-        let Counting { desk, words } = self;
+        let CountBatch { buffers, words } = self;
         let mut total = 0;
-        if !desk.batch.doubtful.is_empty() {
-            desk.batch.settle_doubts();
+        if !buffers.batch.doubtful.is_empty() {
+            buffers.batch.drop_non_words();
         }
-        if desk.batch.has_zeros {
-            desk.batch.retain(|_, word| {
+        if buffers.batch.has_zeros {
+            buffers.batch.retain(|_, word| {
                 let is_plain = !word.contains(&0);
                 if !is_plain {
                     words.other.add(word, 1);
@@ -257,12 +257,12 @@ impl simd::Job for Counting<'_> {
                 is_plain
             });
         }
-        let (lower, lists) = (desk.batch.lower(), &mut desk.lists);
-        lists.fill(simd, lower, desk.batch.words());
+        let (lower, lists) = (buffers.batch.lower(), &mut buffers.lists);
+        lists.fill(simd, lower, buffers.batch.words());
         words.short.add_all(simd, lists.short());
         words.middle.add_all(simd, lists.middle());
         words.other.add_all(simd, lists.long(lower));
-        total + desk.batch.words().len() as u64
+        total + buffers.batch.words().len() as u64
     }
 }
 

@@ -7,13 +7,13 @@
 //! Rare cases are left to the scalar tokenizer: invalid UTF-8, a mark after an infix, an alphabetic mark after a
 //! non-letter, a quote after a Hebrew letter, and a pictograph joined to a word.
 
-use super::batch::{Batch, Characters, Gaps, Hard, block, blocks, ones};
+use super::batch::{Batch, Characters, Gaps, NeedsScalar, block, blocks, ones};
 use super::kinds::{CLASSES, Class, Kind, Kinds};
 use super::simd::{Block, ByteSet, LANES, Simd};
 use crate::unspaced::{breaks_between, is_plain_ideograph};
 
 #[inline(always)]
-pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), Hard> {
+pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), NeedsScalar> {
     let mut open = 0;
     let mut others = NonAscii::new(text);
     let (mut before, in_runs) = (Last::default(), batch.kinds.in_runs);
@@ -220,7 +220,7 @@ impl<'a> NonAscii<'a> {
         firsts: LeadBytes,
         high: u64,
         at: usize,
-    ) -> Result<BlockMasks, Hard> {
+    ) -> Result<BlockMasks, NeedsScalar> {
         let mut by_class = [0; CLASSES];
         by_class[Class::Letter as usize] = firsts.letters;
         by_class[Class::Single as usize] = firsts.singles;
@@ -280,7 +280,7 @@ impl<'a> NonAscii<'a> {
 
     /// Classifies the character after the block at `at`, which ends in an infix.
     #[inline(never)]
-    fn first_of_next(&mut self, kinds: &mut Kinds, at: usize) -> Result<First, Hard> {
+    fn first_of_next(&mut self, kinds: &mut Kinds, at: usize) -> Result<First, NeedsScalar> {
         let next = at + LANES;
         if self.text.get(next).is_some_and(|byte| !byte.is_ascii()) {
             self.characters.check(at)?;
@@ -300,7 +300,7 @@ impl<'a> NonAscii<'a> {
         odd: &mut u64,
         firsts: LeadBytes,
         at: usize,
-    ) -> Result<(), Hard> {
+    ) -> Result<(), NeedsScalar> {
         for place in ones(firsts.others()) {
             let start = at + place as usize;
             let Some(character) = self.characters.at(start) else { break };
@@ -321,8 +321,14 @@ impl<'a> NonAscii<'a> {
 
     /// Resolves the class of a character that depends on its context.
     #[inline(always)]
-    fn class(&mut self, kinds: &mut Kinds, kind: Kind, start: usize, end: usize) -> Result<Class, Hard> {
-        let hard = Err(Hard { at: start });
+    fn class(
+        &mut self,
+        kinds: &mut Kinds,
+        kind: Kind,
+        start: usize,
+        end: usize,
+    ) -> Result<Class, NeedsScalar> {
+        let hard = Err(NeedsScalar { at: start });
         let is_in_no_word = kind.class == Class::Other && self.last == Class::Other;
         if kind.is_pictograph && !is_in_no_word && self.text[..start].ends_with("\u{200d}".as_bytes()) {
             return hard; // WB3c

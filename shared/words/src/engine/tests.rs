@@ -1,8 +1,8 @@
 //! Compares every instruction set with the reference implementations.
 
-use super::keys::{FACTOR_AT_FIRST, Keys};
+use super::keys::{INITIAL_FACTOR, Keys};
 use super::simd::{InstructionSet, Portable};
-use super::vocabulary::{Vocabulary, made_to_meet};
+use super::vocabulary::{Vocabulary, colliding_word};
 use super::{Sums, Tally};
 use crate::hyphens::settle;
 use crate::tests::{count_plainly, plain, texts};
@@ -94,7 +94,7 @@ fn inverse(odd: u64) -> u64 {
 
 #[test]
 fn a_text_made_to_put_all_words_into_one_place_does_not() {
-    let undo = inverse(FACTOR_AT_FIRST);
+    let undo = inverse(INITIAL_FACTOR);
     let words: Vec<[u8; 8]> = (1..)
         .map(|low: u64| low.wrapping_mul(undo).to_le_bytes())
         .filter(|word| word.iter().all(|byte| *byte > b' ' && !byte.is_ascii_uppercase()))
@@ -102,7 +102,7 @@ fn a_text_made_to_put_all_words_into_one_place_does_not() {
         .collect();
     let mut keys = Keys::new();
     words.iter().for_each(|word| keys.add(u64::from_le_bytes(*word), 1));
-    assert!(keys.is_on_guard(), "such words were not noticed");
+    assert!(keys.is_reseeded(), "such words were not noticed");
     check(Mode::Ascii, &words.join(&b' '));
 }
 
@@ -132,7 +132,7 @@ fn words_that_meet_under_every_factor_are_counted() {
 #[test]
 fn long_words_made_to_meet_are_counted() {
     let mut vocabulary = Vocabulary::new();
-    let words: Vec<Vec<u8>> = (0..3000u64).map(made_to_meet).collect();
+    let words: Vec<Vec<u8>> = (0..3000u64).map(colliding_word).collect();
     vocabulary.add_all(Portable, words.iter().map(Vec::as_slice));
     words.iter().for_each(|word| vocabulary.add(word, 1));
     let mut counts = 0;

@@ -57,7 +57,7 @@ impl Tokenizer {
         while from < text.len() {
             let (rest, batch) = (&text[from..], batch.get_or_insert_with(|| Batch::new(mode == Mode::Words)));
             let taken = match batch.fill(*instructions, mode, rest) {
-                Front::Plain(taken) => {
+                Front::Scalar(taken) => {
                     for_each_token(mode, &rest[..taken], |word, at| {
                         each(word, from + at.start..from + at.end)
                     });
@@ -65,7 +65,7 @@ impl Tokenizer {
                 }
                 Front::Batch(taken) => {
                     if !batch.doubtful.is_empty() {
-                        batch.settle_doubts();
+                        batch.drop_non_words();
                     }
                     for edges in batch.words() {
                         let [start, end] = edges.map(usize::from);

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// Marks an empty slot.
 const NONE: u32 = u32::MAX;
 const EMPTY: Slot = Slot { hash: 0, index: NONE };
-const SLOTS_AT_FIRST: usize = 64;
+const INITIAL_SLOTS: usize = 64;
 
 /// A probe sequence of this length suggests hash flooding.
 const PROBES_MAX: usize = 512;
@@ -39,19 +39,19 @@ pub struct Vocabulary {
     /// 0 until hash flooding is suspected.
     seed: u64,
     /// Words that exceed the probe limit even after reseeding.
-    crowded: BTreeMap<Vec<u8>, u32>,
+    overflow: BTreeMap<Vec<u8>, u32>,
 }
 
-enum Place {
+enum Probe {
     Known(u32),
     Slot(usize),
-    Crowded,
+    Overflow,
 }
 
 impl Vocabulary {
     pub fn new() -> Vocabulary {
-        let slots = vec![EMPTY; SLOTS_AT_FIRST];
-        Vocabulary { arena: Vec::new(), words: Vec::new(), slots, seed: 0, crowded: BTreeMap::new() }
+        let slots = vec![EMPTY; INITIAL_SLOTS];
+        Vocabulary { arena: Vec::new(), words: Vec::new(), slots, seed: 0, overflow: BTreeMap::new() }
     }
 
     /// Counts each of the words once, prefetching their slots.
@@ -88,11 +88,11 @@ impl Vocabulary {
 
     fn add_hashed(&mut self, word: &[u8], hash: u32, count: u64) -> u32 {
         match self.place(word, hash) {
-            Place::Known(index) => {
+            Probe::Known(index) => {
                 self.words[index as usize].count += count;
                 index
             }
-            Place::Crowded if self.seed == 0 => {
+            Probe::Overflow if self.seed == 0 => {
                 self.seed = blake3::hash(&self.arena)
                     .as_bytes()
                     .first_chunk()
@@ -109,8 +109,8 @@ impl Vocabulary {
                 );
                 let index = self.words.len() as u32;
                 match place {
-                    Place::Slot(slot) => self.slots[slot] = Slot { hash, index },
-                    Place::Known(_) | Place::Crowded => _ = self.crowded.insert(word.to_vec(), index),
+                    Probe::Slot(slot) => self.slots[slot] = Slot { hash, index },
+                    Probe::Known(_) | Probe::Overflow => _ = self.overflow.insert(word.to_vec(), index),
                 }
                 self.words.push(Counted { start: self.arena.len(), bytes, hash, count });
                 self.arena.extend_from_slice(word);
@@ -122,32 +122,32 @@ impl Vocabulary {
         }
     }
 
-    fn place(&self, word: &[u8], hash: u32) -> Place {
+    fn place(&self, word: &[u8], hash: u32) -> Probe {
         let home = self.home(hash);
         for at in home..home + PROBES_MAX {
             let slot = at & (self.slots.len() - 1);
             let known = self.slots[slot];
             if known.index == NONE {
-                return Place::Slot(slot);
+                return Probe::Slot(slot);
             }
             if known.hash == hash && self.bytes_of(self.words[known.index as usize]) == word {
-                return Place::Known(known.index);
+                return Probe::Known(known.index);
             }
         }
-        self.crowded.get(word).map_or(Place::Crowded, |index| Place::Known(*index))
+        self.overflow.get(word).map_or(Probe::Overflow, |index| Probe::Known(*index))
     }
 
     pub fn count(&self, word: &[u8]) -> u64 {
         match self.place(word, hash(word, self.seed)) {
-            Place::Known(index) => self.words[index as usize].count,
-            Place::Slot(_) | Place::Crowded => 0,
+            Probe::Known(index) => self.words[index as usize].count,
+            Probe::Slot(_) | Probe::Overflow => 0,
         }
     }
 
     pub fn count_mut(&mut self, word: &[u8]) -> Option<&mut u64> {
         match self.place(word, hash(word, self.seed)) {
-            Place::Known(index) => Some(&mut self.words[index as usize].count),
-            Place::Slot(_) | Place::Crowded => None,
+            Probe::Known(index) => Some(&mut self.words[index as usize].count),
+            Probe::Slot(_) | Probe::Overflow => None,
         }
     }
 
@@ -161,13 +161,13 @@ impl Vocabulary {
     /// Rebuilds the slots. The words are distinct, so they need not be compared.
     fn place_all(&mut self, slots: usize) {
         self.slots = vec![EMPTY; slots];
-        self.crowded.clear();
+        self.overflow.clear();
         for (index, word) in (0..).zip(&self.words) {
             let home = self.home(word.hash);
             let mut places = (home..home + PROBES_MAX).map(|at| at & (slots - 1));
             match places.find(|slot| self.slots[*slot].index == NONE) {
                 Some(slot) => self.slots[slot] = Slot { hash: word.hash, index },
-                None => _ = self.crowded.insert(self.bytes_of(*word).to_vec(), index),
+                None => _ = self.overflow.insert(self.bytes_of(*word).to_vec(), index),
             }
         }
     }
@@ -239,7 +239,7 @@ pub fn hash(word: &[u8], seed: u64) -> u32 {
 
 /// Generates distinct words that collide under seed 0.
 #[cfg(test)]
-pub fn made_to_meet(number: u64) -> Vec<u8> {
+pub fn colliding_word(number: u64) -> Vec<u8> {
     let first = number.wrapping_mul(MULTIPLIER) | 1;
     let state = fold(fold(MULTIPLIER, 17), first);
     [&first.to_le_bytes()[..], &(state ^ 1).to_le_bytes(), b"z"].concat()

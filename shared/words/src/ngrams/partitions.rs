@@ -286,13 +286,13 @@ struct Slot<const WORDS: usize> {
     count: u64,
 }
 
-const SLOTS_AT_FIRST: usize = 1 << 12;
+const INITIAL_SLOTS: usize = 1 << 12;
 
 impl<const WORDS: usize> Slots<WORDS> {
     const EMPTY: Slot<WORDS> = Slot { words: [0; WORDS], document: 0, count: 0 };
 
     fn new(seed: u64) -> Slots<WORDS> {
-        Slots { slots: vec![Slots::EMPTY; SLOTS_AT_FIRST], taken: 0, seed }
+        Slots { slots: vec![Slots::EMPTY; INITIAL_SLOTS], taken: 0, seed }
     }
 
     /// Counts an n-gram, and returns whether it is new in the document.
