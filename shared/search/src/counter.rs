@@ -1,7 +1,7 @@
 //! Counts the words of segments during a search, so that measures that need frequencies or text sizes take no second pass.
 
 use crate::lanes::{CounterPool, lock};
-use crate::stretch::Stretch;
+use crate::segment::Segment;
 use std::sync::{Mutex, PoisonError};
 use words::{
     CountError, EdgeMerger, Edges, Mode, SINGLE_THREAD, Table, ThreadCounter, WordCounts, for_each_token,
@@ -26,8 +26,8 @@ impl Counter {
     }
 
     /// Counts a segment, and returns the approximate memory use of all threads in bytes.
-    pub fn add(&self, stretch: &Stretch) -> Result<usize, CountError> {
-        let (edges, bytes) = self.counters.count(stretch.own())?;
+    pub fn add(&self, segment: &Segment) -> Result<usize, CountError> {
+        let (edges, bytes) = self.counters.count(segment.own())?;
         let apart = ThreadCounter::of_sums(self.mode).count(APART)?;
         let (next, merger) = &mut *lock(&self.merger);
         for edges in [edges, apart] {
@@ -63,13 +63,13 @@ impl Sizes {
     }
 
     /// Returns the number of words in the segment's own text.
-    pub fn words(&self, stretch: &Stretch) -> Result<u64, CountError> {
+    pub fn words(&self, segment: &Segment) -> Result<u64, CountError> {
         let mut counter = lock(&self.idle).pop().unwrap_or_else(|| ThreadCounter::of_sums(self.mode));
         let counted = |counter: &ThreadCounter| {
             EdgeMerger::of_sums(self.mode).sums(std::slice::from_ref(counter)).total
         };
         let before = counted(&counter);
-        let edges = counter.count(stretch.own())?;
+        let edges = counter.count(segment.own())?;
         let mut words = counted(&counter) - before;
         lock(&self.idle).push(counter);
         let ends = match edges {

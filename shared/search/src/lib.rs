@@ -1,21 +1,21 @@
 //! Searches texts for words and phrases, without an index: concordances, collocates and hit positions. No IO.
 //!
 //! ```
-//! use search::{Collocates, Query, Reach, Stretches};
+//! use search::{Collocates, Query, Span, Segmenter};
 //! use words::Mode;
 //!
 //! let query = Query::new(Mode::Words, "sea*")?;
-//! let window = Reach { left: 1, right: 1 };
-//! let mut beside = Collocates::default();
-//! let mut stretches = Stretches::new(&query, window);
+//! let window = Span { left: 1, right: 1 };
+//! let mut collocates = Collocates::default();
+//! let mut segmenter = Segmenter::new(&query, window);
 //! // A text comes in pieces that may be cut anywhere.
 //! for piece in ["The deep s", "ea, and the dee", "p seas."] {
-//!     for stretch in stretches.push(piece.as_bytes())? {
-//!         beside.search(&query, &stretch, window);
+//!     for segment in segmenter.push(piece.as_bytes())? {
+//!         collocates.search(&query, &segment, window);
 //!     }
 //! }
-//! beside.search(&query, &stretches.finish(), window);
-//! assert_eq!(beside.into_words(), [(b"and".to_vec(), [0, 1]), (b"deep".to_vec(), [2, 0])]);
+//! collocates.search(&query, &segmenter.finish(), window);
+//! assert_eq!(collocates.into_words(), [(b"and".to_vec(), [0, 1]), (b"deep".to_vec(), [2, 0])]);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
@@ -28,7 +28,7 @@
 //!
 //! # How results merge
 //!
-//! [`Stretches`] splits a text at word boundaries into segments that overlap by as much context as a hit can need.
+//! [`Segmenter`] splits a text at word boundaries into segments that overlap by as much context as a hit can need.
 //! Segments can be searched independently, on any thread. A hit belongs to the segment in which it starts, so the
 //! results add up.
 
@@ -44,7 +44,7 @@ mod needle;
 mod pattern;
 mod query;
 mod reader;
-mod stretch;
+mod segment;
 mod tokens;
 
 pub use collocates::Collocates;
@@ -54,7 +54,16 @@ pub use lines::{Line, Lines, ParseSortError, Place, Sort, Wanted};
 pub use marks::Marks;
 pub use query::{Query, QueryError};
 pub use reader::Reader;
-pub use stretch::{Reach, Stretch, Stretches};
+pub use segment::{Segment, Segmenter, Span};
+
+#[doc(hidden)] // renamed to Segment
+pub type Stretch = Segment;
+
+#[doc(hidden)] // renamed to Segmenter
+pub type Stretches = Segmenter;
+
+#[doc(hidden)] // renamed to Span
+pub type Reach = Span;
 
 #[cfg(test)]
 mod tests;

@@ -1,7 +1,7 @@
 //! Tokenizes a text's segments in parallel and delivers the words in text order, as vocabulary richness measures need.
 
 use crate::lanes::{CounterPool, lock};
-use crate::stretch::Stretch;
+use crate::segment::Segment;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::{Mutex, PoisonError};
@@ -37,24 +37,24 @@ impl<V: Extend<u64>> Reader<V> {
     }
 
     /// Adds a segment, in any order. Returns the approximate memory use of the word list in bytes.
-    pub fn add(&self, stretch: &Stretch) -> Result<usize, CountError> {
+    pub fn add(&self, segment: &Segment) -> Result<usize, CountError> {
         let mut words = Vec::new();
-        for_each_token(self.mode, stretch.own(), |word, _| {
+        for_each_token(self.mode, segment.own(), |word, _| {
             let mut hasher = DefaultHasher::new();
             hasher.write(word);
             words.push(hasher.finish());
         });
         let mut order = lock(&self.order);
         let Order { next, waiting, listener } = &mut *order;
-        waiting.insert(stretch.number(), words);
+        waiting.insert(segment.number(), words);
         while let Some(words) = waiting.remove(next) {
             listener.extend(words);
             *next += 1;
         }
         drop(order);
         let Some((counters, merger)) = &self.counted else { return Ok(0) };
-        let (edges, bytes) = counters.count(stretch.own())?;
-        lock(merger).add(stretch.number(), edges)?;
+        let (edges, bytes) = counters.count(segment.own())?;
+        lock(merger).add(segment.number(), edges)?;
         Ok(bytes)
     }
 

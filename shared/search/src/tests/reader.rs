@@ -1,5 +1,5 @@
-use super::answers::{mode, pieces, stretches, text};
-use crate::{Query, Reach, Reader};
+use super::answers::{mode, pieces, segments, text};
+use crate::{Query, Reader, Span};
 use proptest::prelude::*;
 use words::{Mode, SINGLE_THREAD, count_all};
 
@@ -12,8 +12,8 @@ proptest! {
         cuts in prop::collection::vec(any::<u16>(), 0..8), is_reversed: bool,
     ) {
         let read = |cuts: &[u16]| {
-            let reach = Reach { left: 0, right: 0 };
-            let mut parts = stretches(&Query::any_word(mode), reach, &pieces(&text, cuts));
+            let span = Span { left: 0, right: 0 };
+            let mut parts = segments(&Query::any_word(mode), span, &pieces(&text, cuts));
             if is_reversed {
                 parts.reverse();
             }
@@ -31,9 +31,9 @@ proptest! {
 #[test]
 fn words_have_the_same_hash_wherever_they_stand() {
     let reader = Reader::new(Mode::Words, Vec::new());
-    let reach = Reach { left: 0, right: 0 };
+    let span = Span { left: 0, right: 0 };
     let text = "The sea, the SEA: don’t see-saw. Don't!\n";
-    for part in stretches(&Query::any_word(Mode::Words), reach, &[text.as_bytes()]) {
+    for part in segments(&Query::any_word(Mode::Words), span, &[text.as_bytes()]) {
         reader.add(&part).unwrap();
     }
     let (words, counted) = reader.finish();

@@ -8,7 +8,7 @@ use words::{CountError, Mode, is_cut};
 
 /// The size of the context around a hit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reach {
+pub struct Span {
     /// The number of words before the hit.
     pub left: usize,
     /// The number of words after the hit.
@@ -17,7 +17,7 @@ pub struct Reach {
 
 /// A part of a text that can be searched by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stretch {
+pub struct Segment {
     text: Vec<u8>,
     /// The segment without its overlap. Hits that start here belong to it.
     own: Range<usize>,
@@ -26,7 +26,7 @@ pub struct Stretch {
     number: u64,
 }
 
-impl Stretch {
+impl Segment {
     /// Returns its index among the text's segments, starting at 0.
     pub fn number(&self) -> u64 {
         self.number
@@ -53,7 +53,7 @@ impl Stretch {
 
 /// Turns arbitrary pieces of a text into segments, emitting each as soon as its right context is available.
 #[derive(Debug)]
-pub struct Stretches {
+pub struct Segmenter {
     mode: Mode,
     left: usize,
     /// The number of words needed after a hit's first word, including the rest of the phrase.
@@ -68,18 +68,18 @@ pub struct Stretches {
     given_out: u64,
 }
 
-impl Stretches {
-    /// Starts at the beginning of a text. `reach` must cover the context that the search will use.
-    pub fn new(query: &Query, reach: Reach) -> Stretches {
-        Stretches::from_place(query, reach, 0)
+impl Segmenter {
+    /// Starts at the beginning of a text. `span` must cover the context that the search will use.
+    pub fn new(query: &Query, span: Span) -> Segmenter {
+        Segmenter::from_place(query, span, 0)
     }
 
     /// Starts at a byte offset in a text. A word that spans the offset is treated as starting there.
-    pub fn from_place(query: &Query, reach: Reach, place: u64) -> Stretches {
-        Stretches {
+    pub fn from_place(query: &Query, span: Span, place: u64) -> Segmenter {
+        Segmenter {
             mode: query.mode(),
-            left: reach.left,
-            right: query.words() - 1 + reach.right,
+            left: span.left,
+            right: query.words() - 1 + span.right,
             text: Vec::new(),
             done: 0,
             cut: 0,
@@ -91,7 +91,7 @@ impl Stretches {
 
     /// Appends a piece, and returns a segment if one is complete. Like a count, this fails if the text runs too long
     /// without a safe cut.
-    pub fn push(&mut self, piece: &[u8]) -> Result<Option<Stretch>, CountError> {
+    pub fn push(&mut self, piece: &[u8]) -> Result<Option<Segment>, CountError> {
         self.text.extend_from_slice(piece);
         // Check the previous end again, since a cut depends on the byte after it.
         let new = self.looked_at.max(self.done + 1)..=self.text.len();
@@ -108,16 +108,16 @@ impl Stretches {
         rest.extend_from_slice(&self.text[next..]);
         let mut text = std::mem::replace(&mut self.text, rest);
         text.truncate(self.cut);
-        let stretch = Stretch { text, own: self.done..own_end, offset: self.offset, number: self.given_out };
+        let segment = Segment { text, own: self.done..own_end, offset: self.offset, number: self.given_out };
         self.offset += next as u64;
         self.given_out += 1;
         (self.done, self.cut, self.looked_at) = (own_end - next, self.cut - next, self.looked_at - next);
-        Ok(Some(stretch))
+        Ok(Some(segment))
     }
 
     /// Returns the last segment, whose own text may be empty.
-    pub fn finish(self) -> Stretch {
+    pub fn finish(self) -> Segment {
         let own = self.done..self.text.len();
-        Stretch { text: self.text, own, offset: self.offset, number: self.given_out }
+        Segment { text: self.text, own, offset: self.offset, number: self.given_out }
     }
 }
