@@ -35,10 +35,10 @@
 #![warn(missing_docs)]
 
 mod collocates;
+mod concordance;
 mod counter;
 mod hits;
 mod lanes;
-mod lines;
 mod marks;
 mod needle;
 mod pattern;
@@ -48,9 +48,9 @@ mod segment;
 mod tokens;
 
 pub use collocates::Collocates;
+pub use concordance::{Concordance, ConcordanceLine, ConcordanceRequest, ParseSortError, Sort, SortKey};
 pub use counter::{Counter, Sizes};
 pub use hits::{Hit, for_each_hit};
-pub use lines::{Line, Lines, ParseSortError, Place, Sort, Wanted};
 pub use marks::Marks;
 pub use query::{Query, QueryError};
 pub use reader::Reader;
@@ -64,6 +64,18 @@ pub type Stretches = Segmenter;
 
 #[doc(hidden)] // renamed to Span
 pub type Reach = Span;
+
+#[doc(hidden)] // renamed to Concordance
+pub type Lines = Concordance;
+
+#[doc(hidden)] // renamed to ConcordanceLine
+pub type Line = ConcordanceLine;
+
+#[doc(hidden)] // renamed to SortKey
+pub type Place = SortKey;
+
+#[doc(hidden)] // renamed to ConcordanceRequest
+pub type Wanted = ConcordanceRequest;
 
 #[cfg(test)]
 mod tests;

@@ -41,7 +41,7 @@ impl FromStr for Sort {
 
 /// The sort key of a concordance line, which also serves as a pagination cursor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct SortKey {
     /// The context words to sort by, truncated. Empty for [`Sort::Text`].
     pub words: Vec<u8>,
     /// The index of the text.
@@ -55,7 +55,7 @@ const SORTED_BYTES_MAX: usize = 64;
 
 /// A hit and its context in the original spelling. Each part is truncated to about `CONTEXT_BYTES_MAX` bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct ConcordanceLine {
     /// The left context.
     pub left: String,
     /// The matched text.
@@ -66,7 +66,7 @@ pub struct Line {
 
 /// Selects a page of a concordance.
 #[derive(Clone, Debug)]
-pub struct Wanted {
+pub struct ConcordanceRequest {
     /// The order of the lines.
     pub sort: Sort,
     /// The number of context words on each side.
@@ -74,33 +74,33 @@ pub struct Wanted {
     /// The maximum number of lines.
     pub limit: usize,
     /// If set, the page starts after this key.
-    pub after: Option<Place>,
+    pub after: Option<SortKey>,
 }
 
 /// One page of a concordance.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Lines {
+pub struct Concordance {
     /// The number of hits in the searched segments, including those on other pages.
     pub hits: u64,
-    lines: BTreeMap<Place, Line>,
+    lines: BTreeMap<SortKey, ConcordanceLine>,
 }
 
-impl Lines {
+impl Concordance {
     /// Searches one segment of the text with index `text`.
-    pub fn of(query: &Query, text: usize, segment: &Segment, wanted: &Wanted) -> Lines {
-        let mut found = Lines::default();
-        let span = Span { left: wanted.width, right: wanted.width };
+    pub fn of(query: &Query, text: usize, segment: &Segment, request: &ConcordanceRequest) -> Concordance {
+        let mut found = Concordance::default();
+        let span = Span { left: request.width, right: request.width };
         for_each_hit(query, segment, span, |hit| {
             found.hits += 1;
-            let words = match wanted.sort {
+            let words = match request.sort {
                 Sort::Text => Vec::new(),
                 Sort::Left => sorted_by(hit.left()),
                 Sort::Right => sorted_by(hit.right()),
             };
-            let place = Place { words, text, at: hit.place() };
-            if wanted.takes(&place) && !found.is_full_before(&place, wanted.limit) {
-                found.lines.insert(place, Line::of(&hit));
-                found.cut(wanted.limit);
+            let key = SortKey { words, text, at: hit.place() };
+            if request.takes(&key) && !found.is_full_before(&key, request.limit) {
+                found.lines.insert(key, ConcordanceLine::of(&hit));
+                found.cut(request.limit);
             }
             ControlFlow::Continue(())
         });
@@ -108,16 +108,16 @@ impl Lines {
     }
 
     /// Merges the results of other segments, keeping the first `limit` lines.
-    pub fn join(&mut self, other: Lines, wanted: &Wanted) {
+    pub fn join(&mut self, other: Concordance, request: &ConcordanceRequest) {
         self.hits += other.hits;
         self.lines.extend(other.lines);
-        self.cut(wanted.limit);
+        self.cut(request.limit);
     }
 
     /// Sets the text index of every line.
-    pub fn of_text(self, text: usize) -> Lines {
-        let lines = self.lines.into_iter().map(|(place, line)| (Place { text, ..place }, line));
-        Lines { hits: self.hits, lines: lines.collect() }
+    pub fn of_text(self, text: usize) -> Concordance {
+        let lines = self.lines.into_iter().map(|(key, line)| (SortKey { text, ..key }, line));
+        Concordance { hits: self.hits, lines: lines.collect() }
     }
 
     /// Returns the number of lines on the page.
@@ -131,12 +131,12 @@ impl Lines {
     }
 
     /// Returns the lines in order, with their keys.
-    pub fn into_lines(self) -> impl Iterator<Item = (Place, Line)> {
+    pub fn into_lines(self) -> impl Iterator<Item = (SortKey, ConcordanceLine)> {
         self.lines.into_iter()
     }
 
-    fn is_full_before(&self, place: &Place, limit: usize) -> bool {
-        self.lines.len() >= limit && self.lines.last_key_value().is_none_or(|(last, _)| last < place)
+    fn is_full_before(&self, key: &SortKey, limit: usize) -> bool {
+        self.lines.len() >= limit && self.lines.last_key_value().is_none_or(|(last, _)| last < key)
     }
 
     fn cut(&mut self, limit: usize) {
@@ -146,9 +146,9 @@ impl Lines {
     }
 }
 
-impl Wanted {
-    fn takes(&self, place: &Place) -> bool {
-        self.after.as_ref().is_none_or(|after| after < place)
+impl ConcordanceRequest {
+    fn takes(&self, key: &SortKey) -> bool {
+        self.after.as_ref().is_none_or(|after| after < key)
     }
 }
 
@@ -165,12 +165,12 @@ fn sorted_by<'a>(words: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
     sorted_by
 }
 
-impl Line {
-    fn of(hit: &Hit<'_>) -> Line {
+impl ConcordanceLine {
+    fn of(hit: &Hit<'_>) -> ConcordanceLine {
         let max = limits::CONTEXT_BYTES_MAX;
         let [left, hit, right] = hit.texts();
         let shown = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        Line {
+        ConcordanceLine {
             left: shown(&left[letter_at(left, left.len().saturating_sub(max))..]),
             hit: shown(&hit[..letter_at(hit, max)]),
             right: shown(&right[..letter_at(right, max)]),
