@@ -13,7 +13,7 @@ pub struct Part {
 
 /// A word's frequency in each part of a corpus.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Spread(Vec<Part>);
+pub struct Distribution(Vec<Part>);
 
 /// A measure of dispersion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,10 +26,10 @@ pub enum Dispersion {
     JuillandD,
 }
 
-impl Spread {
+impl Distribution {
     /// Collects the parts, ignoring empty ones.
-    pub fn over(parts: impl IntoIterator<Item = Part>) -> Spread {
-        Spread(parts.into_iter().filter(|part| part.words > 0).collect())
+    pub fn over(parts: impl IntoIterator<Item = Part>) -> Distribution {
+        Distribution(parts.into_iter().filter(|part| part.words > 0).collect())
     }
 
     /// Returns the number of parts that contain the word, and the number of all parts.
@@ -93,7 +93,7 @@ impl Spread {
 
 /// Computes range and DP one part at a time, in constant memory. The corpus totals must be known in advance.
 #[derive(Clone, Copy, Debug)]
-pub struct Gathered {
+pub struct DispersionAccumulator {
     all: Part,
     /// The number of parts that contain the word, and their total size.
     parts: u64,
@@ -102,10 +102,10 @@ pub struct Gathered {
     distance: u128,
 }
 
-impl Gathered {
+impl DispersionAccumulator {
     /// Starts with the corpus size and the word's total frequency.
-    pub fn of(all: Part) -> Gathered {
-        Gathered { all, parts: 0, words: 0, distance: 0 }
+    pub fn of(all: Part) -> DispersionAccumulator {
+        DispersionAccumulator { all, parts: 0, words: 0, distance: 0 }
     }
 
     /// Adds a part that contains the word.
@@ -141,13 +141,13 @@ fn product(one: u64, other: u64) -> u128 {
 mod tests {
     use super::*;
 
-    fn spread(parts: &[(u64, u64)]) -> Spread {
-        Spread::over(parts.iter().map(|(words, hits)| Part { words: *words, hits: *hits }))
+    fn distribution(parts: &[(u64, u64)]) -> Distribution {
+        Distribution::over(parts.iter().map(|(words, hits)| Part { words: *words, hits: *hits }))
     }
 
     #[test]
     fn every_measure_has_the_value_of_the_literature() {
-        let word = spread(&[(1000, 5), (2000, 5), (3000, 10), (4000, 0), (0, 0)]);
+        let word = distribution(&[(1000, 5), (2000, 5), (3000, 10), (4000, 0), (0, 0)]);
         assert_eq!(word.range(), (3, 4));
         for (dispersion, expected) in
             [(Dispersion::Dp, 0.4), (Dispersion::DpNorm, 0.4444), (Dispersion::JuillandD, 0.6154)]
@@ -162,21 +162,21 @@ mod tests {
     fn parts_that_come_one_by_one_have_the_same_spread() {
         for parts in [&[(1000, 5), (2000, 5), (3000, 10), (4000, 0), (0, 0)][..], &[(7, 3), (9, 1)]] {
             let (words, hits) = parts.iter().fold((0, 0), |all, part| (all.0 + part.0, all.1 + part.1));
-            let mut gathered = Gathered::of(Part { words, hits });
+            let mut accumulator = DispersionAccumulator::of(Part { words, hits });
             let with_word = parts.iter().filter(|(_, hits)| *hits > 0);
-            with_word.for_each(|(words, hits)| gathered.add(Part { words: *words, hits: *hits }));
-            let expected = spread(parts);
-            assert_eq!(gathered.parts(), expected.range().0 as u64);
-            assert!((gathered.dp() - expected.measure(Dispersion::Dp).unwrap()).abs() < 1e-12);
+            with_word.for_each(|(words, hits)| accumulator.add(Part { words: *words, hits: *hits }));
+            let expected = distribution(parts);
+            assert_eq!(accumulator.parts(), expected.range().0 as u64);
+            assert!((accumulator.dp() - expected.measure(Dispersion::Dp).unwrap()).abs() < 1e-12);
         }
     }
 
     #[test]
     fn an_even_word_and_one_that_is_nowhere() {
-        let even = spread(&[(100, 1), (200, 2)]);
+        let even = distribution(&[(100, 1), (200, 2)]);
         assert!(even.measure(Dispersion::Dp).unwrap() < 1e-12);
         assert!((even.measure(Dispersion::JuillandD).unwrap() - 1.0).abs() < 1e-12);
-        assert_eq!(spread(&[(100, 0), (200, 0)]).measure(Dispersion::Dp), None);
-        assert_eq!(spread(&[(100, 7)]).measure(Dispersion::DpNorm), None);
+        assert_eq!(distribution(&[(100, 0), (200, 0)]).measure(Dispersion::Dp), None);
+        assert_eq!(distribution(&[(100, 7)]).measure(Dispersion::DpNorm), None);
     }
 }

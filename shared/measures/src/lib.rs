@@ -16,10 +16,16 @@ mod typical;
 mod variety;
 
 pub use collocation::{Association, Collocation};
-pub use dispersion::{Dispersion, Gathered, Part, Spread};
+pub use dispersion::{Dispersion, DispersionAccumulator, Distribution, Part};
 pub use figures::per_million;
 pub use keyness::{Comparison, Keyness};
 pub use report::{ComparedTexts, ComparedWord, ComparisonReport, ExplainedWord, TypicalWords};
 pub use spectrum::Spectrum;
 pub use typical::{KeyWord, Typical};
 pub use variety::{Variety, Window};
+
+#[doc(hidden)] // renamed to Distribution
+pub type Spread = Distribution;
+
+#[doc(hidden)] // renamed to DispersionAccumulator
+pub type Gathered = DispersionAccumulator;

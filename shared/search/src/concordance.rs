@@ -97,7 +97,7 @@ impl Concordance {
                 Sort::Left => sorted_by(hit.left()),
                 Sort::Right => sorted_by(hit.right()),
             };
-            let key = SortKey { words, text, at: hit.place() };
+            let key = SortKey { words, text, at: hit.position() };
             if request.takes(&key) && !found.is_full_before(&key, request.limit) {
                 found.lines.insert(key, ConcordanceLine::of(&hit));
                 found.cut(request.limit);

@@ -39,9 +39,9 @@ mod concordance;
 mod counter;
 mod hits;
 mod lanes;
-mod marks;
 mod needle;
 mod pattern;
+mod positions;
 mod query;
 mod reader;
 mod segment;
@@ -51,7 +51,7 @@ pub use collocates::Collocates;
 pub use concordance::{Concordance, ConcordanceLine, ConcordanceRequest, ParseSortError, Sort, SortKey};
 pub use counter::{Counter, Sizes};
 pub use hits::{Hit, for_each_hit};
-pub use marks::Marks;
+pub use positions::HitPositions;
 pub use query::{Query, QueryError};
 pub use reader::Reader;
 pub use segment::{Segment, Segmenter, Span};
@@ -76,6 +76,9 @@ pub type Place = SortKey;
 
 #[doc(hidden)] // renamed to ConcordanceRequest
 pub type Wanted = ConcordanceRequest;
+
+#[doc(hidden)] // renamed to HitPositions
+pub type Marks = HitPositions;
 
 #[cfg(test)]
 mod tests;

@@ -46,7 +46,7 @@ impl Segment {
     }
 
     /// Converts an offset in the segment to an offset in the whole text.
-    pub(crate) fn place(&self, at: usize) -> u64 {
+    pub(crate) fn position(&self, at: usize) -> u64 {
         self.offset + at as u64
     }
 }
@@ -71,11 +71,11 @@ pub struct Segmenter {
 impl Segmenter {
     /// Starts at the beginning of a text. `span` must cover the context that the search will use.
     pub fn new(query: &Query, span: Span) -> Segmenter {
-        Segmenter::from_place(query, span, 0)
+        Segmenter::from_position(query, span, 0)
     }
 
     /// Starts at a byte offset in a text. A word that spans the offset is treated as starting there.
-    pub fn from_place(query: &Query, span: Span, place: u64) -> Segmenter {
+    pub fn from_position(query: &Query, span: Span, position: u64) -> Segmenter {
         Segmenter {
             mode: query.mode(),
             left: span.left,
@@ -84,9 +84,14 @@ impl Segmenter {
             done: 0,
             cut: 0,
             looked_at: 0,
-            offset: place,
+            offset: position,
             given_out: 0,
         }
+    }
+
+    #[doc(hidden)] // renamed to from_position
+    pub fn from_place(query: &Query, span: Span, position: u64) -> Segmenter {
+        Segmenter::from_position(query, span, position)
     }
 
     /// Appends a piece, and returns a segment if one is complete. Like a count, this fails if the text runs too long

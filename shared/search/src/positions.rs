@@ -7,50 +7,56 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 /// The number of distinct positions in a plot.
-const PLACES: u64 = 1000;
+const POSITIONS: u64 = 1000;
 /// Buckets are finer than the plot, because the length of the text is known only at its end.
-const MARKS_MAX: usize = 8 * PLACES as usize;
+const BUCKETS_MAX: usize = 8 * POSITIONS as usize;
 
 /// The number of hits in a text, and their approximate positions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Marks {
+pub struct HitPositions {
     /// The exact number of hits.
     pub hits: u64,
     /// The buckets that contain a hit. Each covers `1 << step` bytes.
-    marks: BTreeSet<u64>,
+    buckets: BTreeSet<u64>,
     step: u32,
 }
 
-impl Marks {
+impl HitPositions {
     /// Searches one segment.
-    pub fn of(query: &Query, segment: &Segment) -> Marks {
-        let mut found = Marks::default();
+    pub fn of(query: &Query, segment: &Segment) -> HitPositions {
+        let mut found = HitPositions::default();
         for_each_hit(query, segment, Span { left: 0, right: 0 }, |hit| {
             found.hits += 1;
-            found.mark(hit.place());
+            found.insert(hit.position());
             ControlFlow::Continue(())
         });
         found
     }
 
     /// Adds the results of other segments of the same text.
-    pub fn join(&mut self, other: Marks) {
+    pub fn join(&mut self, other: HitPositions) {
         self.hits += other.hits;
-        other.marks.iter().for_each(|mark| self.mark(mark << other.step));
+        other.buckets.iter().for_each(|bucket| self.insert(bucket << other.step));
     }
 
     /// Returns up to 1,000 ascending positions, as fractions from 0 to 1 of a text of length `bytes`.
-    pub fn places(&self, bytes: u64) -> Vec<f64> {
-        let share = |mark: &u64| ((mark << self.step) as f64 / bytes.max(1) as f64 * PLACES as f64) as u64;
-        let places: BTreeSet<u64> = self.marks.iter().map(share).collect();
-        places.into_iter().map(|place| place as f64 / PLACES as f64).collect()
+    pub fn positions(&self, bytes: u64) -> Vec<f64> {
+        let share =
+            |bucket: &u64| ((bucket << self.step) as f64 / bytes.max(1) as f64 * POSITIONS as f64) as u64;
+        let positions: BTreeSet<u64> = self.buckets.iter().map(share).collect();
+        positions.into_iter().map(|position| position as f64 / POSITIONS as f64).collect()
     }
 
-    fn mark(&mut self, place: u64) {
-        self.marks.insert(place >> self.step);
-        while self.marks.len() > MARKS_MAX {
+    #[doc(hidden)] // renamed to positions
+    pub fn places(&self, bytes: u64) -> Vec<f64> {
+        self.positions(bytes)
+    }
+
+    fn insert(&mut self, position: u64) {
+        self.buckets.insert(position >> self.step);
+        while self.buckets.len() > BUCKETS_MAX {
             self.step += 1;
-            self.marks = self.marks.iter().map(|mark| mark >> 1).collect();
+            self.buckets = self.buckets.iter().map(|bucket| bucket >> 1).collect();
         }
     }
 }
