@@ -68,7 +68,7 @@ impl Comparison {
             Keyness::G2 => format!("G2 = {sign}{} = {value}", explain_g2(&cells)),
             Keyness::G2TwoTerms => format!("G2, two terms = {sign}{} = {value}", explain_g2(&cells[..2])),
             Keyness::LogRatio => {
-                let [a, b] = [self.here, self.there].map(|count| number(not_none(count)));
+                let [a, b] = [self.here, self.there].map(|count| number(smoothed(count)));
                 let [c, d] = [self.words_here, self.words_there].map(|words| number(words as f64));
                 format!("log ratio = log2(({a} / {c}) / ({b} / {d})) = {value}")
             }
@@ -93,7 +93,7 @@ impl Comparison {
     }
 
     fn share(&self, count: u64, words: u64) -> f64 {
-        not_none(count) / words as f64
+        smoothed(count) / words as f64
     }
 
     /// The word's two counts first, then all other words'.
@@ -105,7 +105,7 @@ impl Comparison {
 }
 
 /// Replaces a count of 0 with 0.5, so that the ratio is defined.
-fn not_none(count: u64) -> f64 {
+fn smoothed(count: u64) -> f64 {
     if count == 0 { 0.5 } else { count as f64 }
 }
 

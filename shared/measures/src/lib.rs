@@ -21,7 +21,7 @@ pub use figures::per_million;
 pub use keyness::{Comparison, Keyness};
 pub use report::{ComparedTexts, ComparedWord, ComparisonReport, ExplainedWord, TypicalWords};
 pub use spectrum::Spectrum;
-pub use typical::{KeyWord, Typical};
+pub use typical::{Keyword, Keywords};
 pub use variety::{Variety, Window};
 
 #[doc(hidden)] // renamed to Distribution
@@ -29,3 +29,9 @@ pub type Spread = Distribution;
 
 #[doc(hidden)] // renamed to DispersionAccumulator
 pub type Gathered = DispersionAccumulator;
+
+#[doc(hidden)] // renamed to Keywords
+pub type Typical<W> = Keywords<W>;
+
+#[doc(hidden)] // renamed to Keyword
+pub type KeyWord<W> = Keyword<W>;

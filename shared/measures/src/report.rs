@@ -1,7 +1,7 @@
 //! The JSON report of a keyness comparison.
 
 use crate::keyness::{Comparison, Keyness};
-use crate::typical::KeyWord;
+use crate::typical::Keyword;
 use base::ids::JobId;
 use serde::{Deserialize, Serialize};
 use words::{Mode, ReportWord};
@@ -91,7 +91,7 @@ pub struct ExplainedWord {
 
 impl ComparisonReport {
     /// Builds a report from the keywords of A and B.
-    pub fn new(mode: Mode, texts: [ComparedTexts; 2], typical: [Vec<KeyWord<Vec<u8>>>; 2]) -> Self {
+    pub fn new(mode: Mode, texts: [ComparedTexts; 2], typical: [Vec<Keyword<Vec<u8>>>; 2]) -> Self {
         let [a, b] = typical.map(|words| words.iter().map(ComparedWord::from).collect());
         ComparisonReport { mode, texts, typical: TypicalWords { a, b } }
     }
@@ -105,8 +105,8 @@ impl ExplainedWord {
     }
 }
 
-impl From<&KeyWord<Vec<u8>>> for ComparedWord {
-    fn from(KeyWord { word, comparison }: &KeyWord<Vec<u8>>) -> ComparedWord {
+impl From<&Keyword<Vec<u8>>> for ComparedWord {
+    fn from(Keyword { word, comparison }: &Keyword<Vec<u8>>) -> ComparedWord {
         let ReportWord { word, hex, .. } = ReportWord::new(word, 0);
         ComparedWord {
             word,
@@ -129,10 +129,10 @@ fn formulas(comparison: &Comparison) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Typical;
+    use crate::Keywords;
 
     fn report() -> ComparisonReport {
-        let mut typical = Typical::new([1000, 1000], 1, 9);
+        let mut typical = Keywords::new([1000, 1000], 1, 9);
         for (word, counts) in [("a", [9, 1]), ("b", [8, 1]), ("c", [7, 1]), ("d", [1, 5])] {
             typical.offer(counts, || word.into());
         }

@@ -5,16 +5,16 @@ use words::Top;
 
 /// Selects the keywords of two corpora from a stream of words, keeping those with the highest log-likelihood.
 #[derive(Debug)]
-pub struct Typical<W> {
+pub struct Keywords<W> {
     words: [u64; 2],
     count_min: u64,
     /// The keywords of the target and of the reference corpus.
-    kept: [Top<KeyWord<W>>; 2],
+    kept: [Top<Keyword<W>>; 2],
 }
 
 /// A word that is significantly more frequent in one corpus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyWord<W> {
+pub struct Keyword<W> {
     /// The word.
     pub word: W,
     /// Its frequencies in both corpora.
@@ -24,11 +24,11 @@ pub struct KeyWord<W> {
 /// The critical value of G2 for p < 0.05.
 pub const EVIDENCE_MIN: f64 = 3.84;
 
-impl<W> Typical<W> {
+impl<W> Keywords<W> {
     /// `words` holds the corpus sizes. Keeps up to `limit` keywords per corpus, among words that occur at least
     /// `count_min` times in either.
-    pub fn new(words: [u64; 2], count_min: u64, limit: usize) -> Typical<W> {
-        Typical { words, count_min, kept: [Top::new(limit), Top::new(limit)] }
+    pub fn new(words: [u64; 2], count_min: u64, limit: usize) -> Keywords<W> {
+        Keywords { words, count_min, kept: [Top::new(limit), Top::new(limit)] }
     }
 
     /// Offers a word with its frequency in each corpus. `word` is called only if it enters the ranking. Ties go to
@@ -43,12 +43,12 @@ impl<W> Typical<W> {
         if let Some(g2) = comparison.measure(Keyness::G2).filter(|g2| g2.abs() >= EVIDENCE_MIN) {
             // Positive floats sort like their bit patterns.
             let evidence = g2.abs().to_bits();
-            self.kept[usize::from(g2 < 0.0)].offer(evidence, || KeyWord { word: word(), comparison });
+            self.kept[usize::from(g2 < 0.0)].offer(evidence, || Keyword { word: word(), comparison });
         }
     }
 
     /// Returns the keywords of each corpus, strongest evidence first.
-    pub fn finish(self) -> [Vec<KeyWord<W>>; 2] {
+    pub fn finish(self) -> [Vec<Keyword<W>>; 2] {
         self.kept.map(Top::finish)
     }
 }
@@ -62,7 +62,7 @@ mod tests {
         let words =
             [("boat", 4, 0), ("goat", 0, 3), ("hut", 0, 3), ("rare", 1, 0), ("sea", 9, 1), ("the", 50, 50)];
         let typical = |limit| {
-            let mut typical = Typical::new([100, 100], 2, limit);
+            let mut typical = Keywords::new([100, 100], 2, limit);
             words.iter().for_each(|(word, here, there)| typical.offer([*here, *there], || *word));
             typical.finish().map(|words| words.iter().map(|found| found.word).collect::<Vec<_>>())
         };
