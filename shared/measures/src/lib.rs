@@ -12,16 +12,14 @@ mod figures;
 mod keyness;
 mod report;
 mod spectrum;
-mod typical;
 mod variety;
 
 pub use collocation::{Association, Collocation};
 pub use dispersion::{Dispersion, DispersionAccumulator, Distribution, Part};
 pub use figures::per_million;
-pub use keyness::{Comparison, Keyness};
+pub use keyness::{Comparison, Keyness, Keyword, Keywords};
 pub use report::{ComparedTexts, ComparedWord, ComparisonReport, ExplainedWord, TypicalWords};
 pub use spectrum::Spectrum;
-pub use typical::{Keyword, Keywords};
 pub use variety::{Variety, Window};
 
 #[doc(hidden)] // renamed to Distribution

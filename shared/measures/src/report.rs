@@ -1,7 +1,6 @@
 //! The JSON report of a keyness comparison.
 
-use crate::keyness::{Comparison, Keyness};
-use crate::typical::Keyword;
+use crate::keyness::{Comparison, Keyness, Keyword};
 use base::ids::JobId;
 use serde::{Deserialize, Serialize};
 use words::{Mode, ReportWord};
