@@ -57,7 +57,6 @@
 
 #![warn(missing_docs)]
 
-mod beside;
 mod bigrams;
 mod by_space;
 mod codec;
