@@ -58,7 +58,6 @@
 #![warn(missing_docs)]
 
 mod bigrams;
-mod by_space;
 mod codec;
 mod cut;
 mod edges;
