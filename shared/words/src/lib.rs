@@ -80,7 +80,6 @@ pub mod reference;
 mod report;
 pub mod sample;
 mod segment;
-mod short;
 mod summary;
 mod table;
 mod tokens;

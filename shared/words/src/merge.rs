@@ -1,7 +1,7 @@
 //! A streaming k-way merge of sorted tables. Only the current word of each table has to be in memory.
 
+use super::codec::load_le;
 use super::reader::Cursor;
-use super::short::number;
 use serde::{Deserialize, Serialize};
 
 /// A half-open range of words in byte order. The default range contains all words.
@@ -152,7 +152,7 @@ impl Player {
 
     fn new(word: &[u8], stream: usize) -> Player {
         assert!(stream < 1 << Player::STREAM_BITS, "so many tables are never merged at once");
-        let prefix = number(word.first_chunk::<{ Player::PREFIX_BYTES }>().map_or(word, |prefix| prefix));
+        let prefix = load_le(word.first_chunk::<{ Player::PREFIX_BYTES }>().map_or(word, |prefix| prefix));
         let length = word.len().min(Player::PREFIX_BYTES + 1);
         Player(prefix.swap_bytes() | (length as u128) << Player::STREAM_BITS | stream as u128)
     }

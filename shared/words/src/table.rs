@@ -12,11 +12,10 @@
 //! summary shows. Landmarks depend only on the word, so ranges that start at landmarks can be written independently,
 //! and concatenate to the same bytes as a table written in one pass.
 
-use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind};
+use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind, load_le};
 use super::merge::Merge;
 use super::mode::{Mode, Rules, UnicodeVersion};
 use super::reader::{Cursor, TableReader};
-use super::short::number;
 use base::limits;
 use std::cmp::Ordering;
 use std::convert::Infallible;
@@ -174,14 +173,14 @@ pub fn is_landmark(word: &[u8]) -> bool {
     };
     let (eights, rest) = word.as_chunks::<8>();
     let state = eights.iter().fold(word.len() as u64, |state, eight| fold(state, u64::from_le_bytes(*eight)));
-    fold(fold(state, number(rest) as u64), 0) >> (u64::BITS - LANDMARK_DISTANCE_LOG2) == 0
+    fold(fold(state, load_le(rest) as u64), 0) >> (u64::BITS - LANDMARK_DISTANCE_LOG2) == 0
 }
 
 /// Returns the length of the common prefix. Most words differ in the first 16 bytes, which are compared at once.
 fn common_bytes(one: &[u8], other: &[u8]) -> usize {
     const AT_ONCE: usize = 16;
     let shorter = one.len().min(other.len());
-    let differ = number(&one[..one.len().min(AT_ONCE)]) ^ number(&other[..other.len().min(AT_ONCE)]);
+    let differ = load_le(&one[..one.len().min(AT_ONCE)]) ^ load_le(&other[..other.len().min(AT_ONCE)]);
     if differ != 0 || shorter <= AT_ONCE {
         return (differ.trailing_zeros() as usize / 8).min(shorter);
     }

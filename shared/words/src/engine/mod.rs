@@ -26,10 +26,10 @@ mod tokenizer;
 mod vocabulary;
 mod word_map;
 
+use super::codec::load_le;
 use super::hyphens::for_each_pair;
 use super::mode::Mode;
 use super::normalise::may_change_number;
-use super::short::number;
 use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
 pub(super) use batch::count_lines;
@@ -270,7 +270,7 @@ impl simd::Job for CountBatch<'_> {
 #[inline(always)]
 pub(super) fn key_of(word: &[u8]) -> Option<[u64; 2]> {
     const ONES: u128 = u128::MAX / 0xff;
-    let number = (word.len() <= 16).then(|| number(word))?;
+    let number = (word.len() <= 16).then(|| load_le(word))?;
     let filled = number | u128::MAX.checked_shl(8 * word.len() as u32).unwrap_or_default();
     let has_zero = filled.wrapping_sub(ONES) & !filled & (ONES << 7) != 0;
     (!has_zero).then_some([number as u64, (number >> 64) as u64])

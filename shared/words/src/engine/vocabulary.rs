@@ -4,7 +4,7 @@
 
 use super::keys::AHEAD;
 use super::simd::Simd;
-use crate::short::number;
+use crate::codec::load_le;
 use std::collections::BTreeMap;
 
 /// Marks an empty slot.
@@ -233,7 +233,7 @@ pub fn hash(word: &[u8], seed: u64) -> u32 {
     for eight in eights {
         state = fold(state, u64::from_le_bytes(*eight));
     }
-    state = fold(state, number(rest) as u64);
+    state = fold(state, load_le(rest) as u64);
     (state ^ (state >> 32)) as u32
 }
 
