@@ -8,7 +8,6 @@
 
 mod interner;
 mod local;
-mod order;
 mod partitions;
 mod tally;
 mod window;

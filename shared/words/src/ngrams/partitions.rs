@@ -2,9 +2,8 @@
 //! table per thread has to fit in memory.
 
 use super::NgramLength;
-use super::interner::Interner;
+use super::interner::{Interner, Order};
 use super::local::{NgramThreadCounter, TEXT};
-use super::order::Order;
 use crate::engine::{AHEAD, InstructionSet, Job, Simd, fold};
 use crate::letters::{Letters, key_of};
 use crate::overview::Overview;

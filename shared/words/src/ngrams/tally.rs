@@ -2,8 +2,7 @@
 //! they are written.
 
 use super::NgramLength;
-use super::interner::Interner;
-use super::order::Order;
+use super::interner::{Interner, Order};
 use super::window::{Listener, Scanner, Window};
 use crate::edges::CountError;
 use crate::mode::Mode;
