@@ -38,7 +38,6 @@ mod collocates;
 mod concordance;
 mod counter;
 mod hits;
-mod lanes;
 mod needle;
 mod pattern;
 mod positions;

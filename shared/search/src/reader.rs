@@ -1,6 +1,6 @@
 //! Tokenizes a text's segments in parallel and delivers the words in text order, as vocabulary richness measures need.
 
-use crate::lanes::{CounterPool, lock};
+use crate::counter::{CounterPool, lock};
 use crate::segment::Segment;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
