@@ -1,4 +1,4 @@
-//! What a word has to look like.
+//! Matches single words against patterns with `*` and `?`, byte by byte and without recursion.
 
 /// A glob pattern for one normalised word.
 #[derive(Clone, Debug, PartialEq, Eq)]
