@@ -33,3 +33,7 @@ pub type Typical<W> = Keywords<W>;
 
 #[doc(hidden)] // renamed to Keyword
 pub type KeyWord<W> = Keyword<W>;
+
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

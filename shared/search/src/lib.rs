@@ -81,3 +81,7 @@ pub type Marks = HitPositions;
 
 #[cfg(test)]
 mod tests;
+
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

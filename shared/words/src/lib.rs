@@ -170,3 +170,7 @@ pub use hyphenated_words as cut_words;
 
 #[cfg(test)]
 mod tests;
+
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
