@@ -2,7 +2,7 @@
 //!
 //! Each chunk is counted independently, as it would be in a cluster, and the partials are joined at the end.
 
-#![expect(clippy::disallowed_types, reason = "whoever uses the crate owns the files")]
+#![expect(clippy::disallowed_types, reason = "the example is the caller, which does the IO")]
 
 use base::ids::Hash;
 use std::error::Error;

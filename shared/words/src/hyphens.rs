@@ -57,7 +57,7 @@ fn part_before(text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>)> {
     let near = std::str::from_utf8(&near[start..]).ok()?;
     let (mut last, mut is_word) = ("", false);
     segments(near, |segment, has_letter| (last, is_word) = (segment, has_letter));
-    // An accent may be a character of its own.
+    // Skip trailing combining marks.
     let letter = last.chars().rev().find(|letter| !is_combining_mark(*letter));
     let is_part = is_word && letter.is_some_and(is_lowercase);
     Some((hyphen - last.len(), only_word(last)?)).filter(|_| is_part)

@@ -1,6 +1,7 @@
 //! Counts a text within one process, with one table per thread instead of one per chunk.
 //!
-//! Each thread feeds chunks to its own [`ThreadCounter`], and passes their open edges, in any order, to a shared [`EdgeMerger`].
+//! Each thread feeds chunks to its own [`ThreadCounter`], and passes their open edges, in any order, to a
+//! shared [`EdgeMerger`].
 
 use super::edges::{CountError, Edges};
 use super::engine::{Pool, SINGLE_THREAD, Sums, Tally, WordCounts};

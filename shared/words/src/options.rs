@@ -216,7 +216,7 @@ mod tests {
             "dell'arte d'un'altra rock'n'roll o'clock don't",
             &[("altra", 1), ("arte", 1), ("don't", 1), ("o'clock", 1), ("rock'n'roll", 1)],
         );
-        // The word that stands elsewhere is the one without its article.
+        // Elision is applied before the joined word is looked up.
         check("words,elision", "l'his-\ntoire, l'histoire", &[("histoire", 2)]);
     }
 

@@ -155,7 +155,7 @@ struct LeadBytes {
 impl LeadBytes {
     #[inline(always)]
     fn of<B: Block>(block: B, in_runs: bool) -> LeadBytes {
-        // What follows the last bytes is not known here.
+        // The next block is not available, so characters that cross into it need a lookup.
         let before = |second: u64| second >> 1;
         let signs = block.is("×".as_bytes()[1]) | block.is("÷".as_bytes()[1]);
         let latin = block.is(0xC3) & before(!signs);

@@ -1,7 +1,7 @@
 //! The first phase of a local n-gram count. N-grams are written as word ids to hash partitions, which are counted
 //! once all texts have been read. No table is built.
 //!
-//! Each thread has a [`NgramThreadCounter`] with its own vocabulary. The caller drains the partitions in blocks, which it
+//! Each thread has an [`NgramThreadCounter`] with its own vocabulary. The caller drains the partitions in blocks, which it
 //! can spill to disk.
 
 use super::interner::Interner;
