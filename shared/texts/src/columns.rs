@@ -1,17 +1,20 @@
-//! One column of a table: of CSV in all its spellings, of lines of JSON, or of a sheet. Each cell becomes a line, or a text.
+//! Tabular input: selects one column of a CSV file, JSON records or a worksheet.
+//!
+//! [`Column`] finds the header and passes each cell below it to a [`Cells`], which makes it either a line of one text
+//! or a text of its own. All table formats therefore behave alike.
 
 use crate::prose::Prose;
 use crate::refusal::Refusal;
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// Above their header tables often have a title, or empty rows.
+/// How many rows may precede the header. Tables often start with a title or empty rows.
 const ROWS_ABOVE_MAX: usize = 20;
 const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
-/// Columns that a message names.
+/// How many column names an error message lists.
 const NAMED_MAX: usize = 12;
 
-/// Endings of names under which plain texts are tables.
+/// Extensions of delimited text files.
 const SEPARATED: [&str; 3] = ["csv", "tsv", "tab"];
 const RECORDS: [&str; 2] = ["jsonl", "ndjson"];
 
@@ -19,7 +22,7 @@ pub fn is_table(name: &str) -> bool {
     is_separated(name) || ends_with(name, &RECORDS)
 }
 
-/// Whether something stands between its cells.
+/// Whether the extension is that of CSV or TSV.
 pub fn is_separated(name: &str) -> bool {
     ends_with(name, &SEPARATED)
 }
@@ -29,7 +32,7 @@ fn ends_with(name: &str, endings: &[&str]) -> bool {
     endings.iter().any(|other| ending.eq_ignore_ascii_case(other))
 }
 
-/// Whether a text that begins so seems to be a table with this column, whatever it is called.
+/// Whether `head` looks like the start of a table with this column, whatever the file's extension.
 pub fn is_named(head: &[u8], column: &str) -> bool {
     let head = String::from_utf8_lossy(head);
     let is_row = |line: &str| line.bytes().any(|byte| DELIMITERS.contains(&byte));
@@ -37,9 +40,9 @@ pub fn is_named(head: &[u8], column: &str) -> bool {
         || head.trim_start().starts_with(['{', '[']) && head.contains(&format!("\"{}\"", column.trim()))
 }
 
-/// Takes the cells of a column.
+/// Receives the cells of the selected column.
 pub trait Cells {
-    /// `row` is its number, and `others` are the other cells of it that have something in them, each with the name of its column.
+    /// `row` counts from 1. `others` yields the row's other non-empty cells, each with its column name.
     fn take(
         &mut self,
         row: usize,
@@ -48,7 +51,7 @@ pub trait Cells {
     ) -> Result<(), Refusal>;
 }
 
-/// Each is a line.
+/// Writes each cell as a line.
 impl Cells for Prose<'_> {
     fn take(
         &mut self,
@@ -61,11 +64,11 @@ impl Cells for Prose<'_> {
     }
 }
 
-/// Looks for a column, row by row.
+/// Finds a column by its header in a stream of rows, then forwards its cells.
 pub struct Column<'a> {
     name: &'a str,
     at: Option<usize>,
-    /// What stood where its name might have, and then the row that has it.
+    /// The header row once it is found. Until then the likeliest candidate, for the error message.
     header: Vec<String>,
     rows: usize,
 }
@@ -113,7 +116,7 @@ fn named<'a>(columns: impl Iterator<Item = &'a str>) -> String {
     if columns.is_empty() { "no columns".to_owned() } else { columns.join(", ") }
 }
 
-/// The column of a plain text.
+/// Reads one column of delimited text or JSON.
 pub fn read(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal> {
     if text.trim_start().starts_with(['{', '[']) {
         return records(text, name, cells);
@@ -125,7 +128,7 @@ pub fn read(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal
     column.end()
 }
 
-/// The rows of a table in a plain text, cell by cell. `header` shows what parts them; by default the first line that has text.
+/// Parses delimited text. The delimiter is detected from `header`, or else from the first non-blank line.
 pub fn rows(text: &str, header: Option<&str>) -> impl Iterator<Item = Result<csv::StringRecord, Refusal>> {
     let mut table = csv::ReaderBuilder::new();
     table.delimiter(delimiter_of(header.unwrap_or(text))).has_headers(false).flexible(true);
@@ -133,7 +136,7 @@ pub fn rows(text: &str, header: Option<&str>) -> impl Iterator<Item = Result<csv
     rows.map(|row| row.map_err(|error| Refusal::damaged("table", error)))
 }
 
-/// What parts the cells of the first line that has text.
+/// Returns the most frequent delimiter in the first non-blank line.
 pub fn delimiter_of(text: &str) -> u8 {
     let header = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
     let count = |delimiter: &u8| header.bytes().filter(|byte| byte == delimiter).count();
@@ -145,7 +148,7 @@ fn is_header(line: &str, name: &str) -> bool {
         .any(|cell| is_same(cell.trim().trim_matches('"'), name.trim()))
 }
 
-/// A field of records in JSON: one on each line, or all in one list.
+/// Reads one field of each record in JSON Lines or a JSON array.
 fn records(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal> {
     let (mut known, mut is_found, mut row) = (Vec::new(), false, 0);
     let mut take = |record: Value| -> Result<(), Refusal> {
@@ -211,7 +214,7 @@ mod tests {
         }
     }
 
-    /// Whatever kind of table it is, and with what people leave in cells.
+    /// Covers CSV and JSON, with stray whitespace, duplicate names and missing cells.
     #[test]
     fn each_row_may_be_a_text_with_the_other_columns_as_its_fields() {
         let expected =

@@ -1,4 +1,7 @@
-//! Documents of Word 6 to 2003: a file system in a file, in which a table says where the pieces of the text lie.
+//! Reader for Word 6 to 2003 (.doc), as specified in MS-DOC.
+//!
+//! The file is a Compound File Binary container. Its `WordDocument` stream holds the text in pieces, which a piece
+//! table puts in order. Formatting is stored separately and is not parsed.
 
 use crate::encoding::{self, By};
 use crate::kind::SAVE_AS_DOCX;
@@ -36,7 +39,7 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<(), Refusal> {
     let narrow = if header.table.is_some() { WINDOWS_1252 } else { encoding(&main, &pieces) };
     let mut text = Text { prose, narrow, fields: Vec::new() };
     let mut at = 0;
-    // Notes and text boxes follow the text; between them lie the heads and feet of pages, and remarks.
+    // Keep the body, footnotes, endnotes and text boxes. Skip headers and footers, macros and comments.
     for (part, is_shown) in header.parts.into_iter().zip([true, true, false, false, false, true, true]) {
         if is_shown {
             text.read(&main, &pieces, at..at.saturating_add(part))?;
@@ -56,14 +59,15 @@ fn stream(file: &mut File, name: &str) -> Result<Vec<u8>, Refusal> {
     Ok(bytes)
 }
 
+/// The relevant fields of the File Information Block (FIB).
 struct Header {
-    /// The stream that has the list of pieces; `None`: before Word 97 the text itself had it.
+    /// The stream with the piece table. `None` before Word 97, which kept it in the main stream.
     table: Option<&'static str>,
-    /// Letters of the text, of footnotes, of heads and feet, of macros, of remarks, of endnotes, and of text boxes.
+    /// Lengths in characters of the body, footnotes, headers and footers, macros, comments, endnotes and text boxes.
     parts: [u32; 7],
-    /// Where the list of pieces lies, and its bytes.
+    /// The piece table's offset and length in bytes.
     pieces: (u32, u32),
-    /// Where the text lies if there is no list.
+    /// The offset of the text if there is no piece table.
     text: u32,
 }
 
@@ -92,7 +96,7 @@ impl Header {
     }
 }
 
-/// Letters that lie together: from which on, where, and whether each is one byte.
+/// The characters `from..to`, stored contiguously at a byte offset: one byte each if narrow, otherwise as UTF-16.
 #[derive(Clone, Copy)]
 struct Piece {
     from: u32,
@@ -110,7 +114,7 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
         return Ok(vec![Piece { from: 0, to, place: header.text as usize, is_narrow: true }]);
     }
     let mut list = table.get(start..start.saturating_add(length)).ok_or_else(missing)?;
-    // Formats stand in front of it.
+    // Skip the formatting records (Prc) that precede the piece table.
     while let [1, low, high, rest @ ..] = list {
         list = rest.get(usize::from(u16::from_le_bytes([*low, *high]))..).ok_or_else(missing)?;
     }
@@ -129,7 +133,7 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
         .ok_or_else(missing)
 }
 
-/// Word 6 and 95 wrote what the system of their writer used, and name it for each font only.
+/// Guesses the encoding of Word 6 and 95 files, which use the system's code page and record it only per font.
 fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
     if main.get(0x12) == Some(&1) {
         return MACINTOSH;
@@ -156,9 +160,9 @@ fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
 
 struct Text<'a, 'b> {
     prose: &'a mut Prose<'b>,
-    /// Of letters that are one byte.
+    /// The encoding of 8-bit pieces.
     narrow: &'static Encoding,
-    /// Fields that are open, and whether each has come to what it shows.
+    /// The stack of open fields: `false` within a field's instructions, `true` within its visible result.
     fields: Vec<bool>,
 }
 
@@ -190,7 +194,7 @@ impl Text<'_, '_> {
             '\r' | '\u{7}' | '\u{B}' | '\u{C}' | '\u{E}' => self.prose.end_line()?,
             '\u{1E}' => self.prose.push("\u{2011}")?,
             '\u{1F}' => self.prose.push("\u{AD}")?,
-            // Pictures, marks of notes and the like.
+            // Placeholders for pictures, footnote references and the like.
             '\0'..'\t' => {}
             letter => self.prose.push(letter.encode_utf8(&mut [0; 4]))?,
         }
@@ -212,7 +216,7 @@ mod tests {
         text_of(|prose| read(file.into_inner().into_inner(), prose))
     }
 
-    /// The text follows a beginning that has these numbers at these places.
+    /// Builds a main stream: a header with the given (offset, value) pairs, followed by `text`.
     fn document(numbers: &[(usize, u32)], text: &[u8]) -> Vec<u8> {
         let mut bytes = vec![0; 0x400];
         for (at, number) in numbers {

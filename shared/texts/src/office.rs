@@ -1,4 +1,7 @@
-//! Documents of word processors and presentations, which are XML in a zip.
+//! Readers for Word (.docx), PowerPoint (.pptx) and OpenDocument files.
+//!
+//! All are zipped XML, so each reader only assigns a [`Part`] to every element and leaves the traversal to
+//! [`xml::read`].
 
 use crate::package::Package;
 use crate::prose::Prose;
@@ -8,7 +11,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::Read;
 
-/// Word: the body, then the notes. Heads and feet of pages repeat, and stay out.
+/// Reads the body, footnotes and endnotes of a .docx file. Headers and footers repeat on every page and are skipped.
 pub fn word(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
     const WHAT: &str = "Word document";
     let mut unseen = Unseen::default();
@@ -35,12 +38,12 @@ pub fn word(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal>
     Ok(())
 }
 
-/// Letters that a document has, and does not show.
+/// Tracks Word's hidden-text property (`vanish`), which a style, a paragraph or a run can set.
 #[derive(Default)]
 struct Unseen {
     styles: BTreeSet<String>,
     is_paragraph: bool,
-    /// Of some letters, whatever their paragraph is.
+    /// The current run's setting, which overrides the paragraph's.
     is_run: Option<bool>,
 }
 
@@ -60,7 +63,7 @@ fn word_part(element: &Element<'_>, unseen: &mut Unseen) -> Part {
             unseen.is_paragraph = false;
             Part::Block
         }
-        // In formulas, what stands above or below something else is no part of its words.
+        // In equations, numerators, denominators and limits are separate words.
         "num" | "den" | "lim" => Part::Block,
         "r" => {
             unseen.is_run = None;
@@ -84,7 +87,7 @@ fn word_part(element: &Element<'_>, unseen: &mut Unseen) -> Part {
         "br" | "cr" => Part::Instead(Cow::Borrowed("\n")),
         "noBreakHyphen" => Part::Instead(Cow::Borrowed("\u{2011}")),
         "softHyphen" => Part::Instead(Cow::Borrowed("\u{AD}")),
-        // The line above the notes, and "continued on the next page".
+        // Footnote separators and continuation notices.
         "footnote" | "endnote" if element.attribute("type").is_some_and(|kind| kind != "normal") => {
             Part::Hidden
         }
@@ -92,17 +95,16 @@ fn word_part(element: &Element<'_>, unseen: &mut Unseen) -> Part {
         "framePr" if matches!(element.attribute("dropCap").as_deref(), Some("drop" | "margin")) => {
             Part::Initial
         }
-        // The same text once more, for programs that do not know the first way; text that was moved away; tab stops;
-        // how letters are spoken.
+        // Duplicate content for older readers, tracked changes, tab stop definitions and ruby annotations.
         "Fallback" | "moveFrom" | "del" | "tabs" | "pPrChange" | "rt" => Part::Hidden,
         _ => Part::Frame,
     }
 }
 
-/// Letters that the font `Symbol` has in the places of others.
+/// The Greek letters that the Symbol font puts at A to Z and a to z.
 const GREEK: [&str; 2] = ["ΑΒΧΔΕΦΓΗΙϑΚΛΜΝΟΠΘΡΣΤΥςΩΞΨΖ", "αβχδεφγηιϕκλμνοπθρστυϖωξψζ"];
 
-/// A sign by its place in a font. What is no letter only parts words.
+/// Decodes a `sym` element. Anything but a Greek letter becomes a space.
 fn symbol(element: &Element<'_>) -> char {
     let place = element.attribute("char").and_then(|place| u32::from_str_radix(&place, 16).ok());
     let letter = match (element.attribute("font").as_deref(), place.unwrap_or_default() as u8) {
@@ -113,7 +115,7 @@ fn symbol(element: &Element<'_>) -> char {
     letter.unwrap_or(' ')
 }
 
-/// LibreOffice and others: texts, presentations and tables alike.
+/// Reads an OpenDocument text, presentation or spreadsheet.
 pub fn open_document(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
     let parts = package.read("META-INF/manifest.xml")?;
     if parts.is_some_and(|parts| parts.contains("encryption-data")) {
@@ -126,11 +128,11 @@ pub fn open_document(package: &mut Package, prose: &mut Prose<'_>) -> Result<(),
 
 const OPEN_DOCUMENT: &str = "OpenDocument file";
 
-/// The same in a file of its own (.fodt), with all that other parts of a package have.
+/// Reads OpenDocument XML: a package's `content.xml`, or a flat file (.fodt), which also holds metadata and settings.
 pub fn flat_document(source: impl Read, prose: &mut Prose<'_>) -> Result<(), Refusal> {
     let (mut style, mut unseen) = (String::new(), BTreeSet::new());
     xml::read(OPEN_DOCUMENT, source, prose, |element| match element.name() {
-        // Styles come first, and some hide their text.
+        // Styles precede the body, so those that hide text are known before they are used.
         "style" => {
             style = element.attribute("name").unwrap_or_default().into_owned();
             Part::Frame
@@ -145,10 +147,10 @@ pub fn flat_document(source: impl Read, prose: &mut Prose<'_>) -> Result<(), Ref
         {
             Part::Hidden
         }
-        // Fields, and not what the file says of itself.
+        // With the `text` prefix these are visible fields, not document metadata.
         "title" | "meta" if element.has_prefix("text") => Part::Inline,
         "meta" | "settings" | "master-styles" | "scripts" | "binary-data" => Part::Hidden,
-        // Other documents, which a package has in parts of their own.
+        // Embedded documents. A package keeps them in separate parts, which are not read either.
         "object" => Part::Hidden,
         "p" | "h" => Part::Paragraph,
         "s" => {
@@ -157,7 +159,7 @@ pub fn flat_document(source: impl Read, prose: &mut Prose<'_>) -> Result<(), Ref
         }
         "tab" => Part::Instead(Cow::Borrowed("\t")),
         "line-break" => Part::Instead(Cow::Borrowed("\n")),
-        // What was deleted, said about the text, or stands for a picture; the numbers of notes; a speaker's notes.
+        // Deleted text, comments, footnote numbers, alt text, speaker notes and ruby annotations.
         "tracked-changes" | "annotation" | "note-citation" | "title" | "desc" | "notes" | "ruby-text" => {
             Part::Hidden
         }
@@ -165,7 +167,7 @@ pub fn flat_document(source: impl Read, prose: &mut Prose<'_>) -> Result<(), Ref
     })
 }
 
-/// PowerPoint: the slides in their order, without the speaker's notes.
+/// Reads the slides of a .pptx file in numerical order, without speaker notes.
 pub fn slides(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
     let number = |name: &str| -> Option<u32> {
         name.strip_prefix("ppt/slides/slide")?.strip_suffix(".xml")?.parse().ok()

@@ -2,7 +2,7 @@
 
 use crate::columns;
 
-/// Puts tabs between cells.
+/// Replaces the delimiters of a CSV stream with tabs. Otherwise the two cells `1,1990` would be counted as one number.
 pub struct Parting {
     delimiter: u8,
     at: At,
@@ -13,12 +13,12 @@ enum At {
     Start,
     Middle,
     Quoted,
-    /// Behind a quotation mark, which another one would undo.
+    /// After a closing quote. A second quote would make the pair an escape.
     Closed,
 }
 
 impl Parting {
-    /// `None`: nothing in this file has to be parted. `head`: its first bytes.
+    /// Returns `None` unless the file is delimited by commas or semicolons. `head` is its first bytes.
     pub fn of(name: &str, head: &[u8]) -> Option<Parting> {
         let delimiter = columns::delimiter_of(&String::from_utf8_lossy(head));
         let joins_digits = matches!(delimiter, b',' | b';');

@@ -1,4 +1,8 @@
-//! PDF: letters lie on pages wherever their program put them; words, lines and paragraphs have to be found again.
+//! Reader for PDF.
+//!
+//! A PDF stores positioned glyphs, not words. hayro interprets each page, and [`PageText`] acts as its output device,
+//! reconstructing spaces and lines from the glyphs' geometry. Output waits until all pages are read, because running
+//! headers and footers can only be found by comparing pages.
 
 mod bitmaps;
 mod font;
@@ -26,15 +30,15 @@ use std::sync::Arc;
 
 const WHAT: &str = "PDF document";
 
-/// Of a page's height: what may be its head or its foot.
+/// The fraction of a page's height, at the top and at the bottom, that may hold a header or footer.
 const MARGIN: f64 = 0.12;
 
-/// Reads all pages. What stands on top or at the bottom of most of them is left out.
+/// Reads all pages, skipping running headers and footers.
 pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> {
     let file = Arc::new(file);
     let pdf = Pdf::new(file.clone()).map_err(|error| match error {
         LoadPdfError::Decryption(DecryptionError::PasswordProtected) => Refusal::Locked,
-        // Without the password some seem to have no pages.
+        // Some encrypted files fail as invalid because their pages cannot be found.
         LoadPdfError::Invalid if file.windows(9).any(|window| window == b"/Encrypt ") => Refusal::Locked,
         error => Refusal::damaged(WHAT, format!("{error:?}")),
     })?;
@@ -95,7 +99,8 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> 
     Ok(notes)
 }
 
-/// Heads and feet of pages: lines that are the same, but for numbers, on more than half of them.
+/// Finds running headers and footers: margin lines that recur, ignoring digits, on at least 3 and over 40% of the
+/// pages.
 fn repeated(pages: &[PageText]) -> BTreeMap<String, usize> {
     let mut times: BTreeMap<String, usize> = BTreeMap::new();
     for page in pages {
@@ -109,7 +114,7 @@ fn repeated(pages: &[PageText]) -> BTreeMap<String, usize> {
         marginal.dedup();
         marginal.into_iter().for_each(|line| *times.entry(line).or_default() += 1);
     }
-    // Heads often alternate between left and right pages.
+    // The threshold is below half because headers often alternate between left and right pages.
     times.retain(|_, times| *times >= 3 && *times * 5 > pages.len() * 2);
     times
 }
@@ -126,20 +131,20 @@ struct Line {
     is_marginal: bool,
 }
 
-/// The text of a page, in the order in which its program drew it: that keeps columns and cells together.
+/// Collects a page's text in drawing order, which keeps columns and table cells together.
 #[derive(Default)]
 struct PageText {
     page: Rect,
     lines: Vec<Line>,
     line: String,
-    /// Where its letters begin, and how far from those before.
+    /// For each glyph in `line`: its byte offset, and the gap before it in ems.
     starts: Vec<(usize, f64)>,
-    /// How many of them stand to the left of those before.
+    /// How many glyphs in `line` were drawn to the left of their predecessor.
     leftward: usize,
     last: Option<Letter>,
-    /// Of the letters that were drawn together before.
+    /// The origin of the previous glyph run.
     run_start: Option<Point>,
-    /// What the document says of what is drawn now.
+    /// The stack of open marked-content sequences.
     marked: Vec<Marked>,
     letters: usize,
     unknown: usize,
@@ -148,18 +153,18 @@ struct PageText {
 #[derive(PartialEq)]
 enum Marked {
     Content,
-    /// The head of a page, the lines of a table.
+    /// Marked as `Artifact`, such as a page header or table rules.
     Decoration,
-    /// It stands for this text, which is told with the first letter.
+    /// Replacement text (`ActualText`), which is emitted at the first glyph and is `None` afterwards.
     Instead(Option<String>),
 }
 
-/// Where a letter stands.
+/// A glyph's position and size on the page.
 #[derive(Clone, Copy)]
 struct Letter {
     from: Point,
     to: Point,
-    /// The way on which text goes, of length 1.
+    /// The writing direction, as a unit vector.
     way: Vec2,
     size: f64,
 }
@@ -186,7 +191,7 @@ impl PageText {
                 self.leftward += 1;
                 along = along_left;
             }
-            // The same letter drawn twice, a little apart, is how some programs make it bold.
+            // Some programs fake bold by drawing a glyph twice with a small offset.
             let apart = (letter.from - last.from).hypot();
             if apart < 0.1 * size && apart < 0.5 * (last.to - last.from).hypot() && self.line.ends_with(text)
             {
@@ -195,7 +200,7 @@ impl PageText {
             if across > 0.6 * size || along < -size || letter.way.dot(last.way) < 0.9 {
                 self.end_line();
             } else {
-                // The number of a note stands a little higher, and close to its word.
+                // A small raised digit is a footnote reference: separate it from its word.
                 let is_mark = text.starts_with(|letter: char| letter.is_ascii_digit())
                     && letter.size < 0.8 * last.size
                     && across > 0.1 * size;
@@ -232,7 +237,7 @@ impl PageText {
         self.lines.push(Line { text, is_marginal: !(MARGIN..1.0 - MARGIN).contains(&place) });
     }
 
-    /// A letter as the document wants it read.
+    /// Adds a glyph, or the `ActualText` that replaces it.
     fn draw(&mut self, letter: Letter, text: &str) {
         let instead = self.marked.iter_mut().find_map(|marked| match marked {
             Marked::Instead(text) => Some(text.take()),
@@ -249,13 +254,13 @@ impl PageText {
 impl Device<'_> for PageText {
     fn draw_glyph_run(&mut self, run: &GlyphRun<'_, '_>, props: DrawProps<'_>, mode: &DrawMode) {
         let start = run.glyphs().first().map(|glyph| props.transform * glyph.transform() * Point::ZERO);
-        // Letters that are filled and have an outline are drawn twice.
+        // Glyphs that are both filled and stroked arrive twice.
         let is_outline = matches!(mode, DrawMode::Stroke(_)) && start == self.run_start;
         self.run_start = start;
         if is_outline || self.marked.contains(&Marked::Decoration) {
             return;
         }
-        // Letters that are pictures have any size of their own; they are at least as high as the widest is wide.
+        // Type 3 fonts have an arbitrary scale. Assume that the font size is at least the widest glyph's width.
         let widest = run.glyphs().iter().filter_map(|glyph| match &**glyph {
             Glyph::Type3(glyph) => glyph.advance_width(),
             Glyph::Outline(_) => None,
@@ -276,7 +281,7 @@ impl Device<'_> for PageText {
                 WritingMode::Vertical => (Point::new(0.0, -1000.0), 1000.0),
             };
             let way = place * way - from;
-            // What was cut off a page is still drawn.
+            // Glyphs outside the crop box are drawn but invisible.
             let is_seen = self.page.inflate(size, size).contains(from);
             if !(is_seen && way.hypot() > 0.0 && way.hypot().is_finite()) {
                 continue;
@@ -324,7 +329,8 @@ impl Device<'_> for PageText {
     fn pop_transparency_group(&mut self) {}
 }
 
-/// A string outside of pages: UTF-16 or UTF-8 with a mark, or else nearly Latin 1.
+/// Decodes a PDF text string: UTF-16 or UTF-8 with a byte order mark, or else PDFDocEncoding, which is close to
+/// Latin-1.
 fn text_of(bytes: &[u8]) -> String {
     match encoding_rs::Encoding::for_bom(bytes) {
         Some((encoding, mark)) => encoding.decode_without_bom_handling(&bytes[mark..]).0.into_owned(),
@@ -337,7 +343,7 @@ mod tests {
     use super::*;
     use crate::testing::text_of;
 
-    /// A document of one page with these instructions, whose font is only named.
+    /// Extracts the text of a one-page PDF with this content stream and a font that is not embedded.
     fn text(drawn: &str) -> String {
         let file = format!(
             "%PDF-1.4\n1 0 obj\n<</Type/Catalog/Pages 2 0 R>>\nendobj\n2 0 obj\n<</Type/Pages/Kids[3 0 R]/Count 1>>\nendobj\n\

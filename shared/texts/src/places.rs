@@ -6,12 +6,13 @@ use std::sync::{Condvar, Mutex, PoisonError};
 static FREE: Mutex<usize> = Mutex::new(limits::LARGE_FILES_MAX);
 static FREED: Condvar = Condvar::new();
 
-/// One of [`limits::LARGE_FILES_MAX`]. Who has one never waits for another.
+/// A permit to hold a large file in memory, from a process-wide semaphore of [`limits::LARGE_FILES_MAX`]. A holder
+/// never waits for a second permit, which rules out deadlock.
 #[derive(Debug)]
 pub struct Place(());
 
 impl Place {
-    /// Waits until there is one.
+    /// Blocks until a permit is free.
     pub fn take() -> Place {
         let free = FREE.lock().unwrap_or_else(PoisonError::into_inner);
         let mut free = FREED.wait_while(free, |free| *free == 0).unwrap_or_else(PoisonError::into_inner);

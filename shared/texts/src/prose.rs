@@ -1,17 +1,20 @@
-//! Text on its way out of a document: words stay together, paragraphs apart.
+//! The buffered writer through which all format readers emit text.
+//!
+//! Markup can split a word into several runs and nest many blocks around one paragraph. The writer joins the runs and
+//! collapses consecutive paragraph breaks, so that the readers need not track either.
 
 use crate::Texts;
 use std::io;
 
-/// Given on at once.
+/// The buffer is flushed when it reaches this size.
 const PIECE_BYTES: usize = 64 << 10;
 
 pub struct Prose<'a> {
     texts: &'a mut dyn Texts,
     piece: String,
-    /// A line that has something in it.
+    /// Whether the current line has any text.
     is_open: bool,
-    /// The line goes on, whatever ends before the next letters.
+    /// Whether line breaks are suppressed until more text arrives.
     stays: bool,
 }
 
@@ -20,7 +23,7 @@ impl<'a> Prose<'a> {
         Prose { texts, piece: String::new(), is_open: false, stays: false }
     }
 
-    /// Some letters. They may go on with the word before.
+    /// Appends text without a separator, so it may continue the previous word.
     pub fn push(&mut self, text: &str) -> io::Result<()> {
         if !text.is_empty() {
             self.is_open = true;
@@ -33,7 +36,7 @@ impl<'a> Prose<'a> {
         self.flush()
     }
 
-    /// Text whose white space only parts words, as on web pages.
+    /// Appends text, collapsing whitespace as HTML does.
     pub fn flow(&mut self, text: &str) -> io::Result<()> {
         for (at, word) in text.split(|letter: char| letter.is_ascii_whitespace()).enumerate() {
             if at > 0 && self.is_open && !self.piece.ends_with(' ') {
@@ -44,7 +47,7 @@ impl<'a> Prose<'a> {
         Ok(())
     }
 
-    /// A new line, unless one has begun just now.
+    /// Ends the current line, unless it is empty.
     pub fn end_line(&mut self) -> io::Result<()> {
         if !self.stays && std::mem::take(&mut self.is_open) {
             self.piece.push('\n');
@@ -52,7 +55,7 @@ impl<'a> Prose<'a> {
         Ok(())
     }
 
-    /// What comes next goes on with the word before, even in another paragraph.
+    /// Joins the next text to the current word, even across a paragraph break. Used for drop caps.
     pub fn stay(&mut self) {
         self.stays = self.is_open;
     }

@@ -8,16 +8,16 @@ use base::limits;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// Columns that name the texts, the best first.
+/// Columns that supply a text's name, in order of preference.
 const NAMES: [&str; 3] = ["name", "title", "id"];
 
-/// Keeps the rows until all have been read: a table that is refused has no texts.
+/// Turns each row into a separate text. Rows are buffered, so that a table that fails halfway yields no texts.
 pub struct Rows<'a> {
     table: &'a str,
     rows: Vec<Row>,
-    /// How many rows have this name.
+    /// How often each name has occurred, for numbering duplicates.
     names: BTreeMap<String, usize>,
-    /// Rows without a text.
+    /// The number of rows skipped for having no text.
     empty: usize,
 }
 
@@ -32,6 +32,7 @@ impl<'a> Rows<'a> {
         Rows { table, rows: Vec::new(), names: BTreeMap::new(), empty: 0 }
     }
 
+    /// Passes the buffered rows to `texts`.
     pub fn tell(self, kind: Kind, mut encoding: Option<Found>, texts: &mut dyn Texts) -> Result<(), Refusal> {
         if self.rows.is_empty() {
             return Err(Refusal::NoText { what: "a table with nothing in this column" });
@@ -41,7 +42,7 @@ impl<'a> Rows<'a> {
         for Row { name, text, fields } in self.rows {
             texts.begin(&name, kind)?;
             texts.text(text.as_bytes())?;
-            // What is to be said of the table is told once.
+            // Warnings, including that of a guessed encoding, go with the first row only.
             texts.end(About { encoding, notes: std::mem::take(&mut notes), fields })?;
             encoding = encoding.map(|found| Found { by: By::Told, ..found });
         }

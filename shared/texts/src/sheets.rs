@@ -1,4 +1,6 @@
-//! Workbooks of Excel and others (.xlsx): a line for each row, with its cells as they are shown.
+//! Reader for Excel workbooks (.xlsx): one line per row, with a tab after each cell.
+//!
+//! Worksheets are streamed. Only the shared strings, the number formats and the current row are held in memory.
 
 mod formats;
 
@@ -13,7 +15,7 @@ use std::io::Read;
 
 const WHAT: &str = "spreadsheet";
 
-/// All cells.
+/// Reads every cell of every worksheet.
 pub fn read(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
     let book = Book::open(package)?;
     for sheet in sheets(package) {
@@ -29,7 +31,7 @@ pub fn read(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal>
     Ok(())
 }
 
-/// Those of a column, on each sheet that has it.
+/// Reads one column from every worksheet that has it. Fails if none does.
 pub fn read_column(package: &mut Package, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal> {
     let book = Book::open(package)?;
     let (mut is_found, mut missing) = (false, None);
@@ -47,7 +49,7 @@ pub fn read_column(package: &mut Package, name: &str, cells: &mut dyn Cells) -> 
     missing.filter(|_| !is_found).map_or(Ok(()), Err)
 }
 
-/// Excel numbers them; others have a single `sheet.xml`, or capital letters.
+/// Lists the worksheet parts in numerical order. Some programs write a single `sheet.xml`, or capitalise the name.
 fn sheets(package: &Package) -> Vec<String> {
     let is_sheet = |name: &&str| {
         let name = name.to_ascii_lowercase();
@@ -63,10 +65,10 @@ struct Book {
     formats: Formats,
 }
 
-/// A cell while it is read.
+/// The cell being parsed.
 #[derive(Default)]
 struct Cell {
-    /// What its value is: `s` is the number of a shared text, `b` a truth, `n` or nothing a number.
+    /// The `t` attribute: `s` for a shared string index, `b` for a boolean, `n` or empty for a number.
     kind: String,
     format: usize,
     value: String,
@@ -96,7 +98,7 @@ impl Book {
                             cell = Cell { kind: own("t").into_owned(), format, value: String::new() };
                         }
                         "v" | "t" => is_value = true,
-                        // How it is computed; how it is pronounced.
+                        // Formulas and phonetic guides.
                         "f" | "rPh" => return Ok(false),
                         _ => {}
                     }
@@ -108,7 +110,7 @@ impl Book {
                     Some("v" | "t") => is_value = false,
                     Some("c") => {
                         let text = self.shown(&cell);
-                        // Cells that are empty may be left out.
+                        // The file may omit empty cells.
                         row.resize(row.len().max(place + 1), String::new());
                         row[place] = text.into_owned();
                     }
@@ -138,14 +140,14 @@ impl Book {
     }
 }
 
-/// Of a cell such as `AB12`, which column it is in, from 0. Sheets have 16,384 at most.
+/// Returns the zero-based column of a reference such as `AB12`. A worksheet has at most 16,384 columns.
 fn place_of(cell: &str) -> Option<usize> {
     let letters = cell.bytes().take_while(u8::is_ascii_uppercase);
     let number = letters.take(3).fold(0, |number, letter| number * 26 + usize::from(letter - b'A') + 1);
     number.checked_sub(1).filter(|place| *place < 16_384)
 }
 
-/// Texts that cells name by their numbers.
+/// Reads the shared string table, to which cells refer by index.
 fn shared_texts(package: &mut Package) -> Result<Vec<String>, Refusal> {
     let (mut texts, mut open, mut is_text) = (Vec::<String>::new(), Vec::new(), false);
     let name = package.names().find(|name| name.eq_ignore_ascii_case("xl/sharedStrings.xml"));
@@ -180,7 +182,7 @@ fn shared_texts(package: &mut Package) -> Result<Vec<String>, Refusal> {
     Ok(texts)
 }
 
-/// Letters that XML cannot have stand as `_x000D_`, and so do underscores that would look like one.
+/// Decodes escapes such as `_x000D_`, used for characters that XML forbids and for ambiguous underscores.
 fn unescaped(text: &str) -> Cow<'_, str> {
     let (mut plain, mut rest) = (String::new(), text);
     while let Some(at) = rest.find("_x") {

@@ -1,4 +1,4 @@
-//! Whole files, made here part by part.
+//! End-to-end tests of [`read`] on files built in memory.
 
 use crate::testing::Collected;
 use crate::{Kind, Options, Refusal, read};

@@ -1,19 +1,20 @@
 //! Letters that are small pictures, as TeX made them for long. Nothing tells what they are, but they mostly keep their places in
 //! ASCII.
 
-/// Stands for a letter until all are known.
+/// Returns a placeholder for a Type 3 glyph without a Unicode mapping, as in the bitmap fonts of older TeX documents.
+/// Their codes are usually ASCII, but that can only be judged once the whole document is read.
 pub fn unnamed(code: u32) -> char {
     char::from_u32(FIRST + code).filter(|_| code < 256).unwrap_or(char::REPLACEMENT_CHARACTER)
 }
 
-/// In a range that no text uses.
+/// Placeholders are in Unicode's private use plane 16.
 const FIRST: u32 = 0x10_0000;
 
 fn code(letter: char) -> Option<u8> {
     u32::from(letter).checked_sub(FIRST).and_then(|code| code.try_into().ok())
 }
 
-/// Whether the letters of these lines are in ASCII: numbered otherwise, hardly any would be small ones.
+/// Whether the placeholders' codes look like ASCII. Under any other numbering, few would be lowercase letters.
 pub fn are_ascii<'a>(lines: impl Iterator<Item = &'a str>) -> bool {
     let (mut all, mut small) = (0, 0);
     for code in lines.flat_map(str::chars).filter_map(code) {
@@ -23,7 +24,7 @@ pub fn are_ascii<'a>(lines: impl Iterator<Item = &'a str>) -> bool {
     small * 2 > all
 }
 
-/// The line with its letters, and how many of them were found.
+/// Replaces a line's placeholders. Also returns how many were identified; the rest become U+FFFD.
 pub fn named(line: &str, are_ascii: bool) -> (String, usize) {
     let (mut text, mut found) = (String::with_capacity(line.len()), 0);
     for letter in line.chars() {
@@ -33,7 +34,7 @@ pub fn named(line: &str, are_ascii: bool) -> (String, usize) {
         };
         let name = match code {
             b' '..=b'~' => Some(char::from(code)),
-            // TeX has ff, fi, fl, ffi and ffl here, in its old encoding and in its new one.
+            // The ligatures ff, fi, fl, ffi and ffl in TeX's OT1 and T1 encodings.
             11..=15 => char::from_u32(0xFB00 + u32::from(code) - 11),
             27..=31 => char::from_u32(0xFB00 + u32::from(code) - 27),
             _ => None,

@@ -3,10 +3,10 @@
 use hayro_interpret::font::FontData;
 use std::sync::Arc;
 
-/// Stands for the fonts that a document only names, such as Helvetica. What their letters are and how wide, it says itself, or
-/// everybody knows; what they look like does not matter.
+/// Builds an empty TrueType font to substitute for fonts that are not embedded, such as Helvetica. Characters and
+/// widths come from the document or the standard metrics, and extraction needs no outlines.
 pub fn without_letters() -> FontData {
-    // A width of zero is taken for none: letters are stretched from any other to the one that they should have.
+    // A width of zero counts as unspecified. Any other would make the interpreter stretch glyphs to their proper width.
     const WIDTHS: [(&[u8; 4], usize); 2] = [(b"hhea", 36), (b"hmtx", 4)];
     let mut font = vec![0, 1, 0, 0, 0, WIDTHS.len() as u8, 0, 0, 0, 0, 0, 0];
     let mut place = font.len() + 16 * WIDTHS.len();
@@ -18,7 +18,7 @@ pub fn without_letters() -> FontData {
         place += length;
     }
     font.resize(place, 0);
-    // There is one width, for all letters.
+    // Set `numberOfHMetrics` to 1: all glyphs share one width.
     font[12 + 16 * WIDTHS.len() + 35] = 1;
     Arc::new(font)
 }

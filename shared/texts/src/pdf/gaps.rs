@@ -1,16 +1,16 @@
 //! Which gaps between letters are spaces.
 
-/// Gaps between letters, in their size: what is wider by this than those of most letters in a line is a space.
+/// A gap is a space if it exceeds the line's letter spacing by this many ems.
 pub const SPACE: f64 = 0.13;
-/// Letters may be set this far apart on purpose; where spaces are drawn too, any distance is.
+/// The widest letter spacing, in ems, assumed for a line without explicit spaces.
 const TRACKING_MAX: f64 = 0.15;
 
-/// Chinese and Japanese letters: no spaces stand between them, however far apart they are set.
+/// Whether this is a Chinese or Japanese character. These scripts use no spaces, even when set widely.
 pub fn is_solid(letter: char) -> bool {
     matches!(letter, '\u{2E80}'..='\u{9FFF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
 }
 
-/// How far apart most letters of a line are.
+/// Estimates a line's letter spacing as the median gap, in ems.
 pub fn usual(line: &str, starts: &[(usize, f64)]) -> f64 {
     let is_letter = |start: usize| {
         line[start..].starts_with(|letter: char| !letter.is_ascii() || letter.is_ascii_alphabetic())

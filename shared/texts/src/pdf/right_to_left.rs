@@ -7,12 +7,12 @@ pub fn is_right_to_left(text: &str) -> bool {
     })
 }
 
-/// Numbers are read from the left in any language.
+/// Numbers run left to right, even in right-to-left text.
 fn is_number(letter: char) -> bool {
     letter.is_numeric() || matches!(letter, '.' | ',' | ':' | '/')
 }
 
-/// A line as it is read, from its letters as they lie from left to right.
+/// Converts a line from visual to logical order. Most programs draw Hebrew and Arabic from left to right.
 pub fn as_read(letters: &[&str]) -> String {
     let (mut text, mut rest) = (String::new(), letters);
     while let Some(start) = rest.iter().position(|letter| is_right_to_left(letter)) {

@@ -11,15 +11,15 @@ enum Format {
     #[default]
     Number,
     Date,
-    /// Hours that may be more than a day has.
+    /// Elapsed time, which may exceed 24 hours.
     Duration,
 }
 
-/// Formats by the numbers that cells have for them.
+/// Number formats by cell style index. Dates are stored as serial day numbers, so only the format identifies them.
 #[derive(Default)]
 pub struct Formats {
     formats: Vec<Format>,
-    /// Between the first days of the two calendars that are in use.
+    /// Days to add to a serial date: 1462 in the 1904 date system, 0 in the 1900 system.
     days_before: f64,
 }
 
@@ -48,7 +48,7 @@ impl Formats {
                     own.insert(number(), by_code(&code.replace("&quot;", "\"")));
                 }
                 "xf" => formats.formats.push(own.get(&number()).copied().unwrap_or(by_number(number()))),
-                // These have formats too, but no cell names them.
+                // These contain formats too, but cells do not refer to them.
                 "cellStyleXfs" | "dxfs" => return Ok(false),
                 _ => {}
             }
@@ -57,14 +57,14 @@ impl Formats {
         Ok(formats)
     }
 
-    /// `stored`: a number; `format`: that of its cell.
+    /// Formats a numeric cell's value, given the cell's style index.
     pub fn shown(&self, stored: &str, format: usize) -> String {
         let format = self.formats.get(format).copied().unwrap_or_default();
         match stored.trim().parse::<f64>() {
             Ok(days) if format != Format::Number && (0.0..DAYS_MAX).contains(&days) => {
                 moment(days, self.days_before, format)
             }
-            // What is stored is exact in binary: 0.1 + 0.2 is 0.30000000000000004 there.
+            // Round to 15 significant digits as Excel does: 0.1 + 0.2 is stored as 0.30000000000000004.
             Ok(number) if stored.contains(['.', 'e', 'E']) => {
                 let number = format!("{number:.14e}").parse().unwrap_or(number);
                 let is_short = number == 0.0 || (1e-5..1e15).contains(&number.abs());
@@ -75,10 +75,10 @@ impl Formats {
     }
 }
 
-/// To the end of the year 9999.
+/// The first serial date after the year 9999.
 const DAYS_MAX: f64 = 2_958_466.0;
 
-/// Those that every program knows by their numbers; some of them are dates in the Far East alone.
+/// Classifies a built-in format. IDs 27 to 36 and 50 to 58 are East Asian dates.
 fn by_number(number: u32) -> Format {
     match number {
         46 => Format::Duration,
@@ -87,7 +87,7 @@ fn by_number(number: u32) -> Format {
     }
 }
 
-/// Such as `[$-407]d. mmm yyyy;@` or `0.00 "days"`.
+/// Classifies a custom format code, such as `[$-407]d. mmm yyyy;@` or `0.00 "days"`.
 fn by_code(code: &str) -> Format {
     let mut letters = code.chars();
     while let Some(letter) = letters.next() {
@@ -124,7 +124,7 @@ fn moment(days: f64, days_before: f64, format: Format) -> String {
     if has_date { format!("{} {time}", date(day)) } else { time }
 }
 
-/// Day 1 is the first of 1900, which is a leap year here: so the first spreadsheets had it, and all others since.
+/// Formats a serial date. Day 1 is 1900-01-01, and 1900 is a leap year: Excel keeps that bug from Lotus 1-2-3.
 fn date(day: u64) -> String {
     let (mut year, mut day) = (1900, day.saturating_sub(1));
     let is_leap = |year: u64| {
