@@ -16,7 +16,7 @@ const HEAD: [&str; 10] = [
     "%DIFF",
 ];
 
-/// The words of A first.
+/// Lists the keywords of corpus A, then those of corpus B.
 impl From<&ComparisonReport> for Sheet<'_> {
     fn from(report: &ComparisonReport) -> Self {
         let words = [&report.typical.a, &report.typical.b];

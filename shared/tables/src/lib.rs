@@ -1,4 +1,11 @@
-//! Writes a counted table as a file that others open.
+//! Exports results as Excel workbooks, CSV or JSON.
+//!
+//! [`write()`] takes a word list as an iterator, since it can have millions of rows. Smaller results are built in
+//! memory as a [`Sheet`]. Both write to any [`io::Write`], so the command line and the browser share this code.
+//!
+//! Words come from untrusted texts, so CSV output is [escaped](marked) against formula injection.
+
+#![warn(missing_docs)]
 
 mod comparison;
 mod sheet;
@@ -13,14 +20,14 @@ use std::borrow::Cow;
 use std::io;
 use words::{CountReport, ReportWord};
 
-/// What the file is for.
+/// An export file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Form {
-    /// Excel and its like; the only one in which every word arrives as it is.
+    /// An Excel workbook. Cells are typed, so a spreadsheet never mistakes a word for a date or formula.
     Workbook,
-    /// Spreadsheets that read no other.
+    /// CSV for spreadsheets: UTF-8 with a byte order mark, CRLF line endings and [escaped](marked) formulas.
     Csv,
-    /// Programs.
+    /// JSON, for programs.
     Json,
 }
 
@@ -28,9 +35,10 @@ pub enum Form {
 pub type Row<'a> = (Cow<'a, [u8]>, u64);
 
 impl Form {
+    /// All formats.
     pub const ALL: [Form; 3] = [Form::Workbook, Form::Csv, Form::Json];
 
-    /// How names of such files end.
+    /// The file extension, without the dot.
     pub const fn ending(self) -> &'static str {
         match self {
             Form::Workbook => "xlsx",
@@ -39,12 +47,15 @@ impl Form {
         }
     }
 
+    /// Returns the format with this file extension, ignoring case.
     pub fn of_ending(ending: &str) -> Option<Form> {
         Form::ALL.into_iter().find(|form| form.ending().eq_ignore_ascii_case(ending))
     }
 }
 
-/// Writes all words, the most frequent first. Returns how many look like formulas and had to be [marked](Form::Csv).
+/// Writes a word list in the order of `rows`. Returns how many words were [escaped](marked), which only happens in CSV.
+///
+/// A workbook holds the first [`ROWS_MAX`] words, and a second worksheet with the totals from `report`.
 pub fn write<'a>(
     form: Form,
     report: &CountReport,
@@ -62,7 +73,8 @@ pub fn write<'a>(
     }
 }
 
-/// The words of a table in CSV as the API and the page have it. `None`: it is not whole.
+/// Parses a word list in the CSV form that the API and the page use: a header, then `word,count` rows. Returns `None`
+/// if a row is malformed.
 pub fn rows_of_csv(table: &[u8]) -> Option<Vec<Row<'static>>> {
     let rows = csv::Reader::from_reader(table).into_byte_records().map(|row| {
         let row = row.ok()?;
@@ -72,7 +84,7 @@ pub fn rows_of_csv(table: &[u8]) -> Option<Vec<Row<'static>>> {
     rows.collect()
 }
 
-/// The columns, and what a row is called.
+/// The header row of a word list.
 fn head(report: &CountReport) -> [&'static str; 3] {
     [if report.sequence.is_some() { "phrase" } else { "word" }, "count", "per million"]
 }
@@ -94,13 +106,13 @@ fn write_csv<'a>(
     Ok(formulas)
 }
 
-/// For spreadsheets, which ask for a mark of UTF-8.
+/// Starts a CSV file with a byte order mark, which Excel needs to recognise UTF-8.
 fn csv_writer<W: io::Write>(mut out: W) -> io::Result<csv::Writer<W>> {
     out.write_all(b"\xEF\xBB\xBF")?;
     Ok(csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(out))
 }
 
-/// The same, and counts those that had to be marked.
+/// Escapes `text`, and increments `formulas` if that changed it.
 fn counted<'a>(text: Cow<'a, [u8]>, formulas: &mut u64) -> Cow<'a, [u8]> {
     let bytes = text.len();
     let marked = marked(text);
@@ -108,7 +120,8 @@ fn counted<'a>(text: Cow<'a, [u8]>, formulas: &mut u64) -> Cow<'a, [u8]> {
     marked
 }
 
-/// With ' in front, if a spreadsheet would take it for a formula. Some part cells at semicolons, too.
+/// Prefixes `'` to text that a spreadsheet would evaluate as a formula. Does the same after each semicolon, where some
+/// locales split cells.
 pub fn marked(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
     const STARTS: &[u8] = b"=+-@\t\r";
     let may_begin = |at: usize| at == 0 || text[at - 1] == b';';

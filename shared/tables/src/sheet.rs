@@ -1,21 +1,29 @@
-//! Any table that fits into memory: a head, and rows of texts and numbers.
+//! In-memory tables of text and numbers. A result is converted once, and can then be written as CSV or as a workbook.
 
 use super::{counted, csv_writer, workbook};
 use std::io;
 
+/// A table with a header row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sheet<'a> {
+    /// The worksheet's name. Excel allows up to 31 characters.
     pub name: &'static str,
+    /// The column headers.
     pub head: Vec<&'a str>,
+    /// The rows, each with one cell per column.
     pub rows: Vec<Vec<Cell>>,
 }
 
+/// A value in a [`Sheet`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum Cell {
+    /// Text, even if it looks like a number or formula.
     Text(String),
-    /// Text that goes on in the next cell, and stands at its side.
+    /// Right-aligned text that leads into the next cell, such as the left context in a concordance.
     Before(String),
+    /// A number.
     Number(f64),
+    /// A missing value.
     Empty,
 }
 
@@ -44,7 +52,7 @@ impl<T: Into<Cell>> From<Option<T>> for Cell {
 }
 
 impl Sheet<'_> {
-    /// Returns how many texts look like formulas and had to be [marked](super::Form::Csv).
+    /// Writes the table as CSV. Returns how many cells were [escaped](super::marked).
     pub fn write_csv(&self, out: impl io::Write) -> io::Result<u64> {
         let mut out = csv_writer(out)?;
         out.write_record(&self.head)?;
@@ -65,6 +73,7 @@ impl Sheet<'_> {
         Ok(formulas)
     }
 
+    /// Writes the table as an .xlsx workbook. Rows beyond [`ROWS_MAX`](super::ROWS_MAX) are omitted.
     pub fn write_workbook(&self, out: impl io::Write + Send) -> io::Result<()> {
         workbook::write_sheet(self, out).map_err(io::Error::other)
     }

@@ -1,4 +1,5 @@
-//! A table as a workbook: the words on one sheet, what they are on the other.
+//! Writes .xlsx workbooks. Data beyond Excel's limits on rows and cell length is truncated, so the export still
+//! succeeds.
 
 use super::{Cell, Row, Sheet, head};
 use measures::per_million;
@@ -6,13 +7,14 @@ use rust_xlsxwriter::{Format, FormatAlign, Workbook, Worksheet, XlsxError};
 use std::io;
 use words::CountReport;
 
-/// Rows of a sheet, without its heading.
+/// The maximum number of rows in a worksheet, excluding the header.
 pub const ROWS_MAX: usize = 1_048_575;
-/// Characters of a cell.
+/// The maximum length of a cell, in UTF-16 code units.
 const CELL_MAX: usize = 32_767;
-/// Characters that a column is wide at most.
+/// The maximum column width, in characters.
 const WIDTH_MAX: usize = 60;
 
+/// Writes a word list on one worksheet and its totals on another.
 pub fn write<'a>(
     report: &CountReport,
     mut rows: impl Iterator<Item = Row<'a>>,
@@ -35,7 +37,7 @@ pub fn write<'a>(
     workbook.save_to_writer(out)
 }
 
-/// One sheet alone.
+/// Writes a workbook with a single worksheet.
 pub fn write_sheet(table: &Sheet<'_>, out: impl io::Write + Send) -> Result<(), XlsxError> {
     let mut workbook = Workbook::new();
     let heading = Format::new().set_bold();
@@ -61,17 +63,17 @@ pub fn write_sheet(table: &Sheet<'_>, out: impl io::Write + Send) -> Result<(), 
     workbook.save_to_writer(out)
 }
 
-/// Written row by row, and not held in memory.
+/// Adds a worksheet that spills to a temporary file, so rows must be written in order.
 fn add_sheet(workbook: &mut Workbook) -> Result<&mut Worksheet, XlsxError> {
     #[cfg(not(target_family = "wasm"))]
     let sheet = workbook.add_worksheet_with_constant_memory()?;
-    // There are no files that could take what memory does not hold.
+    // Wasm has no temporary files, so the worksheet stays in memory.
     #[cfg(target_family = "wasm")]
     let sheet = workbook.add_worksheet();
     Ok(sheet)
 }
 
-/// Characters of each column.
+/// Returns each column's width in characters.
 fn widths(table: &Sheet<'_>) -> impl Iterator<Item = usize> {
     let width = |cell: &Cell| match cell {
         Cell::Text(text) | Cell::Before(text) => text.chars().count(),
@@ -79,19 +81,18 @@ fn widths(table: &Sheet<'_>) -> impl Iterator<Item = usize> {
     };
     table.head.iter().enumerate().map(move |(column, name)| {
         let cells = table.rows.iter().filter_map(|row| row.get(column)).map(width);
-        // Capitals and bold letters are wider than others.
+        // Add padding for capitals and bold text, which are wider.
         cells.chain([name.len()]).max().unwrap_or_default().clamp(8, WIDTH_MAX) + 2
     })
 }
 
-/// As text, whatever it looks like.
+/// Writes a string cell, which is never interpreted as a number or formula.
 fn write_text(sheet: &mut Worksheet, row: u32, column: u16, text: &str) -> Result<(), XlsxError> {
     sheet.write_string(row, column, fitting(text)).map(drop)
 }
 
-/// What a cell has room for.
+/// Truncates `text` to [`CELL_MAX`].
 fn fitting(text: &str) -> String {
-    // Excel counts in units of UTF-16.
     let mut units = 0;
     let fits = |letter: &char| {
         units += letter.len_utf16();
