@@ -4,17 +4,11 @@
 //! reconstructing spaces and lines from the glyphs' geometry. Output waits until all pages are read, because running
 //! headers and footers can only be found by comparing pages.
 
-mod bitmaps;
-mod font;
-mod gaps;
-mod right_to_left;
-
 use crate::Note;
 use crate::prose::Prose;
 use crate::refusal::Refusal;
 use base::limits;
-use gaps::{SPACE, is_solid, usual};
-use hayro_interpret::font::{Glyph, GlyphRun};
+use hayro_interpret::font::{FontData, Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::{BfString, WritingMode};
 use hayro_interpret::hayro_syntax::object::{self, Dict};
 use hayro_interpret::hayro_syntax::page::Page;
@@ -24,7 +18,6 @@ use hayro_interpret::{
     BlendMode, ClipPath, Context, Device, DrawMode, DrawProps, Image, ImageDrawProps, InterpreterCache,
     InterpreterSettings, RectExt, SoftMask, interpret_page,
 };
-use right_to_left::{as_read, is_right_to_left};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -47,7 +40,7 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> 
         return Err(Refusal::TooLarge { what: WHAT, max: format!("{} pages", limits::PDF_PAGES_MAX) });
     }
     let cache = InterpreterCache::new();
-    let font = font::without_letters();
+    let font = without_letters();
     let settings = InterpreterSettings {
         font_resolver: Arc::new(move |_| Some((font.clone(), 0))),
         ..InterpreterSettings::default()
@@ -67,11 +60,10 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> 
     if empty == read.len() {
         return Err(Refusal::NoText { what: "a PDF document of pictures, such as a scan" });
     }
-    let are_ascii =
-        bitmaps::are_ascii(read.iter().flat_map(|page| &page.lines).map(|line| line.text.as_str()));
+    let are_ascii = are_ascii(read.iter().flat_map(|page| &page.lines).map(|line| line.text.as_str()));
     for page in &mut read {
         for line in &mut page.lines {
-            let (text, found) = bitmaps::named(&line.text, are_ascii);
+            let (text, found) = named(&line.text, are_ascii);
             line.text = text;
             page.unknown -= found;
         }
@@ -299,7 +291,7 @@ impl Device<'_> for PageText {
                 None => {
                     self.unknown += 1;
                     let unnamed = match &**glyph {
-                        Glyph::Type3(glyph) => bitmaps::unnamed(glyph.char_code()),
+                        Glyph::Type3(glyph) => unnamed(glyph.char_code()),
                         Glyph::Outline(_) => char::REPLACEMENT_CHARACTER,
                     };
                     self.draw(letter, unnamed.encode_utf8(&mut [0; 4]));
@@ -336,6 +328,131 @@ fn text_of(bytes: &[u8]) -> String {
         Some((encoding, mark)) => encoding.decode_without_bom_handling(&bytes[mark..]).0.into_owned(),
         None => encoding_rs::WINDOWS_1252.decode_without_bom_handling(bytes).0.into_owned(),
     }
+}
+
+/// A gap is a space if it exceeds the line's letter spacing by this many ems.
+const SPACE: f64 = 0.13;
+/// The widest letter spacing, in ems, assumed for a line without explicit spaces.
+const TRACKING_MAX: f64 = 0.15;
+
+/// Whether this is a Chinese or Japanese character. These scripts use no spaces, even when set widely.
+fn is_solid(letter: char) -> bool {
+    matches!(letter, '\u{2E80}'..='\u{9FFF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
+}
+
+/// Estimates a line's letter spacing as the median gap, in ems.
+fn usual(line: &str, starts: &[(usize, f64)]) -> f64 {
+    let is_letter = |start: usize| {
+        line[start..].starts_with(|letter: char| !letter.is_ascii() || letter.is_ascii_alphabetic())
+    };
+    let mut distances: Vec<f64> =
+        starts.iter().skip(1).filter(|(start, _)| is_letter(*start)).map(|(_, distance)| *distance).collect();
+    distances.sort_unstable_by(f64::total_cmp);
+    let most = if line.contains(' ') { 1.0 } else { TRACKING_MAX };
+    distances.get(distances.len() / 2).map_or(0.0, |usual| usual.clamp(0.0, most))
+}
+
+fn is_right_to_left(text: &str) -> bool {
+    text.starts_with(|letter| {
+        matches!(letter, '\u{590}'..='\u{8FF}' | '\u{FB1D}'..='\u{FDFF}' | '\u{FE70}'..='\u{FEFC}' | '\u{10800}'..='\u{10FFF}' | '\u{1E800}'..='\u{1EFFF}')
+            && !is_number(letter)
+    })
+}
+
+/// Numbers run left to right, even in right-to-left text.
+fn is_number(letter: char) -> bool {
+    letter.is_numeric() || matches!(letter, '.' | ',' | ':' | '/')
+}
+
+/// Converts a line from visual to logical order. Most programs draw Hebrew and Arabic from left to right.
+fn as_read(letters: &[&str]) -> String {
+    let (mut text, mut rest) = (String::new(), letters);
+    while let Some(start) = rest.iter().position(|letter| is_right_to_left(letter)) {
+        let (before, from) = rest.split_at(start);
+        let is_left_to_right =
+            |letter: &&str| letter.starts_with(char::is_alphabetic) && !is_right_to_left(letter);
+        let end = from.iter().position(is_left_to_right).unwrap_or(from.len());
+        let last = from[..end].iter().rposition(|letter| is_right_to_left(letter)).unwrap_or_default();
+        let (run, after) = from.split_at(last + 1);
+        text.extend(before.iter().copied());
+        for part in
+            run.chunk_by(|one, other| one.starts_with(is_number) == other.starts_with(is_number)).rev()
+        {
+            if part[0].starts_with(is_number) {
+                text.extend(part.iter().copied());
+            } else {
+                text.extend(part.iter().rev().copied());
+            }
+        }
+        rest = after;
+    }
+    text.extend(rest.iter().copied());
+    text
+}
+
+/// Returns a placeholder for a Type 3 glyph without a Unicode mapping, as in the bitmap fonts of older TeX documents.
+/// Their codes are usually ASCII, but that can only be judged once the whole document is read.
+fn unnamed(code: u32) -> char {
+    char::from_u32(FIRST + code).filter(|_| code < 256).unwrap_or(char::REPLACEMENT_CHARACTER)
+}
+
+/// Placeholders are in Unicode's private use plane 16.
+const FIRST: u32 = 0x10_0000;
+
+fn code(letter: char) -> Option<u8> {
+    u32::from(letter).checked_sub(FIRST).and_then(|code| code.try_into().ok())
+}
+
+/// Whether the placeholders' codes look like ASCII. Under any other numbering, few would be lowercase letters.
+fn are_ascii<'a>(lines: impl Iterator<Item = &'a str>) -> bool {
+    let (mut all, mut small) = (0, 0);
+    for code in lines.flat_map(str::chars).filter_map(code) {
+        all += 1;
+        small += usize::from(code.is_ascii_lowercase());
+    }
+    small * 2 > all
+}
+
+/// Replaces a line's placeholders. Also returns how many were identified; the rest become U+FFFD.
+fn named(line: &str, are_ascii: bool) -> (String, usize) {
+    let (mut text, mut found) = (String::with_capacity(line.len()), 0);
+    for letter in line.chars() {
+        let Some(code) = code(letter) else {
+            text.push(letter);
+            continue;
+        };
+        let name = match code {
+            b' '..=b'~' => Some(char::from(code)),
+            // The ligatures ff, fi, fl, ffi and ffl in TeX's OT1 and T1 encodings.
+            11..=15 => char::from_u32(0xFB00 + u32::from(code) - 11),
+            27..=31 => char::from_u32(0xFB00 + u32::from(code) - 27),
+            _ => None,
+        };
+        let name = name.filter(|_| are_ascii);
+        found += usize::from(name.is_some());
+        text.push(name.unwrap_or(char::REPLACEMENT_CHARACTER));
+    }
+    (text, found)
+}
+
+/// Builds an empty TrueType font to substitute for fonts that are not embedded, such as Helvetica. Characters and
+/// widths come from the document or the standard metrics, and extraction needs no outlines.
+fn without_letters() -> FontData {
+    // A width of zero counts as unspecified. Any other would make the interpreter stretch glyphs to their proper width.
+    const WIDTHS: [(&[u8; 4], usize); 2] = [(b"hhea", 36), (b"hmtx", 4)];
+    let mut font = vec![0, 1, 0, 0, 0, WIDTHS.len() as u8, 0, 0, 0, 0, 0, 0];
+    let mut place = font.len() + 16 * WIDTHS.len();
+    for (name, length) in WIDTHS {
+        font.extend(name);
+        font.extend([0; 4]);
+        font.extend((place as u32).to_be_bytes());
+        font.extend((length as u32).to_be_bytes());
+        place += length;
+    }
+    font.resize(place, 0);
+    // Set `numberOfHMetrics` to 1: all glyphs share one width.
+    font[12 + 16 * WIDTHS.len() + 35] = 1;
+    Arc::new(font)
 }
 
 #[cfg(test)]
@@ -386,5 +503,29 @@ mod tests {
                 "oncemore\n"
             );
         }
+    }
+
+    #[test]
+    fn words_are_read_from_the_right_and_numbers_from_the_left() {
+        for (drawn, read) in [
+            ("םולש", "שלום"),
+            ("see םלוע 12.5 םולש there", "see שלום 12.5 עולם there"),
+            ("plain 12", "plain 12"),
+        ] {
+            let letters: Vec<&str> = drawn.split("").collect();
+            assert_eq!(as_read(&letters), read);
+        }
+        assert_eq!(as_read(&["م", "لا", "س"]), "سلام", "two letters in one sign");
+    }
+
+    fn resolve(codes: &[u8]) -> (String, usize) {
+        let line: String = codes.iter().map(|code| unnamed((*code).into())).collect();
+        named(&line, are_ascii([&*line].into_iter()))
+    }
+
+    #[test]
+    fn letters_are_named_if_they_are_in_ascii() {
+        assert_eq!(resolve(b"the \x0Cnal word"), ("the \u{FB01}nal word".to_owned(), 13));
+        assert_eq!(resolve(b"!\"#$%&'(").1, 0);
     }
 }
