@@ -3,10 +3,14 @@
 //! [`Column`] finds the header and passes each cell below it to a [`Cells`], which makes it either a line of one text
 //! or a text of its own. All table formats therefore behave alike.
 
+use crate::encoding::{By, Found};
 use crate::prose::Prose;
 use crate::refusal::Refusal;
+use crate::{About, Kind, Note, Texts};
+use base::limits;
 use serde_json::Value;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 /// How many rows may precede the header. Tables often start with a title or empty rows.
 const ROWS_ABOVE_MAX: usize = 20;
@@ -189,13 +193,123 @@ fn shown(value: &Value) -> Cow<'_, str> {
     }
 }
 
+/// Columns that supply a text's name, in order of preference.
+const NAMES: [&str; 3] = ["name", "title", "id"];
+
+/// Turns each row into a separate text. Rows are buffered, so that a table that fails halfway yields no texts.
+pub struct Rows<'a> {
+    table: &'a str,
+    rows: Vec<Row>,
+    /// How often each name has occurred, for numbering duplicates.
+    names: BTreeMap<String, usize>,
+    /// The number of rows skipped for having no text.
+    empty: usize,
+}
+
+struct Row {
+    name: String,
+    text: String,
+    fields: Vec<(String, String)>,
+}
+
+impl<'a> Rows<'a> {
+    pub fn of(table: &'a str) -> Rows<'a> {
+        Rows { table, rows: Vec::new(), names: BTreeMap::new(), empty: 0 }
+    }
+
+    /// Passes the buffered rows to `texts`.
+    pub fn tell(self, kind: Kind, mut encoding: Option<Found>, texts: &mut dyn Texts) -> Result<(), Refusal> {
+        if self.rows.is_empty() {
+            return Err(Refusal::NoText { what: "a table with nothing in this column" });
+        }
+        let empty = Some(self.empty).filter(|empty| *empty > 0);
+        let mut notes: Vec<Note> = empty.map(|empty| Note::RowsWithoutText { empty }).into_iter().collect();
+        for Row { name, text, fields } in self.rows {
+            texts.begin(&name, kind)?;
+            texts.text(text.as_bytes())?;
+            // Warnings, including that of a guessed encoding, go with the first row only.
+            texts.end(About { encoding, notes: std::mem::take(&mut notes), fields })?;
+            encoding = encoding.map(|found| Found { by: By::Told, ..found });
+        }
+        Ok(())
+    }
+}
+
+impl Cells for Rows<'_> {
+    fn take(
+        &mut self,
+        row: usize,
+        cell: &str,
+        others: &mut dyn Iterator<Item = (&str, Cow<'_, str>)>,
+    ) -> Result<(), Refusal> {
+        if cell.trim().is_empty() {
+            self.empty += 1;
+            return Ok(());
+        }
+        if self.rows.len() == limits::TABLE_TEXTS_MAX {
+            return Err(Refusal::TooManyRows { max: limits::TABLE_TEXTS_MAX });
+        }
+        let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let fields: Vec<(String, String)> =
+            others.map(|(name, cell)| (one_line(name), one_line(&cell))).collect();
+        let named = |wanted: &&str| fields.iter().find(|(name, _)| name.to_lowercase() == **wanted);
+        let name = match NAMES.iter().find_map(named) {
+            Some((_, name)) => name.clone(),
+            None => format!("{}, row {row}", self.table),
+        };
+        let same = self.names.entry(name.clone()).or_default();
+        *same += 1;
+        let name = if *same == 1 { name } else { format!("{name} ({same})") };
+        self.rows.push(Row { name, text: cell.to_owned(), fields });
+        Ok(())
+    }
+}
+
+/// Replaces the delimiters of a CSV stream with tabs. Otherwise the two cells `1,1990` would be counted as one number.
+pub struct Parting {
+    delimiter: u8,
+    at: At,
+}
+
+#[derive(Clone, Copy)]
+enum At {
+    Start,
+    Middle,
+    Quoted,
+    /// After a closing quote. A second quote would make the pair an escape.
+    Closed,
+}
+
+impl Parting {
+    /// Returns `None` unless the file is delimited by commas or semicolons. `head` is its first bytes.
+    pub fn of(name: &str, head: &[u8]) -> Option<Parting> {
+        let delimiter = delimiter_of(&String::from_utf8_lossy(head));
+        let joins_digits = matches!(delimiter, b',' | b';');
+        (is_separated(name) && joins_digits).then_some(Parting { delimiter, at: At::Start })
+    }
+
+    pub fn part(&mut self, piece: &[u8]) -> Vec<u8> {
+        let mut parted = piece.to_vec();
+        for byte in &mut parted {
+            self.at = match (self.at, *byte) {
+                (At::Quoted, b'"') => At::Closed,
+                (At::Quoted, _) | (At::Start | At::Closed, b'"') => At::Quoted,
+                (_, b'\n' | b'\r') => At::Start,
+                (_, other) if other == self.delimiter => {
+                    *byte = b'\t';
+                    At::Start
+                }
+                _ => At::Middle,
+            };
+        }
+        parted
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rows::Rows;
     use crate::testing::{Collected, text_of};
-    use crate::{Kind, Note};
-    use base::limits;
 
     fn column(text: &str, name: &str) -> Result<String, String> {
         text_of(|prose| read(text, name, prose)).map_err(|refusal| refusal.to_string())
@@ -254,5 +368,16 @@ mod tests {
             let message = column(table, "name").unwrap_err();
             assert!(message.contains("id") && message.contains("answer"), "{message}");
         }
+    }
+
+    #[test]
+    fn cells_are_parted_and_texts_in_them_stay() {
+        let table = "id,year,text\n1,1990,\"two, \"\"or\"\" 1,000\"\n2,1991,6\" wide,x\n";
+        let mut parting = Parting::of("a.CSV", table.as_bytes()).unwrap();
+        let parted: Vec<u8> = table.as_bytes().chunks(7).flat_map(|piece| parting.part(piece)).collect();
+        let expected = "id\tyear\ttext\n1\t1990\t\"two, \"\"or\"\" 1,000\"\n2\t1991\t6\" wide\tx\n";
+        assert_eq!(String::from_utf8(parted).unwrap(), expected);
+        assert!(Parting::of("a.txt", table.as_bytes()).is_none());
+        assert!(Parting::of("a.csv", b"id\tyear\n").is_none() && Parting::of("a.jsonl", b"[1,2]").is_none());
     }
 }
