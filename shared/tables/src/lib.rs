@@ -7,7 +7,6 @@
 
 #![warn(missing_docs)]
 
-mod comparison;
 mod sheet;
 mod workbook;
 
