@@ -1,11 +1,11 @@
 //! Tabular input: selects one column of a CSV file, JSON records or a worksheet.
 //!
-//! [`Column`] finds the header and passes each cell below it to a [`Cells`], which makes it either a line of one text
+//! [`Column`] finds the header and passes each cell below it to a [`CellSink`], which makes it either a line of one text
 //! or a text of its own. All table formats therefore behave alike.
 
 use crate::encoding::{By, Found};
-use crate::prose::Prose;
 use crate::refusal::Refusal;
+use crate::writer::TextWriter;
 use crate::{About, Kind, Note, Texts};
 use base::limits;
 use serde_json::Value;
@@ -19,25 +19,25 @@ const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 const NAMED_MAX: usize = 12;
 
 /// Extensions of delimited text files.
-const SEPARATED: [&str; 3] = ["csv", "tsv", "tab"];
+const DELIMITED: [&str; 3] = ["csv", "tsv", "tab"];
 const RECORDS: [&str; 2] = ["jsonl", "ndjson"];
 
 pub fn is_table(name: &str) -> bool {
-    is_separated(name) || ends_with(name, &RECORDS)
+    is_delimited(name) || has_extension(name, &RECORDS)
 }
 
 /// Whether the extension is that of CSV or TSV.
-pub fn is_separated(name: &str) -> bool {
-    ends_with(name, &SEPARATED)
+pub fn is_delimited(name: &str) -> bool {
+    has_extension(name, &DELIMITED)
 }
 
-fn ends_with(name: &str, endings: &[&str]) -> bool {
-    let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
-    endings.iter().any(|other| ending.eq_ignore_ascii_case(other))
+fn has_extension(name: &str, extensions: &[&str]) -> bool {
+    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+    extensions.iter().any(|other| extension.eq_ignore_ascii_case(other))
 }
 
 /// Whether `head` looks like the start of a table with this column, whatever the file's extension.
-pub fn is_named(head: &[u8], column: &str) -> bool {
+pub fn has_column(head: &[u8], column: &str) -> bool {
     let head = String::from_utf8_lossy(head);
     let is_row = |line: &str| line.bytes().any(|byte| DELIMITERS.contains(&byte));
     head.lines().any(|line| is_row(line) && is_header(line, column))
@@ -45,7 +45,7 @@ pub fn is_named(head: &[u8], column: &str) -> bool {
 }
 
 /// Receives the cells of the selected column.
-pub trait Cells {
+pub trait CellSink {
     /// `row` counts from 1. `others` yields the row's other non-empty cells, each with its column name.
     fn take(
         &mut self,
@@ -56,7 +56,7 @@ pub trait Cells {
 }
 
 /// Writes each cell as a line.
-impl Cells for Prose<'_> {
+impl CellSink for TextWriter<'_> {
     fn take(
         &mut self,
         _: usize,
@@ -82,10 +82,10 @@ impl<'a> Column<'a> {
         Column { name: name.trim(), at: None, header: Vec::new(), rows: 0 }
     }
 
-    pub fn take(&mut self, row: &[impl AsRef<str>], cells: &mut dyn Cells) -> Result<(), Refusal> {
+    pub fn take(&mut self, row: &[impl AsRef<str>], cells: &mut dyn CellSink) -> Result<(), Refusal> {
         self.rows += 1;
         if let Some(at) = self.at {
-            let others = self.header.iter().zip(row).enumerate().filter(|(place, _)| *place != at);
+            let others = self.header.iter().zip(row).enumerate().filter(|(index, _)| *index != at);
             let mut others = others
                 .map(|(_, (name, cell))| (name.as_str(), Cow::Borrowed(cell.as_ref())))
                 .filter(|(name, cell)| !name.is_empty() && !cell.trim().is_empty());
@@ -121,7 +121,7 @@ fn named<'a>(columns: impl Iterator<Item = &'a str>) -> String {
 }
 
 /// Reads one column of delimited text or JSON.
-pub fn read(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal> {
+pub fn read(text: &str, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
     if text.trim_start().starts_with(['{', '[']) {
         return records(text, name, cells);
     }
@@ -153,7 +153,7 @@ fn is_header(line: &str, name: &str) -> bool {
 }
 
 /// Reads one field of each record in JSON Lines or a JSON array.
-fn records(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal> {
+fn records(text: &str, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
     let (mut known, mut is_found, mut row) = (Vec::new(), false, 0);
     let mut take = |record: Value| -> Result<(), Refusal> {
         let Value::Object(fields) = record else { return Ok(()) };
@@ -162,8 +162,8 @@ fn records(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal>
             Some((wanted, value)) => {
                 is_found = true;
                 let others = fields.iter().filter(|(field, value)| *field != wanted && !value.is_null());
-                let mut others = others.map(|(field, value)| (field.as_str(), shown(value)));
-                cells.take(row, &shown(value), &mut others)?;
+                let mut others = others.map(|(field, value)| (field.as_str(), display_value(value)));
+                cells.take(row, &display_value(value), &mut others)?;
             }
             None if known.is_empty() => known = fields.keys().cloned().collect(),
             None => {}
@@ -185,7 +185,7 @@ fn records(text: &str, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal>
     }
 }
 
-fn shown(value: &Value) -> Cow<'_, str> {
+fn display_value(value: &Value) -> Cow<'_, str> {
     match value {
         Value::Null => Cow::Borrowed(""),
         Value::String(text) => Cow::Borrowed(text),
@@ -218,7 +218,7 @@ impl<'a> Rows<'a> {
     }
 
     /// Passes the buffered rows to `texts`.
-    pub fn tell(self, kind: Kind, mut encoding: Option<Found>, texts: &mut dyn Texts) -> Result<(), Refusal> {
+    pub fn emit(self, kind: Kind, mut encoding: Option<Found>, texts: &mut dyn Texts) -> Result<(), Refusal> {
         if self.rows.is_empty() {
             return Err(Refusal::NoText { what: "a table with nothing in this column" });
         }
@@ -235,7 +235,7 @@ impl<'a> Rows<'a> {
     }
 }
 
-impl Cells for Rows<'_> {
+impl CellSink for Rows<'_> {
     fn take(
         &mut self,
         row: usize,
@@ -266,13 +266,13 @@ impl Cells for Rows<'_> {
 }
 
 /// Replaces the delimiters of a CSV stream with tabs. Otherwise the two cells `1,1990` would be counted as one number.
-pub struct Parting {
+pub struct CsvToTabs {
     delimiter: u8,
-    at: At,
+    at: CsvState,
 }
 
 #[derive(Clone, Copy)]
-enum At {
+enum CsvState {
     Start,
     Middle,
     Quoted,
@@ -280,29 +280,29 @@ enum At {
     Closed,
 }
 
-impl Parting {
+impl CsvToTabs {
     /// Returns `None` unless the file is delimited by commas or semicolons. `head` is its first bytes.
-    pub fn of(name: &str, head: &[u8]) -> Option<Parting> {
+    pub fn of(name: &str, head: &[u8]) -> Option<CsvToTabs> {
         let delimiter = delimiter_of(&String::from_utf8_lossy(head));
         let joins_digits = matches!(delimiter, b',' | b';');
-        (is_separated(name) && joins_digits).then_some(Parting { delimiter, at: At::Start })
+        (is_delimited(name) && joins_digits).then_some(CsvToTabs { delimiter, at: CsvState::Start })
     }
 
-    pub fn part(&mut self, piece: &[u8]) -> Vec<u8> {
-        let mut parted = piece.to_vec();
-        for byte in &mut parted {
+    pub fn convert(&mut self, piece: &[u8]) -> Vec<u8> {
+        let mut converted = piece.to_vec();
+        for byte in &mut converted {
             self.at = match (self.at, *byte) {
-                (At::Quoted, b'"') => At::Closed,
-                (At::Quoted, _) | (At::Start | At::Closed, b'"') => At::Quoted,
-                (_, b'\n' | b'\r') => At::Start,
+                (CsvState::Quoted, b'"') => CsvState::Closed,
+                (CsvState::Quoted, _) | (CsvState::Start | CsvState::Closed, b'"') => CsvState::Quoted,
+                (_, b'\n' | b'\r') => CsvState::Start,
                 (_, other) if other == self.delimiter => {
                     *byte = b'\t';
-                    At::Start
+                    CsvState::Start
                 }
-                _ => At::Middle,
+                _ => CsvState::Middle,
             };
         }
-        parted
+        converted
     }
 }
 
@@ -312,7 +312,7 @@ mod tests {
     use crate::testing::{Collected, text_of};
 
     fn column(text: &str, name: &str) -> Result<String, String> {
-        text_of(|prose| read(text, name, prose)).map_err(|refusal| refusal.to_string())
+        text_of(|out| read(text, name, out)).map_err(|refusal| refusal.to_string())
     }
 
     #[test]
@@ -340,7 +340,7 @@ mod tests {
         ] {
             let (mut texts, mut rows) = (Collected::default(), Rows::of("t.csv"));
             read(table, "answer", &mut rows).unwrap();
-            rows.tell(Kind::Plain, None, &mut texts).unwrap();
+            rows.emit(Kind::Plain, None, &mut texts).unwrap();
             let found = texts.texts.iter().zip(&texts.fields).map(|((name, _, text), fields)| {
                 let year = fields.iter().find(|(name, _)| name == "Year").map_or("", |(_, year)| year);
                 (std::str::from_utf8(text).unwrap(), name.as_str(), year)
@@ -350,7 +350,7 @@ mod tests {
         }
         let mut empty = Rows::of("t");
         read("text,year\n,1990\n", "text", &mut empty).unwrap();
-        assert!(empty.tell(Kind::Plain, None, &mut Collected::default()).is_err());
+        assert!(empty.emit(Kind::Plain, None, &mut Collected::default()).is_err());
         let long = "text\n".to_owned() + &"x\n".repeat(limits::TABLE_TEXTS_MAX);
         assert!(read(&long, "text", &mut Rows::of("t")).is_ok());
         assert!(matches!(read(&(long + "x"), "text", &mut Rows::of("t")), Err(Refusal::TooManyRows { .. })));
@@ -358,8 +358,8 @@ mod tests {
 
     #[test]
     fn a_table_is_known_by_its_column() {
-        assert!(is_named(b"id,Answer\n1,yes\n", "answer") && is_named(b"{\"answer\":1}", "answer"));
-        assert!(!is_named(b"answer\nsoon, please\n", "answer"));
+        assert!(has_column(b"id,Answer\n1,yes\n", "answer") && has_column(b"{\"answer\":1}", "answer"));
+        assert!(!has_column(b"answer\nsoon, please\n", "answer"));
     }
 
     #[test]
@@ -373,11 +373,14 @@ mod tests {
     #[test]
     fn cells_are_parted_and_texts_in_them_stay() {
         let table = "id,year,text\n1,1990,\"two, \"\"or\"\" 1,000\"\n2,1991,6\" wide,x\n";
-        let mut parting = Parting::of("a.CSV", table.as_bytes()).unwrap();
-        let parted: Vec<u8> = table.as_bytes().chunks(7).flat_map(|piece| parting.part(piece)).collect();
+        let mut to_tabs = CsvToTabs::of("a.CSV", table.as_bytes()).unwrap();
+        let converted: Vec<u8> =
+            table.as_bytes().chunks(7).flat_map(|piece| to_tabs.convert(piece)).collect();
         let expected = "id\tyear\ttext\n1\t1990\t\"two, \"\"or\"\" 1,000\"\n2\t1991\t6\" wide\tx\n";
-        assert_eq!(String::from_utf8(parted).unwrap(), expected);
-        assert!(Parting::of("a.txt", table.as_bytes()).is_none());
-        assert!(Parting::of("a.csv", b"id\tyear\n").is_none() && Parting::of("a.jsonl", b"[1,2]").is_none());
+        assert_eq!(String::from_utf8(converted).unwrap(), expected);
+        assert!(CsvToTabs::of("a.txt", table.as_bytes()).is_none());
+        assert!(
+            CsvToTabs::of("a.csv", b"id\tyear\n").is_none() && CsvToTabs::of("a.jsonl", b"[1,2]").is_none()
+        );
     }
 }

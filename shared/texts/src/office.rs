@@ -1,20 +1,20 @@
 //! Readers for Word (.docx), PowerPoint (.pptx) and OpenDocument files.
 //!
-//! All are zipped XML, so each reader only assigns a [`Part`] to every element and leaves the traversal to
+//! All are zipped XML, so each reader only assigns a [`Role`] to every element and leaves the traversal to
 //! [`xml::read`].
 
 use crate::package::Package;
-use crate::prose::Prose;
 use crate::refusal::Refusal;
-use crate::xml::{self, Element, Part, XmlEvent};
+use crate::writer::TextWriter;
+use crate::xml::{self, Element, Role, XmlEvent};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::Read;
 
 /// Reads the body, footnotes and endnotes of a .docx file. Headers and footers repeat on every page and are skipped.
-pub fn word(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
+pub fn word(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     const WHAT: &str = "Word document";
-    let mut unseen = Unseen::default();
+    let mut hidden = HiddenText::default();
     if let Some(source) = package.open("word/styles.xml")? {
         let mut style = String::new();
         xml::for_each(WHAT, source, |event| {
@@ -23,7 +23,7 @@ pub fn word(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal>
                     style = element.attribute("styleId").unwrap_or_default().into_owned();
                 }
                 XmlEvent::Begin(element) if element.name() == "vanish" && is_on(element) => {
-                    unseen.styles.insert(std::mem::take(&mut style));
+                    hidden.styles.insert(std::mem::take(&mut style));
                 }
                 _ => {}
             }
@@ -32,7 +32,7 @@ pub fn word(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal>
     }
     for part in ["word/document.xml", "word/footnotes.xml", "word/endnotes.xml"] {
         if let Some(source) = package.open(part)? {
-            xml::read(WHAT, source, prose, |element| word_part(element, &mut unseen))?;
+            xml::read(WHAT, source, out, |element| word_role(element, &mut hidden))?;
         }
     }
     Ok(())
@@ -40,14 +40,14 @@ pub fn word(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal>
 
 /// Tracks Word's hidden-text property (`vanish`), which a style, a paragraph or a run can set.
 #[derive(Default)]
-struct Unseen {
+struct HiddenText {
     styles: BTreeSet<String>,
     is_paragraph: bool,
     /// The current run's setting, which overrides the paragraph's.
     is_run: Option<bool>,
 }
 
-impl Unseen {
+impl HiddenText {
     fn has(&self, style: &Element<'_>) -> bool {
         !self.styles.is_empty() && style.attribute("val").is_some_and(|name| self.styles.contains(&*name))
     }
@@ -57,47 +57,47 @@ fn is_on(element: &Element<'_>) -> bool {
     !matches!(element.attribute("val").as_deref(), Some("0" | "false" | "off"))
 }
 
-fn word_part(element: &Element<'_>, unseen: &mut Unseen) -> Part {
+fn word_role(element: &Element<'_>, hidden: &mut HiddenText) -> Role {
     match element.name() {
         "p" => {
-            unseen.is_paragraph = false;
-            Part::Block
+            hidden.is_paragraph = false;
+            Role::Block
         }
         // In equations, numerators, denominators and limits are separate words.
-        "num" | "den" | "lim" => Part::Block,
+        "num" | "den" | "lim" => Role::Block,
         "r" => {
-            unseen.is_run = None;
-            Part::Frame
+            hidden.is_run = None;
+            Role::Container
         }
         "pStyle" => {
-            unseen.is_paragraph = unseen.has(element);
-            Part::Hidden
+            hidden.is_paragraph = hidden.has(element);
+            Role::Hidden
         }
-        "rStyle" if unseen.has(element) => {
-            unseen.is_run = Some(true);
-            Part::Hidden
+        "rStyle" if hidden.has(element) => {
+            hidden.is_run = Some(true);
+            Role::Hidden
         }
         "vanish" => {
-            unseen.is_run = Some(is_on(element));
-            Part::Hidden
+            hidden.is_run = Some(is_on(element));
+            Role::Hidden
         }
-        "t" | "sym" if unseen.is_run.unwrap_or(unseen.is_paragraph) => Part::Hidden,
-        "t" => Part::Text,
-        "tab" => Part::Instead(Cow::Borrowed("\t")),
-        "br" | "cr" => Part::Instead(Cow::Borrowed("\n")),
-        "noBreakHyphen" => Part::Instead(Cow::Borrowed("\u{2011}")),
-        "softHyphen" => Part::Instead(Cow::Borrowed("\u{AD}")),
+        "t" | "sym" if hidden.is_run.unwrap_or(hidden.is_paragraph) => Role::Hidden,
+        "t" => Role::Text,
+        "tab" => Role::Replace(Cow::Borrowed("\t")),
+        "br" | "cr" => Role::Replace(Cow::Borrowed("\n")),
+        "noBreakHyphen" => Role::Replace(Cow::Borrowed("\u{2011}")),
+        "softHyphen" => Role::Replace(Cow::Borrowed("\u{AD}")),
         // Footnote separators and continuation notices.
         "footnote" | "endnote" if element.attribute("type").is_some_and(|kind| kind != "normal") => {
-            Part::Hidden
+            Role::Hidden
         }
-        "sym" => Part::Instead(Cow::Owned(symbol(element).to_string())),
+        "sym" => Role::Replace(Cow::Owned(symbol(element).to_string())),
         "framePr" if matches!(element.attribute("dropCap").as_deref(), Some("drop" | "margin")) => {
-            Part::Initial
+            Role::DropCap
         }
         // Duplicate content for older readers, tracked changes, tab stop definitions and ruby annotations.
-        "Fallback" | "moveFrom" | "del" | "tabs" | "pPrChange" | "rt" => Part::Hidden,
-        _ => Part::Frame,
+        "Fallback" | "moveFrom" | "del" | "tabs" | "pPrChange" | "rt" => Role::Hidden,
+        _ => Role::Container,
     }
 }
 
@@ -106,69 +106,69 @@ const GREEK: [&str; 2] = ["ΑΒΧΔΕΦΓΗΙϑΚΛΜΝΟΠΘΡΣΤΥςΩΞΨΖ"
 
 /// Decodes a `sym` element. Anything but a Greek letter becomes a space.
 fn symbol(element: &Element<'_>) -> char {
-    let place = element.attribute("char").and_then(|place| u32::from_str_radix(&place, 16).ok());
-    let letter = match (element.attribute("font").as_deref(), place.unwrap_or_default() as u8) {
-        (Some("Symbol"), place @ b'A'..=b'Z') => GREEK[0].chars().nth(usize::from(place - b'A')),
-        (Some("Symbol"), place @ b'a'..=b'z') => GREEK[1].chars().nth(usize::from(place - b'a')),
+    let code = element.attribute("char").and_then(|code| u32::from_str_radix(&code, 16).ok());
+    let letter = match (element.attribute("font").as_deref(), code.unwrap_or_default() as u8) {
+        (Some("Symbol"), code @ b'A'..=b'Z') => GREEK[0].chars().nth(usize::from(code - b'A')),
+        (Some("Symbol"), code @ b'a'..=b'z') => GREEK[1].chars().nth(usize::from(code - b'a')),
         _ => None,
     };
     letter.unwrap_or(' ')
 }
 
 /// Reads an OpenDocument text, presentation or spreadsheet.
-pub fn open_document(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
+pub fn open_document(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     let parts = package.read("META-INF/manifest.xml")?;
     if parts.is_some_and(|parts| parts.contains("encryption-data")) {
         return Err(Refusal::Locked);
     }
     let content = package.open("content.xml")?;
     let content = content.ok_or_else(|| Refusal::damaged(OPEN_DOCUMENT, "content.xml is missing"))?;
-    flat_document(content, prose)
+    flat_document(content, out)
 }
 
 const OPEN_DOCUMENT: &str = "OpenDocument file";
 
 /// Reads OpenDocument XML: a package's `content.xml`, or a flat file (.fodt), which also holds metadata and settings.
-pub fn flat_document(source: impl Read, prose: &mut Prose<'_>) -> Result<(), Refusal> {
-    let (mut style, mut unseen) = (String::new(), BTreeSet::new());
-    xml::read(OPEN_DOCUMENT, source, prose, |element| match element.name() {
+pub fn flat_document(source: impl Read, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let (mut style, mut hidden) = (String::new(), BTreeSet::new());
+    xml::read(OPEN_DOCUMENT, source, out, |element| match element.name() {
         // Styles precede the body, so those that hide text are known before they are used.
         "style" => {
             style = element.attribute("name").unwrap_or_default().into_owned();
-            Part::Frame
+            Role::Container
         }
         "text-properties" if element.attribute("display").as_deref() == Some("none") => {
-            unseen.insert(std::mem::take(&mut style));
-            Part::Hidden
+            hidden.insert(std::mem::take(&mut style));
+            Role::Hidden
         }
         "p" | "h" | "span"
-            if !unseen.is_empty()
-                && element.attribute("style-name").is_some_and(|style| unseen.contains(&*style)) =>
+            if !hidden.is_empty()
+                && element.attribute("style-name").is_some_and(|style| hidden.contains(&*style)) =>
         {
-            Part::Hidden
+            Role::Hidden
         }
         // With the `text` prefix these are visible fields, not document metadata.
-        "title" | "meta" if element.has_prefix("text") => Part::Inline,
-        "meta" | "settings" | "master-styles" | "scripts" | "binary-data" => Part::Hidden,
+        "title" | "meta" if element.has_prefix("text") => Role::Inline,
+        "meta" | "settings" | "master-styles" | "scripts" | "binary-data" => Role::Hidden,
         // Embedded documents. A package keeps them in separate parts, which are not read either.
-        "object" => Part::Hidden,
-        "p" | "h" => Part::Paragraph,
+        "object" => Role::Hidden,
+        "p" | "h" => Role::Paragraph,
         "s" => {
             let spaces = element.attribute("c").and_then(|count| count.parse().ok()).unwrap_or(1usize);
-            Part::Instead(Cow::Owned(" ".repeat(spaces.min(100))))
+            Role::Replace(Cow::Owned(" ".repeat(spaces.min(100))))
         }
-        "tab" => Part::Instead(Cow::Borrowed("\t")),
-        "line-break" => Part::Instead(Cow::Borrowed("\n")),
+        "tab" => Role::Replace(Cow::Borrowed("\t")),
+        "line-break" => Role::Replace(Cow::Borrowed("\n")),
         // Deleted text, comments, footnote numbers, alt text, speaker notes and ruby annotations.
         "tracked-changes" | "annotation" | "note-citation" | "title" | "desc" | "notes" | "ruby-text" => {
-            Part::Hidden
+            Role::Hidden
         }
-        _ => Part::Inline,
+        _ => Role::Inline,
     })
 }
 
 /// Reads the slides of a .pptx file in numerical order, without speaker notes.
-pub fn slides(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
+pub fn slides(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     let number = |name: &str| -> Option<u32> {
         name.strip_prefix("ppt/slides/slide")?.strip_suffix(".xml")?.parse().ok()
     };
@@ -177,12 +177,12 @@ pub fn slides(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusa
     slides.sort_unstable();
     for (_, slide) in slides {
         if let Some(source) = package.open(&slide)? {
-            xml::read("presentation", source, prose, |element| match element.name() {
-                "p" => Part::Block,
-                "t" => Part::Text,
-                "br" => Part::Instead(Cow::Borrowed("\n")),
-                "Fallback" => Part::Hidden,
-                _ => Part::Frame,
+            xml::read("presentation", source, out, |element| match element.name() {
+                "p" => Role::Block,
+                "t" => Role::Text,
+                "br" => Role::Replace(Cow::Borrowed("\n")),
+                "Fallback" => Role::Hidden,
+                _ => Role::Container,
             })?;
         }
     }
@@ -198,7 +198,7 @@ mod tests {
     use zip::ZipWriter;
     use zip::write::SimpleFileOptions;
 
-    type Parts = fn(&mut Package, &mut Prose<'_>) -> Result<(), Refusal>;
+    type Parts = fn(&mut Package, &mut TextWriter<'_>) -> Result<(), Refusal>;
 
     fn read(parts: &[(&str, &str)], read: Parts) -> Result<String, Refusal> {
         let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
@@ -207,7 +207,7 @@ mod tests {
             writer.write_all(content.as_bytes()).unwrap();
         }
         let mut package = Package::open_all(writer.finish().unwrap().into_inner(), Budget::default())?;
-        text_of(|prose| read(&mut package, prose))
+        text_of(|out| read(&mut package, out))
     }
 
     fn check_word(body: &str, expected: &str) {

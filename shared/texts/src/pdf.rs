@@ -5,8 +5,8 @@
 //! headers and footers can only be found by comparing pages.
 
 use crate::Note;
-use crate::prose::Prose;
 use crate::refusal::Refusal;
+use crate::writer::TextWriter;
 use base::limits;
 use hayro_interpret::font::{FontData, Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::{BfString, WritingMode};
@@ -27,7 +27,7 @@ const WHAT: &str = "PDF document";
 const MARGIN: f64 = 0.12;
 
 /// Reads all pages, skipping running headers and footers.
-pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn read(file: Vec<u8>, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
     let file = Arc::new(file);
     let pdf = Pdf::new(file.clone()).map_err(|error| match error {
         LoadPdfError::Decryption(DecryptionError::PasswordProtected) => Refusal::Locked,
@@ -40,7 +40,7 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> 
         return Err(Refusal::TooLarge { what: WHAT, max: format!("{} pages", limits::PDF_PAGES_MAX) });
     }
     let cache = InterpreterCache::new();
-    let font = without_letters();
+    let font = fallback_font();
     let settings = InterpreterSettings {
         font_resolver: Arc::new(move |_| Some((font.clone(), 0))),
         ..InterpreterSettings::default()
@@ -63,7 +63,7 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> 
     let are_ascii = are_ascii(read.iter().flat_map(|page| &page.lines).map(|line| line.text.as_str()));
     for page in &mut read {
         for line in &mut page.lines {
-            let (text, found) = named(&line.text, are_ascii);
+            let (text, found) = resolve_placeholders(&line.text, are_ascii);
             line.text = text;
             page.unknown -= found;
         }
@@ -75,8 +75,8 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<Vec<Note>, Refusal> 
             .iter()
             .filter(|line| !line.is_marginal || !repeated.contains_key(&without_digits(&line.text)))
         {
-            prose.push(line.text.trim_end())?;
-            prose.end_line()?;
+            out.push(line.text.trim_end())?;
+            out.end_line()?;
         }
     }
     let (letters, unknown) =
@@ -118,7 +118,7 @@ fn without_digits(line: &str) -> String {
         .join("#")
 }
 
-struct Line {
+struct PageLine {
     text: String,
     is_marginal: bool,
 }
@@ -127,55 +127,55 @@ struct Line {
 #[derive(Default)]
 struct PageText {
     page: Rect,
-    lines: Vec<Line>,
+    lines: Vec<PageLine>,
     line: String,
     /// For each glyph in `line`: its byte offset, and the gap before it in ems.
     starts: Vec<(usize, f64)>,
     /// How many glyphs in `line` were drawn to the left of their predecessor.
     leftward: usize,
-    last: Option<Letter>,
+    last: Option<GlyphBox>,
     /// The origin of the previous glyph run.
     run_start: Option<Point>,
     /// The stack of open marked-content sequences.
-    marked: Vec<Marked>,
+    marked: Vec<MarkedContent>,
     letters: usize,
     unknown: usize,
 }
 
 #[derive(PartialEq)]
-enum Marked {
+enum MarkedContent {
     Content,
     /// Marked as `Artifact`, such as a page header or table rules.
-    Decoration,
+    Artifact,
     /// Replacement text (`ActualText`), which is emitted at the first glyph and is `None` afterwards.
-    Instead(Option<String>),
+    ActualText(Option<String>),
 }
 
 /// A glyph's position and size on the page.
 #[derive(Clone, Copy)]
-struct Letter {
+struct GlyphBox {
     from: Point,
     to: Point,
     /// The writing direction, as a unit vector.
-    way: Vec2,
+    direction: Vec2,
     size: f64,
 }
 
 impl PageText {
     fn of(page: &Page<'_>) -> PageText {
         let (width, height) = page.base_dimensions();
-        let told = page.intersected_crop_box().to_kurbo();
+        let crop_box = page.intersected_crop_box().to_kurbo();
         let usual = Rect::new(0.0, 0.0, width.into(), height.into());
-        PageText { page: if told.area() > 0.0 { told } else { usual }, ..PageText::default() }
+        PageText { page: if crop_box.area() > 0.0 { crop_box } else { usual }, ..PageText::default() }
     }
 
-    fn add(&mut self, letter: Letter, text: &str) {
+    fn add(&mut self, letter: GlyphBox, text: &str) {
         let mut distance = 0.0;
         if let Some(last) = self.last {
             let gap = letter.from - last.to;
             let size = last.size.max(letter.size);
-            let (mut along, across) = (gap.dot(last.way), gap.cross(last.way).abs());
-            let along_left = (last.from - letter.to).dot(last.way);
+            let (mut along, across) = (gap.dot(last.direction), gap.cross(last.direction).abs());
+            let along_left = (last.from - letter.to).dot(last.direction);
             if along < -0.5 * size
                 && (-0.5 * size..2.0 * size).contains(&along_left)
                 && (is_right_to_left(text) || self.leftward > 0)
@@ -189,14 +189,14 @@ impl PageText {
             {
                 return;
             }
-            if across > 0.6 * size || along < -size || letter.way.dot(last.way) < 0.9 {
+            if across > 0.6 * size || along < -size || letter.direction.dot(last.direction) < 0.9 {
                 self.end_line();
             } else {
                 // A small raised digit is a footnote reference: separate it from its word.
-                let is_mark = text.starts_with(|letter: char| letter.is_ascii_digit())
+                let is_note_ref = text.starts_with(|letter: char| letter.is_ascii_digit())
                     && letter.size < 0.8 * last.size
                     && across > 0.1 * size;
-                distance = if is_mark { f64::INFINITY } else { along / size };
+                distance = if is_note_ref { f64::INFINITY } else { along / size };
             }
         }
         self.starts.push((self.line.len(), distance));
@@ -208,14 +208,14 @@ impl PageText {
         let line = std::mem::take(&mut self.line);
         let (starts, leftward) = (std::mem::take(&mut self.starts), std::mem::take(&mut self.leftward));
         let Some(last) = self.last.take().filter(|_| !line.trim().is_empty()) else { return };
-        let usual = usual(&line, &starts);
+        let usual = letter_spacing(&line, &starts);
         let mut letters: Vec<&str> = Vec::with_capacity(starts.len());
         let ends = starts.iter().skip(1).map(|(start, _)| *start).chain([line.len()]);
         for ((start, distance), end) in starts.iter().zip(ends) {
             let letter = &line[*start..end];
             let is_space = letters.last().is_some_and(|last| {
-                let is_solid = last.ends_with(is_solid) && letter.starts_with(is_solid);
-                !last.ends_with(' ') && *distance > if is_solid { 1.0 } else { usual + SPACE }
+                let is_cjk = last.ends_with(is_cjk) && letter.starts_with(is_cjk);
+                !last.ends_with(' ') && *distance > if is_cjk { 1.0 } else { usual + WORD_GAP }
             });
             if is_space {
                 letters.push(" ");
@@ -224,18 +224,18 @@ impl PageText {
         }
         let is_backwards =
             leftward * 2 < starts.len() && letters.iter().any(|letter| is_right_to_left(letter));
-        let text = if is_backwards { as_read(&letters) } else { letters.concat() };
+        let text = if is_backwards { to_logical_order(&letters) } else { letters.concat() };
         let place = (last.from.y - self.page.y0) / self.page.height();
-        self.lines.push(Line { text, is_marginal: !(MARGIN..1.0 - MARGIN).contains(&place) });
+        self.lines.push(PageLine { text, is_marginal: !(MARGIN..1.0 - MARGIN).contains(&place) });
     }
 
     /// Adds a glyph, or the `ActualText` that replaces it.
-    fn draw(&mut self, letter: Letter, text: &str) {
-        let instead = self.marked.iter_mut().find_map(|marked| match marked {
-            Marked::Instead(text) => Some(text.take()),
+    fn draw(&mut self, letter: GlyphBox, text: &str) {
+        let actual_text = self.marked.iter_mut().find_map(|marked| match marked {
+            MarkedContent::ActualText(text) => Some(text.take()),
             _ => None,
         });
-        match instead {
+        match actual_text {
             None => self.add(letter, text),
             Some(Some(text)) => self.add(letter, &text),
             Some(None) => self.last = Some(letter),
@@ -249,7 +249,7 @@ impl Device<'_> for PageText {
         // Glyphs that are both filled and stroked arrive twice.
         let is_outline = matches!(mode, DrawMode::Stroke(_)) && start == self.run_start;
         self.run_start = start;
-        if is_outline || self.marked.contains(&Marked::Decoration) {
+        if is_outline || self.marked.contains(&MarkedContent::Artifact) {
             return;
         }
         // Type 3 fonts have an arbitrary scale. Assume that the font size is at least the widest glyph's width.
@@ -262,7 +262,7 @@ impl Device<'_> for PageText {
             let place = props.transform * glyph.transform();
             let from = place * Point::ZERO;
             let size = (place * Point::new(0.0, 1000.0) - from).hypot();
-            let (way, width) = match run.writing_mode() {
+            let (direction, width) = match run.writing_mode() {
                 WritingMode::Horizontal => {
                     let width = match &**glyph {
                         Glyph::Outline(glyph) => glyph.advance_width(),
@@ -272,17 +272,17 @@ impl Device<'_> for PageText {
                 }
                 WritingMode::Vertical => (Point::new(0.0, -1000.0), 1000.0),
             };
-            let way = place * way - from;
+            let direction = place * direction - from;
             // Glyphs outside the crop box are drawn but invisible.
-            let is_seen = self.page.inflate(size, size).contains(from);
-            if !(is_seen && way.hypot() > 0.0 && way.hypot().is_finite()) {
+            let is_visible = self.page.inflate(size, size).contains(from);
+            if !(is_visible && direction.hypot() > 0.0 && direction.hypot().is_finite()) {
                 continue;
             }
-            let letter = Letter {
+            let letter = GlyphBox {
                 from,
-                to: from + way * (width / 1000.0),
-                way: way / way.hypot(),
-                size: size.max(size_min * way.hypot()),
+                to: from + direction * (width / 1000.0),
+                direction: direction / direction.hypot(),
+                size: size.max(size_min * direction.hypot()),
             };
             self.letters += 1;
             match glyph.as_unicode() {
@@ -290,22 +290,23 @@ impl Device<'_> for PageText {
                 Some(BfString::String(text)) => self.draw(letter, &text),
                 None => {
                     self.unknown += 1;
-                    let unnamed = match &**glyph {
-                        Glyph::Type3(glyph) => unnamed(glyph.char_code()),
+                    let placeholder = match &**glyph {
+                        Glyph::Type3(glyph) => placeholder(glyph.char_code()),
                         Glyph::Outline(_) => char::REPLACEMENT_CHARACTER,
                     };
-                    self.draw(letter, unnamed.encode_utf8(&mut [0; 4]));
+                    self.draw(letter, placeholder.encode_utf8(&mut [0; 4]));
                 }
             }
         }
     }
 
     fn begin_marked_content(&mut self, tag: &[u8], properties: Option<&Dict<'_>>) {
-        let instead = properties.and_then(|properties| properties.get::<object::String<'_>>(b"ActualText"));
-        self.marked.push(match instead {
-            Some(text) => Marked::Instead(Some(text_of(text.as_bytes()))),
-            None if tag == b"Artifact" => Marked::Decoration,
-            None => Marked::Content,
+        let actual_text =
+            properties.and_then(|properties| properties.get::<object::String<'_>>(b"ActualText"));
+        self.marked.push(match actual_text {
+            Some(text) => MarkedContent::ActualText(Some(text_of(text.as_bytes()))),
+            None if tag == b"Artifact" => MarkedContent::Artifact,
+            None => MarkedContent::Content,
         });
     }
 
@@ -331,17 +332,17 @@ fn text_of(bytes: &[u8]) -> String {
 }
 
 /// A gap is a space if it exceeds the line's letter spacing by this many ems.
-const SPACE: f64 = 0.13;
+const WORD_GAP: f64 = 0.13;
 /// The widest letter spacing, in ems, assumed for a line without explicit spaces.
 const TRACKING_MAX: f64 = 0.15;
 
 /// Whether this is a Chinese or Japanese character. These scripts use no spaces, even when set widely.
-fn is_solid(letter: char) -> bool {
+fn is_cjk(letter: char) -> bool {
     matches!(letter, '\u{2E80}'..='\u{9FFF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
 }
 
 /// Estimates a line's letter spacing as the median gap, in ems.
-fn usual(line: &str, starts: &[(usize, f64)]) -> f64 {
+fn letter_spacing(line: &str, starts: &[(usize, f64)]) -> f64 {
     let is_letter = |start: usize| {
         line[start..].starts_with(|letter: char| !letter.is_ascii() || letter.is_ascii_alphabetic())
     };
@@ -365,7 +366,7 @@ fn is_number(letter: char) -> bool {
 }
 
 /// Converts a line from visual to logical order. Most programs draw Hebrew and Arabic from left to right.
-fn as_read(letters: &[&str]) -> String {
+fn to_logical_order(letters: &[&str]) -> String {
     let (mut text, mut rest) = (String::new(), letters);
     while let Some(start) = rest.iter().position(|letter| is_right_to_left(letter)) {
         let (before, from) = rest.split_at(start);
@@ -392,29 +393,29 @@ fn as_read(letters: &[&str]) -> String {
 
 /// Returns a placeholder for a Type 3 glyph without a Unicode mapping, as in the bitmap fonts of older TeX documents.
 /// Their codes are usually ASCII, but that can only be judged once the whole document is read.
-fn unnamed(code: u32) -> char {
-    char::from_u32(FIRST + code).filter(|_| code < 256).unwrap_or(char::REPLACEMENT_CHARACTER)
+fn placeholder(code: u32) -> char {
+    char::from_u32(PLACEHOLDER_BASE + code).filter(|_| code < 256).unwrap_or(char::REPLACEMENT_CHARACTER)
 }
 
 /// Placeholders are in Unicode's private use plane 16.
-const FIRST: u32 = 0x10_0000;
+const PLACEHOLDER_BASE: u32 = 0x10_0000;
 
 fn code(letter: char) -> Option<u8> {
-    u32::from(letter).checked_sub(FIRST).and_then(|code| code.try_into().ok())
+    u32::from(letter).checked_sub(PLACEHOLDER_BASE).and_then(|code| code.try_into().ok())
 }
 
 /// Whether the placeholders' codes look like ASCII. Under any other numbering, few would be lowercase letters.
 fn are_ascii<'a>(lines: impl Iterator<Item = &'a str>) -> bool {
-    let (mut all, mut small) = (0, 0);
+    let (mut all, mut lowercase) = (0, 0);
     for code in lines.flat_map(str::chars).filter_map(code) {
         all += 1;
-        small += usize::from(code.is_ascii_lowercase());
+        lowercase += usize::from(code.is_ascii_lowercase());
     }
-    small * 2 > all
+    lowercase * 2 > all
 }
 
 /// Replaces a line's placeholders. Also returns how many were identified; the rest become U+FFFD.
-fn named(line: &str, are_ascii: bool) -> (String, usize) {
+fn resolve_placeholders(line: &str, are_ascii: bool) -> (String, usize) {
     let (mut text, mut found) = (String::with_capacity(line.len()), 0);
     for letter in line.chars() {
         let Some(code) = code(letter) else {
@@ -437,7 +438,7 @@ fn named(line: &str, are_ascii: bool) -> (String, usize) {
 
 /// Builds an empty TrueType font to substitute for fonts that are not embedded, such as Helvetica. Characters and
 /// widths come from the document or the standard metrics, and extraction needs no outlines.
-fn without_letters() -> FontData {
+fn fallback_font() -> FontData {
     // A width of zero counts as unspecified. Any other would make the interpreter stretch glyphs to their proper width.
     const WIDTHS: [(&[u8; 4], usize); 2] = [(b"hhea", 36), (b"hmtx", 4)];
     let mut font = vec![0, 1, 0, 0, 0, WIDTHS.len() as u8, 0, 0, 0, 0, 0, 0];
@@ -469,13 +470,13 @@ mod tests {
             5 0 obj\n<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>\nendobj\ntrailer\n<</Root 1 0 R>>\n",
             drawn.len()
         );
-        text_of(|prose| read(file.into_bytes(), prose).map(drop)).unwrap()
+        text_of(|out| read(file.into_bytes(), out).map(drop)).unwrap()
     }
 
     #[test]
     fn a_document_that_cannot_be_read_for_its_password_says_so() {
         let file = b"%PDF-1.4\ntrailer\n<</Encrypt 9 0 R>>\n".to_vec();
-        let refused = text_of(|prose| read(file, prose).map(drop));
+        let refused = text_of(|out| read(file, out).map(drop));
         assert!(matches!(refused, Err(Refusal::Locked)), "{refused:?}");
     }
 
@@ -513,14 +514,14 @@ mod tests {
             ("plain 12", "plain 12"),
         ] {
             let letters: Vec<&str> = drawn.split("").collect();
-            assert_eq!(as_read(&letters), read);
+            assert_eq!(to_logical_order(&letters), read);
         }
-        assert_eq!(as_read(&["م", "لا", "س"]), "سلام", "two letters in one sign");
+        assert_eq!(to_logical_order(&["م", "لا", "س"]), "سلام", "two letters in one sign");
     }
 
     fn resolve(codes: &[u8]) -> (String, usize) {
-        let line: String = codes.iter().map(|code| unnamed((*code).into())).collect();
-        named(&line, are_ascii([&*line].into_iter()))
+        let line: String = codes.iter().map(|code| placeholder((*code).into())).collect();
+        resolve_placeholders(&line, are_ascii([&*line].into_iter()))
     }
 
     #[test]

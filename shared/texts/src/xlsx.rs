@@ -2,10 +2,10 @@
 //!
 //! Worksheets are streamed. Only the shared strings, the number formats and the current row are held in memory.
 
-use crate::columns::{Cells, Column};
+use crate::columns::{CellSink, Column};
 use crate::package::Package;
-use crate::prose::Prose;
 use crate::refusal::Refusal;
+use crate::writer::TextWriter;
 use crate::xml::{self, XmlEvent};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -14,24 +14,24 @@ use std::io::Read;
 const WHAT: &str = "spreadsheet";
 
 /// Reads every cell of every worksheet.
-pub fn read(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
-    let book = Book::open(package)?;
+pub fn read(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let book = Workbook::open(package)?;
     for sheet in sheets(package) {
         let Some(source) = package.open(&sheet)? else { continue };
         book.read(source, |row| {
             for cell in row {
-                prose.push(cell)?;
-                prose.push("\t")?;
+                out.push(cell)?;
+                out.push("\t")?;
             }
-            Ok(prose.end_line()?)
+            Ok(out.end_line()?)
         })?;
     }
     Ok(())
 }
 
 /// Reads one column from every worksheet that has it. Fails if none does.
-pub fn read_column(package: &mut Package, name: &str, cells: &mut dyn Cells) -> Result<(), Refusal> {
-    let book = Book::open(package)?;
+pub fn read_column(package: &mut Package, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
+    let book = Workbook::open(package)?;
     let (mut is_found, mut missing) = (false, None);
     for sheet in sheets(package) {
         let Some(source) = package.open(&sheet)? else { continue };
@@ -58,7 +58,7 @@ fn sheets(package: &Package) -> Vec<String> {
     sheets
 }
 
-struct Book {
+struct Workbook {
     shared: Vec<String>,
     formats: Formats,
 }
@@ -72,9 +72,9 @@ struct Cell {
     value: String,
 }
 
-impl Book {
-    fn open(package: &mut Package) -> Result<Book, Refusal> {
-        Ok(Book { shared: shared_texts(package)?, formats: Formats::read(package)? })
+impl Workbook {
+    fn open(package: &mut Package) -> Result<Workbook, Refusal> {
+        Ok(Workbook { shared: shared_strings(package)?, formats: Formats::read(package)? })
     }
 
     fn read(
@@ -83,7 +83,7 @@ impl Book {
         mut take: impl FnMut(&[String]) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
         let (mut is_value, mut cell, mut open) = (false, Cell::default(), Vec::new());
-        let (mut row, mut place): (Vec<String>, usize) = (Vec::new(), 0);
+        let (mut row, mut column): (Vec<String>, usize) = (Vec::new(), 0);
         xml::for_each(WHAT, source, |event| {
             match event {
                 XmlEvent::Begin(element) => {
@@ -91,7 +91,7 @@ impl Book {
                     match name {
                         "c" => {
                             let own = |name| element.attribute(name).unwrap_or_default();
-                            place = place_of(&own("r")).unwrap_or(row.len());
+                            column = column_index(&own("r")).unwrap_or(row.len());
                             let format = own("s").parse().unwrap_or_default();
                             cell = Cell { kind: own("t").into_owned(), format, value: String::new() };
                         }
@@ -107,10 +107,10 @@ impl Book {
                 XmlEvent::End => match open.pop().as_deref() {
                     Some("v" | "t") => is_value = false,
                     Some("c") => {
-                        let text = self.shown(&cell);
+                        let text = self.display(&cell);
                         // The file may omit empty cells.
-                        row.resize(row.len().max(place + 1), String::new());
-                        row[place] = text.into_owned();
+                        row.resize(row.len().max(column + 1), String::new());
+                        row[column] = text.into_owned();
                     }
                     Some("row") => {
                         take(&row)?;
@@ -123,7 +123,7 @@ impl Book {
         })
     }
 
-    fn shown<'a>(&'a self, cell: &'a Cell) -> Cow<'a, str> {
+    fn display<'a>(&'a self, cell: &'a Cell) -> Cow<'a, str> {
         let value = cell.value.as_str();
         match cell.kind.as_str() {
             "s" => {
@@ -131,7 +131,7 @@ impl Book {
                 Cow::Borrowed(text.map_or("", String::as_str))
             }
             "b" => Cow::Borrowed(if value.trim() == "0" { "FALSE" } else { "TRUE" }),
-            "" | "n" => Cow::Owned(self.formats.shown(value, cell.format)),
+            "" | "n" => Cow::Owned(self.formats.display(value, cell.format)),
             "d" => Cow::Owned(value.replacen('T', " ", 1)),
             _ => unescaped(value),
         }
@@ -139,14 +139,14 @@ impl Book {
 }
 
 /// Returns the zero-based column of a reference such as `AB12`. A worksheet has at most 16,384 columns.
-fn place_of(cell: &str) -> Option<usize> {
+fn column_index(cell: &str) -> Option<usize> {
     let letters = cell.bytes().take_while(u8::is_ascii_uppercase);
     let number = letters.take(3).fold(0, |number, letter| number * 26 + usize::from(letter - b'A') + 1);
-    number.checked_sub(1).filter(|place| *place < 16_384)
+    number.checked_sub(1).filter(|column| *column < 16_384)
 }
 
 /// Reads the shared string table, to which cells refer by index.
-fn shared_texts(package: &mut Package) -> Result<Vec<String>, Refusal> {
+fn shared_strings(package: &mut Package) -> Result<Vec<String>, Refusal> {
     let (mut texts, mut open, mut is_text) = (Vec::<String>::new(), Vec::new(), false);
     let name = package.names().find(|name| name.eq_ignore_ascii_case("xl/sharedStrings.xml"));
     let Some(name) = name.map(str::to_owned) else { return Ok(texts) };
@@ -208,7 +208,7 @@ enum Format {
 struct Formats {
     formats: Vec<Format>,
     /// Days to add to a serial date: 1462 in the 1904 date system, 0 in the 1900 system.
-    days_before: f64,
+    epoch_offset: f64,
 }
 
 impl Formats {
@@ -219,7 +219,7 @@ impl Formats {
                 if let XmlEvent::Begin(element) = event
                     && element.attribute("date1904").is_some_and(|is| matches!(&*is, "1" | "true"))
                 {
-                    formats.days_before = 1462.0;
+                    formats.epoch_offset = 1462.0;
                 }
                 Ok(true)
             })?;
@@ -233,9 +233,9 @@ impl Formats {
             match element.name() {
                 "numFmt" => {
                     let code = element.attribute("formatCode").unwrap_or_default();
-                    own.insert(number(), by_code(&code.replace("&quot;", "\"")));
+                    own.insert(number(), custom_format(&code.replace("&quot;", "\"")));
                 }
-                "xf" => formats.formats.push(own.get(&number()).copied().unwrap_or(by_number(number()))),
+                "xf" => formats.formats.push(own.get(&number()).copied().unwrap_or(builtin_format(number()))),
                 // These contain formats too, but cells do not refer to them.
                 "cellStyleXfs" | "dxfs" => return Ok(false),
                 _ => {}
@@ -246,11 +246,11 @@ impl Formats {
     }
 
     /// Formats a numeric cell's value, given the cell's style index.
-    fn shown(&self, stored: &str, format: usize) -> String {
+    fn display(&self, stored: &str, format: usize) -> String {
         let format = self.formats.get(format).copied().unwrap_or_default();
         match stored.trim().parse::<f64>() {
             Ok(days) if format != Format::Number && (0.0..DAYS_MAX).contains(&days) => {
-                moment(days, self.days_before, format)
+                date_time(days, self.epoch_offset, format)
             }
             // Round to 15 significant digits as Excel does: 0.1 + 0.2 is stored as 0.30000000000000004.
             Ok(number) if stored.contains(['.', 'e', 'E']) => {
@@ -267,7 +267,7 @@ impl Formats {
 const DAYS_MAX: f64 = 2_958_466.0;
 
 /// Classifies a built-in format. IDs 27 to 36 and 50 to 58 are East Asian dates.
-fn by_number(number: u32) -> Format {
+fn builtin_format(number: u32) -> Format {
     match number {
         46 => Format::Duration,
         14..=22 | 27..=36 | 45 | 47 | 50..=58 => Format::Date,
@@ -276,7 +276,7 @@ fn by_number(number: u32) -> Format {
 }
 
 /// Classifies a custom format code, such as `[$-407]d. mmm yyyy;@` or `0.00 "days"`.
-fn by_code(code: &str) -> Format {
+fn custom_format(code: &str) -> Format {
     let mut letters = code.chars();
     while let Some(letter) = letters.next() {
         match letter.to_ascii_lowercase() {
@@ -296,12 +296,12 @@ fn by_code(code: &str) -> Format {
     Format::Number
 }
 
-fn moment(days: f64, days_before: f64, format: Format) -> String {
+fn date_time(days: f64, epoch_offset: f64, format: Format) -> String {
     let seconds = (days * 86_400.0).round() as u64;
     let (mut day, mut hour) = (seconds / 86_400, seconds / 3600);
     let has_date = format == Format::Date && day > 0;
     if has_date {
-        day += days_before as u64;
+        day += epoch_offset as u64;
         hour %= 24;
     }
     let time = match (seconds % 3600 / 60, seconds % 60) {
@@ -348,12 +348,12 @@ mod tests {
         }
         let file = writer.finish().unwrap().into_inner();
         let (mut texts, mut package) = (Collected::default(), Package::open_all(file, Budget::default())?);
-        let mut prose = Prose::new(&mut texts);
+        let mut out = TextWriter::new(&mut texts);
         match column {
-            Some(column) => read_column(&mut package, column, &mut prose)?,
-            None => read(&mut package, &mut prose)?,
+            Some(column) => read_column(&mut package, column, &mut out)?,
+            None => read(&mut package, &mut out)?,
         }
-        prose.flush()?;
+        out.flush()?;
         Ok(texts.all())
     }
 
@@ -392,7 +392,7 @@ mod tests {
     #[test]
     fn numbers_are_shown_as_their_cells_have_them() {
         let formats =
-            Formats { formats: vec![Format::Number, Format::Date, Format::Duration], days_before: 0.0 };
+            Formats { formats: vec![Format::Number, Format::Date, Format::Duration], epoch_offset: 0.0 };
         for (stored, format, expected) in [
             ("12", 0, "12"),
             ("1.0", 0, "1"),
@@ -408,10 +408,10 @@ mod tests {
             ("-1", 1, "-1"),
             ("#N/A", 1, "#N/A"),
         ] {
-            assert_eq!(formats.shown(stored, format), expected, "{stored}");
+            assert_eq!(formats.display(stored, format), expected, "{stored}");
         }
-        let formats = Formats { days_before: 1462.0, ..formats };
-        assert_eq!(formats.shown("42735", 1), "2021-01-01");
+        let formats = Formats { epoch_offset: 1462.0, ..formats };
+        assert_eq!(formats.display("42735", 1), "2021-01-01");
     }
 
     #[test]
@@ -424,7 +424,7 @@ mod tests {
             ("HH:MM", Format::Date),
             ("[h]:mm", Format::Duration),
         ] {
-            assert_eq!(by_code(code), expected, "{code}");
+            assert_eq!(custom_format(code), expected, "{code}");
         }
     }
 }

@@ -5,8 +5,8 @@
 
 use crate::encoding::{self, By};
 use crate::kind::SAVE_AS_DOCX;
-use crate::prose::Prose;
 use crate::refusal::Refusal;
+use crate::writer::TextWriter;
 use cfb::CompoundFile;
 use encoding_rs::{Encoding, MACINTOSH, UTF_16LE, WINDOWS_1252};
 use std::io::{Cursor, Read};
@@ -15,7 +15,7 @@ const WHAT: &str = "Word document of before 2007";
 
 type File = CompoundFile<Cursor<Vec<u8>>>;
 
-pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<(), Refusal> {
+pub fn read(file: Vec<u8>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     let mut file = CompoundFile::open(Cursor::new(file)).map_err(|error| Refusal::damaged(WHAT, error))?;
     if file.is_stream("/EncryptedPackage") {
         return Err(Refusal::Locked);
@@ -37,14 +37,14 @@ pub fn read(file: Vec<u8>, prose: &mut Prose<'_>) -> Result<(), Refusal> {
         Some(name) => pieces(&stream(&mut file, name)?, &header)?,
     };
     let narrow = if header.table.is_some() { WINDOWS_1252 } else { encoding(&main, &pieces) };
-    let mut text = Text { prose, narrow, fields: Vec::new() };
+    let mut text = PieceDecoder { out, narrow, fields: Vec::new() };
     let mut at = 0;
     // Keep the body, footnotes, endnotes and text boxes. Skip headers and footers, macros and comments.
     for (part, is_shown) in header.parts.into_iter().zip([true, true, false, false, false, true, true]) {
         if is_shown {
             text.read(&main, &pieces, at..at.saturating_add(part))?;
             text.fields.clear();
-            text.prose.end_line()?;
+            text.out.end_line()?;
         }
         at = at.saturating_add(part);
     }
@@ -75,9 +75,9 @@ impl Header {
     fn read(main: &[u8]) -> Result<Header, Refusal> {
         let missing = || Refusal::damaged(WHAT, "its beginning is missing");
         let number = |at: usize| u32_at(main, at).ok_or_else(missing);
-        let (mark, version, flags) =
+        let (magic, version, flags) =
             (number(0)? as u16, (number(0)? >> 16) as u16, (number(8)? >> 16) as u16);
-        if !matches!(mark, 0xA5EC | 0xA5DC | 0xA697..=0xA699) || version < 101 {
+        if !matches!(magic, 0xA5EC | 0xA5DC | 0xA697..=0xA699) || version < 101 {
             return Err(Refusal::Unread { what: "a document of Word 2 or older", hint: SAVE_AS_DOCX });
         }
         if flags & 0x0100 != 0 {
@@ -101,7 +101,7 @@ impl Header {
 struct Piece {
     from: u32,
     to: u32,
-    place: usize,
+    offset: usize,
     is_narrow: bool,
 }
 
@@ -111,7 +111,7 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
     let is_old = header.table.is_none();
     if is_old && length == 0 {
         let to = header.parts.into_iter().fold(0, u32::saturating_add);
-        return Ok(vec![Piece { from: 0, to, place: header.text as usize, is_narrow: true }]);
+        return Ok(vec![Piece { from: 0, to, offset: header.text as usize, is_narrow: true }]);
     }
     let mut list = table.get(start..start.saturating_add(length)).ok_or_else(missing)?;
     // Skip the formatting records (Prc) that precede the piece table.
@@ -123,11 +123,11 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
     (0..count)
         .map(|at| {
             let (from, to) = (u32_at(list, 4 * at)?, u32_at(list, 4 * at + 4)?);
-            let place = u32_at(list, 4 * (count + 1) + 8 * at + 2)?;
-            let is_halved = place & 0x4000_0000 != 0;
-            let place = (place & 0x3FFF_FFFF) as usize;
+            let offset = u32_at(list, 4 * (count + 1) + 8 * at + 2)?;
+            let is_halved = offset & 0x4000_0000 != 0;
+            let offset = (offset & 0x3FFF_FFFF) as usize;
             let is_narrow = is_old || is_halved;
-            Some(Piece { from, to, place: if is_halved { place / 2 } else { place }, is_narrow })
+            Some(Piece { from, to, offset: if is_halved { offset / 2 } else { offset }, is_narrow })
         })
         .collect::<Option<_>>()
         .ok_or_else(missing)
@@ -140,7 +140,7 @@ fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
     }
     let text: Vec<u8> = pieces
         .iter()
-        .filter_map(|piece| main.get(piece.place..)?.get(..piece.to.saturating_sub(piece.from) as usize))
+        .filter_map(|piece| main.get(piece.offset..)?.get(..piece.to.saturating_sub(piece.from) as usize))
         .flatten()
         .copied()
         .filter(|byte| *byte >= b' ')
@@ -158,15 +158,15 @@ fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
     bytes.get(at..)?.first_chunk().map(|bytes| u32::from_le_bytes(*bytes))
 }
 
-struct Text<'a, 'b> {
-    prose: &'a mut Prose<'b>,
+struct PieceDecoder<'a, 'b> {
+    out: &'a mut TextWriter<'b>,
     /// The encoding of 8-bit pieces.
     narrow: &'static Encoding,
     /// The stack of open fields: `false` within a field's instructions, `true` within its visible result.
     fields: Vec<bool>,
 }
 
-impl Text<'_, '_> {
+impl PieceDecoder<'_, '_> {
     fn read(&mut self, main: &[u8], pieces: &[Piece], part: std::ops::Range<u32>) -> Result<(), Refusal> {
         for piece in pieces {
             let (from, to) = (piece.from.max(part.start), piece.to.min(part.end));
@@ -174,7 +174,7 @@ impl Text<'_, '_> {
                 continue;
             }
             let width = if piece.is_narrow { 1 } else { 2 };
-            let start = piece.place + (from - piece.from) as usize * width;
+            let start = piece.offset + (from - piece.from) as usize * width;
             let bytes = main.get(start..start + (to - from) as usize * width);
             let bytes = bytes.ok_or_else(|| Refusal::damaged(WHAT, "a piece of its text is missing"))?;
             let encoding = if piece.is_narrow { self.narrow } else { UTF_16LE };
@@ -191,12 +191,12 @@ impl Text<'_, '_> {
             '\u{14}' => self.fields.iter_mut().rev().take(1).for_each(|is_shown| *is_shown = true),
             '\u{15}' => drop(self.fields.pop()),
             _ if self.fields.contains(&false) => {}
-            '\r' | '\u{7}' | '\u{B}' | '\u{C}' | '\u{E}' => self.prose.end_line()?,
-            '\u{1E}' => self.prose.push("\u{2011}")?,
-            '\u{1F}' => self.prose.push("\u{AD}")?,
+            '\r' | '\u{7}' | '\u{B}' | '\u{C}' | '\u{E}' => self.out.end_line()?,
+            '\u{1E}' => self.out.push("\u{2011}")?,
+            '\u{1F}' => self.out.push("\u{AD}")?,
             // Placeholders for pictures, footnote references and the like.
             '\0'..'\t' => {}
-            letter => self.prose.push(letter.encode_utf8(&mut [0; 4]))?,
+            letter => self.out.push(letter.encode_utf8(&mut [0; 4]))?,
         }
         Ok(())
     }
@@ -213,7 +213,7 @@ mod tests {
         for (name, bytes) in streams {
             file.create_stream(name).unwrap().write_all(bytes).unwrap();
         }
-        text_of(|prose| read(file.into_inner().into_inner(), prose))
+        text_of(|out| read(file.into_inner().into_inner(), out))
     }
 
     /// Builds a main stream: a header with the given (offset, value) pairs, followed by `text`.
@@ -231,9 +231,9 @@ mod tests {
             &[(0, 0x00C1_A5EC), (0x4C, 5), (0x50, 5), (0x54, 5), (0x64, 4), (0x01A6, 21)],
             b"text\rnote\rhead\rbox\r",
         );
-        let place = 0x4000_0000u32 | 0x800;
+        let offset = 0x4000_0000u32 | 0x800;
         let pieces =
-            [&[2, 16, 0, 0, 0][..], &[0; 4], &19u32.to_le_bytes(), &[0; 2], &place.to_le_bytes(), &[0; 2]];
+            [&[2, 16, 0, 0, 0][..], &[0; 4], &19u32.to_le_bytes(), &[0; 2], &offset.to_le_bytes(), &[0; 2]];
         let streams = [("WordDocument", main), ("0Table", pieces.concat())];
         assert_eq!(text(&streams).unwrap(), "text\nnote\nbox\n");
     }
@@ -242,7 +242,7 @@ mod tests {
     fn word_95_wrote_the_letters_of_its_system() {
         let russian = "В нашей деревне пекарня открывается в шесть утра, и хлеб ещё тёплый.\r";
         let bytes = encoding_rs::WINDOWS_1251.encode(russian).0.into_owned();
-        let numbers = |mark| [(0, mark), (0x18, 0x400), (0x34, bytes.len() as u32)];
+        let numbers = |magic| [(0, magic), (0x18, 0x400), (0x34, bytes.len() as u32)];
         let read = text(&[("WordDocument", document(&numbers(0x0068_A5DC), &bytes))]);
         assert_eq!(read.unwrap(), russian.replace('\r', "\n"));
         let older = text(&[("WordDocument", document(&numbers(0x002D_A5DB), &bytes))]);

@@ -2,20 +2,20 @@
 
 use crate::html;
 use crate::package::Package;
-use crate::prose::Prose;
 use crate::refusal::Refusal;
+use crate::writer::TextWriter;
 use crate::xml::{self, XmlEvent};
 use std::collections::BTreeMap;
 
 const WHAT: &str = "e-book";
 /// Substrings of the media types of chapters: XHTML, SVG, and the older OEB and DTBook.
-const TEXTS: [&str; 4] = ["html", "svg", "oeb1-document", "dtbook"];
+const CHAPTER_TYPES: [&str; 4] = ["html", "svg", "oeb1-document", "dtbook"];
 
-pub fn read(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal> {
-    let list = list_of_parts(package)?;
+pub fn read(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let list = package_document(package)?;
     let folder = list.rsplit_once('/').map_or("", |(folder, _)| folder).to_owned();
     let chapters = chapters(package, &list)?;
-    if is_locked(package, &chapters, &folder)? {
+    if is_encrypted(package, &chapters, &folder)? {
         return Err(Refusal::Locked);
     }
     for chapter in chapters {
@@ -23,13 +23,13 @@ pub fn read(package: &mut Package, prose: &mut Prose<'_>) -> Result<(), Refusal>
         let Some(part) = package.open(&name)? else {
             return Err(Refusal::damaged(WHAT, format!("the chapter {name} is missing")));
         };
-        html::read(&mut xml::decoded(part)?, prose)?;
+        html::read(&mut xml::decoded(part)?, out)?;
     }
     Ok(())
 }
 
 /// Returns the path of the package document (.opf), which holds the manifest and the spine.
-fn list_of_parts(package: &mut Package) -> Result<String, Refusal> {
+fn package_document(package: &mut Package) -> Result<String, Refusal> {
     let mut list = None;
     if let Some(container) = package.open("META-INF/container.xml")? {
         xml::for_each(WHAT, container, |event| {
@@ -46,7 +46,7 @@ fn list_of_parts(package: &mut Package) -> Result<String, Refusal> {
 }
 
 fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
-    let (mut parts, mut order) = (BTreeMap::new(), Vec::new());
+    let (mut parts, mut spine) = (BTreeMap::new(), Vec::new());
     let source = package.open(list)?.ok_or_else(|| Refusal::damaged(WHAT, format!("{list} is missing")))?;
     xml::for_each(WHAT, source, |event| {
         let XmlEvent::Begin(element) = event else { return Ok(true) };
@@ -54,28 +54,28 @@ fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
         match element.name() {
             // The table of contents only repeats headings.
             "item"
-                if TEXTS.iter().any(|kind| own("media-type").contains(kind))
+                if CHAPTER_TYPES.iter().any(|kind| own("media-type").contains(kind))
                     && !own("properties").split(' ').any(|word| word == "nav") =>
             {
                 parts.insert(own("id"), own("href"));
             }
-            "itemref" => order.push(own("idref")),
+            "itemref" => spine.push(own("idref")),
             _ => {}
         }
         Ok(true)
     })?;
-    Ok(order.iter().filter_map(|id| parts.remove(id)).collect())
+    Ok(spine.iter().filter_map(|id| parts.remove(id)).collect())
 }
 
 /// Whether a chapter is encrypted. `encryption.xml` alone proves nothing: DRM-free books list obfuscated fonts in it.
-fn is_locked(package: &mut Package, chapters: &[String], folder: &str) -> Result<bool, Refusal> {
+fn is_encrypted(package: &mut Package, chapters: &[String], folder: &str) -> Result<bool, Refusal> {
     let Some(list) = package.read("META-INF/encryption.xml")? else { return Ok(false) };
     Ok(chapters.iter().any(|chapter| list.contains(&format!("\"{}\"", path(folder, chapter)))))
 }
 
 /// Resolves a relative URL, which may contain percent escapes and `..`, to the name of a zip entry.
 fn path(folder: &str, name: &str) -> String {
-    let name = unescaped(name.split('#').next().unwrap_or_default());
+    let name = percent_decode(name.split('#').next().unwrap_or_default());
     let mut path: Vec<&str> = folder.split('/').filter(|part| !part.is_empty()).collect();
     for part in name.split('/') {
         match part {
@@ -87,7 +87,7 @@ fn path(folder: &str, name: &str) -> String {
     path.join("/")
 }
 
-fn unescaped(name: &str) -> String {
+fn percent_decode(name: &str) -> String {
     let mut bytes = Vec::with_capacity(name.len());
     let mut rest = name.as_bytes();
     while let Some((&byte, after)) = rest.split_first() {
@@ -115,7 +115,7 @@ mod tests {
     fn chapters_are_in_the_encoding_that_they_name() {
         let page = "<?xml version='1.0' encoding='windows-1251'?><p>Хлеб</p>";
         let page = encoding_rs::WINDOWS_1251.encode(page).0;
-        let text = crate::testing::text_of(|prose| html::read(&mut xml::decoded(&*page).unwrap(), prose));
+        let text = crate::testing::text_of(|out| html::read(&mut xml::decoded(&*page).unwrap(), out));
         assert_eq!(text.unwrap(), "Хлеб\n");
     }
 

@@ -9,25 +9,25 @@ use std::io;
 /// The buffer is flushed when it reaches this size.
 const PIECE_BYTES: usize = 64 << 10;
 
-pub struct Prose<'a> {
+pub struct TextWriter<'a> {
     texts: &'a mut dyn Texts,
     piece: String,
     /// Whether the current line has any text.
     is_open: bool,
     /// Whether line breaks are suppressed until more text arrives.
-    stays: bool,
+    is_joining: bool,
 }
 
-impl<'a> Prose<'a> {
-    pub fn new(texts: &'a mut dyn Texts) -> Prose<'a> {
-        Prose { texts, piece: String::new(), is_open: false, stays: false }
+impl<'a> TextWriter<'a> {
+    pub fn new(texts: &'a mut dyn Texts) -> TextWriter<'a> {
+        TextWriter { texts, piece: String::new(), is_open: false, is_joining: false }
     }
 
     /// Appends text without a separator, so it may continue the previous word.
     pub fn push(&mut self, text: &str) -> io::Result<()> {
         if !text.is_empty() {
             self.is_open = true;
-            self.stays = false;
+            self.is_joining = false;
         }
         self.piece.push_str(text);
         if self.piece.len() < PIECE_BYTES {
@@ -37,7 +37,7 @@ impl<'a> Prose<'a> {
     }
 
     /// Appends text, collapsing whitespace as HTML does.
-    pub fn flow(&mut self, text: &str) -> io::Result<()> {
+    pub fn push_collapsed(&mut self, text: &str) -> io::Result<()> {
         for (at, word) in text.split(|letter: char| letter.is_ascii_whitespace()).enumerate() {
             if at > 0 && self.is_open && !self.piece.ends_with(' ') {
                 self.piece.push(' ');
@@ -49,15 +49,15 @@ impl<'a> Prose<'a> {
 
     /// Ends the current line, unless it is empty.
     pub fn end_line(&mut self) -> io::Result<()> {
-        if !self.stays && std::mem::take(&mut self.is_open) {
+        if !self.is_joining && std::mem::take(&mut self.is_open) {
             self.piece.push('\n');
         }
         Ok(())
     }
 
     /// Joins the next text to the current word, even across a paragraph break. Used for drop caps.
-    pub fn stay(&mut self) {
-        self.stays = self.is_open;
+    pub fn join_next(&mut self) {
+        self.is_joining = self.is_open;
     }
 
     pub fn flush(&mut self) -> io::Result<()> {
