@@ -3,10 +3,10 @@
 //! [`Column`] finds the header and passes each cell below it to a [`CellSink`], which makes it either a line of one text
 //! or a text of its own. All table formats therefore behave alike.
 
-use crate::encoding::{By, Found};
+use crate::encoding::{DetectedEncoding, Evidence};
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
-use crate::{About, Kind, Note, Texts};
+use crate::{Kind, Metadata, Note, TextSink};
 use base::limits;
 use serde_json::Value;
 use std::borrow::Cow;
@@ -218,7 +218,12 @@ impl<'a> Rows<'a> {
     }
 
     /// Passes the buffered rows to `texts`.
-    pub fn emit(self, kind: Kind, mut encoding: Option<Found>, texts: &mut dyn Texts) -> Result<(), Refusal> {
+    pub fn emit(
+        self,
+        kind: Kind,
+        mut encoding: Option<DetectedEncoding>,
+        texts: &mut dyn TextSink,
+    ) -> Result<(), Refusal> {
         if self.rows.is_empty() {
             return Err(Refusal::NoText { what: "a table with nothing in this column" });
         }
@@ -228,8 +233,8 @@ impl<'a> Rows<'a> {
             texts.begin(&name, kind)?;
             texts.text(text.as_bytes())?;
             // Warnings, including that of a guessed encoding, go with the first row only.
-            texts.end(About { encoding, notes: std::mem::take(&mut notes), fields })?;
-            encoding = encoding.map(|found| Found { by: By::Told, ..found });
+            texts.end(Metadata { encoding, notes: std::mem::take(&mut notes), fields })?;
+            encoding = encoding.map(|found| DetectedEncoding { by: Evidence::Told, ..found });
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 //! The file is a Compound File Binary container. Its `WordDocument` stream holds the text in pieces, which a piece
 //! table puts in order. Formatting is stored separately and is not parsed.
 
-use crate::encoding::{self, By};
+use crate::encoding::{self, Evidence};
 use crate::kind::SAVE_AS_DOCX;
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
@@ -146,7 +146,7 @@ fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
         .filter(|byte| *byte >= b' ')
         .collect();
     match encoding::find(&text, true, None) {
-        Ok(found) if found.by == By::Guess => found.encoding,
+        Ok(found) if found.by == Evidence::Guess => found.encoding,
         Err(Refusal::UnclearEncoding { likely }) => {
             Encoding::for_label(likely.as_bytes()).unwrap_or(WINDOWS_1252)
         }

@@ -3,14 +3,14 @@
 //! Markup can split a word into several runs and nest many blocks around one paragraph. The writer joins the runs and
 //! collapses consecutive paragraph breaks, so that the readers need not track either.
 
-use crate::Texts;
+use crate::TextSink;
 use std::io;
 
 /// The buffer is flushed when it reaches this size.
 const PIECE_BYTES: usize = 64 << 10;
 
 pub struct TextWriter<'a> {
-    texts: &'a mut dyn Texts,
+    texts: &'a mut dyn TextSink,
     piece: String,
     /// Whether the current line has any text.
     is_open: bool,
@@ -19,7 +19,7 @@ pub struct TextWriter<'a> {
 }
 
 impl<'a> TextWriter<'a> {
-    pub fn new(texts: &'a mut dyn Texts) -> TextWriter<'a> {
+    pub fn new(texts: &'a mut dyn TextSink) -> TextWriter<'a> {
         TextWriter { texts, piece: String::new(), is_open: false, is_joining: false }
     }
 
