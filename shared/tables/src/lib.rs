@@ -3,7 +3,7 @@
 //! [`write()`] takes a word list as an iterator, since it can have millions of rows. Smaller results are built in
 //! memory as a [`Sheet`]. Both write to any [`io::Write`], so the command line and the browser share this code.
 //!
-//! Words come from untrusted texts, so CSV output is [escaped](marked) against formula injection.
+//! Words come from untrusted texts, so CSV output is [escaped](escape_formulas) against formula injection.
 
 #![warn(missing_docs)]
 
@@ -19,12 +19,17 @@ use std::borrow::Cow;
 use std::io;
 use words::{CountReport, ReportWord};
 
+#[doc(hidden)] // renamed to Format
+pub type Form = Format;
+#[doc(hidden)] // renamed to escape_formulas
+pub use escape_formulas as marked;
+
 /// An export file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Form {
+pub enum Format {
     /// An Excel workbook. Cells are typed, so a spreadsheet never mistakes a word for a date or formula.
     Workbook,
-    /// CSV for spreadsheets: UTF-8 with a byte order mark, CRLF line endings and [escaped](marked) formulas.
+    /// CSV for spreadsheets: UTF-8 with a byte order mark, CRLF line endings and [escaped](escape_formulas) formulas.
     Csv,
     /// JSON, for programs.
     Json,
@@ -33,38 +38,48 @@ pub enum Form {
 /// A word with its count.
 pub type Row<'a> = (Cow<'a, [u8]>, u64);
 
-impl Form {
+impl Format {
     /// All formats.
-    pub const ALL: [Form; 3] = [Form::Workbook, Form::Csv, Form::Json];
+    pub const ALL: [Format; 3] = [Format::Workbook, Format::Csv, Format::Json];
 
     /// The file extension, without the dot.
-    pub const fn ending(self) -> &'static str {
+    pub const fn extension(self) -> &'static str {
         match self {
-            Form::Workbook => "xlsx",
-            Form::Csv => "csv",
-            Form::Json => "json",
+            Format::Workbook => "xlsx",
+            Format::Csv => "csv",
+            Format::Json => "json",
         }
     }
 
     /// Returns the format with this file extension, ignoring case.
-    pub fn of_ending(ending: &str) -> Option<Form> {
-        Form::ALL.into_iter().find(|form| form.ending().eq_ignore_ascii_case(ending))
+    pub fn from_extension(extension: &str) -> Option<Format> {
+        Format::ALL.into_iter().find(|format| format.extension().eq_ignore_ascii_case(extension))
+    }
+
+    #[doc(hidden)] // renamed to extension
+    pub const fn ending(self) -> &'static str {
+        self.extension()
+    }
+
+    #[doc(hidden)] // renamed to from_extension
+    pub fn of_ending(extension: &str) -> Option<Format> {
+        Format::from_extension(extension)
     }
 }
 
-/// Writes a word list in the order of `rows`. Returns how many words were [escaped](marked), which only happens in CSV.
+/// Writes a word list in the order of `rows`. Returns how many words were [escaped](escape_formulas), which only happens in CSV.
 ///
 /// A workbook holds the first [`ROWS_MAX`] words, and a second worksheet with the totals from `report`.
 pub fn write<'a>(
-    form: Form,
+    format: Format,
     report: &CountReport,
     rows: impl Iterator<Item = Row<'a>>,
     mut out: impl io::Write + Send,
 ) -> io::Result<u64> {
-    match form {
-        Form::Workbook => workbook::write(report, rows, out).map_err(io::Error::other).map(|()| 0),
-        Form::Csv => write_csv(report, rows, out),
-        Form::Json => {
+    match format {
+        Format::Workbook => workbook::write(report, rows, out).map_err(io::Error::other).map(|()| 0),
+        Format::Csv => write_csv(report, rows, out),
+        Format::Json => {
             let top = rows.map(|(word, count)| ReportWord::new(&word, count)).collect();
             serde_json::to_writer(&mut out, &CountReport { top, ..report.clone() })?;
             Ok(0)
@@ -98,7 +113,7 @@ fn write_csv<'a>(
     let mut formulas = 0;
     for (word, count) in rows {
         let figures = [count.to_string(), per_million(count, report.total).to_string()];
-        out.write_field(counted(word, &mut formulas))?;
+        out.write_field(escape_and_count(word, &mut formulas))?;
         out.write_record(figures)?;
     }
     out.flush()?;
@@ -112,16 +127,16 @@ fn csv_writer<W: io::Write>(mut out: W) -> io::Result<csv::Writer<W>> {
 }
 
 /// Escapes `text`, and increments `formulas` if that changed it.
-fn counted<'a>(text: Cow<'a, [u8]>, formulas: &mut u64) -> Cow<'a, [u8]> {
+fn escape_and_count<'a>(text: Cow<'a, [u8]>, formulas: &mut u64) -> Cow<'a, [u8]> {
     let bytes = text.len();
-    let marked = marked(text);
-    *formulas += u64::from(marked.len() > bytes);
-    marked
+    let escaped = escape_formulas(text);
+    *formulas += u64::from(escaped.len() > bytes);
+    escaped
 }
 
 /// Prefixes `'` to text that a spreadsheet would evaluate as a formula. Does the same after each semicolon, where some
 /// locales split cells.
-pub fn marked(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
+pub fn escape_formulas(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
     const STARTS: &[u8] = b"=+-@\t\r";
     let may_begin = |at: usize| at == 0 || text[at - 1] == b';';
     let is_formula = |at: &usize| may_begin(*at) && STARTS.contains(&text[*at]);
@@ -129,7 +144,7 @@ pub fn marked(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
     if starts.is_empty() {
         return text;
     }
-    let mut marked = text.to_vec();
-    starts.iter().rev().for_each(|at| marked.insert(*at, b'\''));
-    Cow::Owned(marked)
+    let mut escaped = text.to_vec();
+    starts.iter().rev().for_each(|at| escaped.insert(*at, b'\''));
+    Cow::Owned(escaped)
 }

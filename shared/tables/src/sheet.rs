@@ -1,6 +1,6 @@
 //! In-memory tables of text and numbers. A result is converted once, and can then be written as CSV or as a workbook.
 
-use super::{counted, csv_writer, workbook};
+use super::{csv_writer, escape_and_count, workbook};
 use measures::{ComparedTexts, ComparedWord, ComparisonReport};
 use std::io;
 
@@ -53,7 +53,7 @@ impl<T: Into<Cell>> From<Option<T>> for Cell {
 }
 
 impl Sheet<'_> {
-    /// Writes the table as CSV. Returns how many cells were [escaped](super::marked).
+    /// Writes the table as CSV. Returns how many cells were [escaped](super::escape_formulas).
     pub fn write_csv(&self, out: impl io::Write) -> io::Result<u64> {
         let mut out = csv_writer(out)?;
         out.write_record(&self.head)?;
@@ -62,7 +62,7 @@ impl Sheet<'_> {
             for cell in row {
                 match cell {
                     Cell::Text(text) | Cell::Before(text) => {
-                        out.write_field(counted(text.as_bytes().into(), &mut formulas))?
+                        out.write_field(escape_and_count(text.as_bytes().into(), &mut formulas))?
                     }
                     Cell::Number(number) => out.write_field(number.to_string())?,
                     Cell::Empty => out.write_field("")?,
@@ -80,7 +80,7 @@ impl Sheet<'_> {
     }
 }
 
-const HEAD: [&str; 10] = [
+const KEYWORD_HEADER: [&str; 10] = [
     "word",
     "typical of",
     "A",
@@ -99,7 +99,7 @@ impl From<&ComparisonReport> for Sheet<'_> {
         let words = [&report.typical.a, &report.typical.b];
         let rows =
             report.texts.iter().zip(words).flat_map(|(text, words)| words.iter().map(|word| row(text, word)));
-        Sheet { name: "typical words", head: HEAD.to_vec(), rows: rows.collect() }
+        Sheet { name: "typical words", head: KEYWORD_HEADER.to_vec(), rows: rows.collect() }
     }
 }
 

@@ -53,7 +53,7 @@ pub fn write_sheet(table: &Sheet<'_>, out: impl io::Write + Send) -> Result<(), 
             match cell {
                 Cell::Text(text) => write_text(sheet, row, column, text)?,
                 Cell::Before(text) => {
-                    sheet.write_string_with_format(row, column, fitting(text), &before)?;
+                    sheet.write_string_with_format(row, column, truncate_cell(text), &before)?;
                 }
                 Cell::Number(number) => drop(sheet.write_number(row, column, *number)?),
                 Cell::Empty => {}
@@ -88,11 +88,11 @@ fn widths(table: &Sheet<'_>) -> impl Iterator<Item = usize> {
 
 /// Writes a string cell, which is never interpreted as a number or formula.
 fn write_text(sheet: &mut Worksheet, row: u32, column: u16, text: &str) -> Result<(), XlsxError> {
-    sheet.write_string(row, column, fitting(text)).map(drop)
+    sheet.write_string(row, column, truncate_cell(text)).map(drop)
 }
 
 /// Truncates `text` to [`CELL_MAX`].
-fn fitting(text: &str) -> String {
+fn truncate_cell(text: &str) -> String {
     let mut units = 0;
     let fits = |letter: &char| {
         units += letter.len_utf16();
