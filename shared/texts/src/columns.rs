@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn a_column_that_is_not_there_is_named_with_the_others() {
+    fn a_missing_column_error_lists_the_existing_ones() {
         for table in ["id,answer\n1,yes\n", "{\"id\":1,\"answer\":2}"] {
             let message = column(table, "name").unwrap_err();
             assert!(message.contains("id") && message.contains("answer"), "{message}");
@@ -376,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn cells_are_parted_and_texts_in_them_stay() {
+    fn delimiters_become_tabs_except_within_quotes() {
         let table = "id,year,text\n1,1990,\"two, \"\"or\"\" 1,000\"\n2,1991,6\" wide,x\n";
         let mut to_tabs = CsvToTabs::of("a.CSV", table.as_bytes()).unwrap();
         let converted: Vec<u8> =

@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn notes_and_boxes_follow_the_text_and_heads_of_pages_do_not() {
+    fn footnotes_and_text_boxes_are_read_but_headers_are_not() {
         let main = document(
             &[(0, 0x00C1_A5EC), (0x4C, 5), (0x50, 5), (0x54, 5), (0x64, 4), (0x01A6, 21)],
             b"text\rnote\rhead\rbox\r",
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn word_95_wrote_the_letters_of_its_system() {
+    fn the_code_page_of_word_95_is_detected() {
         let russian = "В нашей деревне пекарня открывается в шесть утра, и хлеб ещё тёплый.\r";
         let bytes = encoding_rs::WINDOWS_1251.encode(russian).0.into_owned();
         let numbers = |magic| [(0, magic), (0x18, 0x400), (0x34, bytes.len() as u32)];

@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn chapters_are_found_wherever_they_lie() {
+    fn chapter_paths_are_resolved() {
         for (folder, name, expected) in [
             ("OEBPS", "chapter%201.xhtml#start", "OEBPS/chapter 1.xhtml"),
             ("OEBPS/text", "../one.html", "OEBPS/one.html"),

@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_first_letter_belongs_to_its_word() {
+    fn a_drop_cap_joins_its_word() {
         let letter = r#"<p><pPr><framePr dropCap="drop" lines="3"/></pPr><r><t>O</t></r></p>"#;
         check_word(
             &format!("<d>{letter}<p><r><t>nce</t></r></p><p><r><t>more</t></r></p></d>"),
@@ -231,13 +231,13 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_between_text_and_notes_is_no_note() {
+    fn continuation_notices_are_skipped() {
         let notes = r#"<ns><footnote type="continuationNotice"><p><t>no</t></p></footnote><footnote id="2"><p><t>yes</t></p></footnote></ns>"#;
         assert_eq!(read(&[("word/footnotes.xml", notes)], word).unwrap(), "yes\n");
     }
 
     #[test]
-    fn signs_of_other_fonts_are_letters_or_part_words() {
+    fn symbols_become_greek_letters_or_spaces() {
         let signs = r#"<sym font="Symbol" char="F06D"/><t>m</t><sym font="Wingdings" char="F0E0"/><t>km</t>"#;
         check_word(&format!("<p><r>{signs}</r></p>"), "μm km\n");
     }
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn how_letters_are_spoken_is_not_said_again() {
+    fn ruby_annotations_are_skipped() {
         check_word(
             "<p><ruby><rt><r><t>かん</t></r></rt><rubyBase><r><t>漢</t></r></rubyBase></ruby><r><t>字</t></r></p>",
             "漢字\n",

@@ -492,7 +492,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lies_beside_the_page_is_not_seen() {
+    fn text_outside_the_page_is_skipped() {
         assert_eq!(text("BT /F 12 Tf 50 400 Td (seen) Tj 700 0 Td (cut off) Tj ET"), "seen\n");
     }
 
@@ -525,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_are_named_if_they_are_in_ascii() {
+    fn type_3_glyphs_are_resolved_if_their_codes_are_ascii() {
         assert_eq!(resolve(b"the \x0Cnal word"), ("the \u{FB01}nal word".to_owned(), 13));
         assert_eq!(resolve(b"!\"#$%&'(").1, 0);
     }

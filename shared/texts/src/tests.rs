@@ -119,7 +119,7 @@ fn archives_give_each_text_and_name_what_they_cannot_read() {
 }
 
 #[test]
-fn nothing_unpacks_without_end() {
+fn bombs_and_deep_nesting_are_refused() {
     let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
     let spaces = vec![b' '; 1 << 20];
     (0..70).for_each(|_| packed.write_all(&spaces).unwrap());
@@ -140,7 +140,7 @@ fn nothing_unpacks_without_end() {
 }
 
 #[test]
-fn a_file_that_breaks_off_is_no_text() {
+fn truncated_files_are_refused() {
     let whole = zipped(&[("word/document.xml", WORD.as_bytes())]);
     let packed = {
         let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
