@@ -139,6 +139,21 @@ fn bombs_and_deep_nesting_are_refused() {
     assert!(error.to_string().contains("entities"), "{error}");
 }
 
+fn workbook(shared_string: &str, rows: &str) -> Vec<u8> {
+    zipped(&[
+        ("xl/workbook.xml", b"<x/>"),
+        ("xl/sharedStrings.xml", format!("<sst><si><t>{shared_string}</t></si></sst>").as_bytes()),
+        ("xl/worksheets/sheet1.xml", format!("<worksheet>{rows}</worksheet>").as_bytes()),
+    ])
+}
+
+#[test]
+fn shared_strings_count_against_the_decompression_budget() {
+    let row = format!("<row>{}</row>", "<c t='s'><v>0</v></c>".repeat(1025));
+    let error = read_all("bomb.xlsx", &workbook(&"a".repeat(64 << 10), &row)).err().expect("a bomb");
+    assert!(matches!(error, Refusal::TooLarge { .. }), "{error}");
+}
+
 #[test]
 fn truncated_files_are_refused() {
     let whole = zipped(&[("word/document.xml", WORD.as_bytes())]);

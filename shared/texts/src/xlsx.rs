@@ -5,6 +5,7 @@
 use crate::columns::{CellSink, Column};
 use crate::package::Package;
 use crate::refusal::Refusal;
+use crate::unpack::Budget;
 use crate::writer::TextWriter;
 use crate::xml::{self, XmlEvent};
 use std::borrow::Cow;
@@ -61,6 +62,7 @@ fn sheets(package: &Package) -> Vec<String> {
 struct Workbook {
     shared: Vec<String>,
     formats: Formats,
+    budget: Budget,
 }
 
 /// The cell being parsed.
@@ -74,7 +76,11 @@ struct Cell {
 
 impl Workbook {
     fn open(package: &mut Package) -> Result<Workbook, Refusal> {
-        Ok(Workbook { shared: shared_strings(package)?, formats: Formats::read(package)? })
+        Ok(Workbook {
+            shared: shared_strings(package)?,
+            formats: Formats::read(package)?,
+            budget: package.budget(),
+        })
     }
 
     fn read(
@@ -108,6 +114,8 @@ impl Workbook {
                     Some("v" | "t") => is_value = false,
                     Some("c") => {
                         let text = self.display(&cell);
+                        // Shared strings are a form of compression: any number of cells can refer to a long one.
+                        self.budget.charge(text.len().saturating_sub(cell.value.len()))?;
                         // The file may omit empty cells.
                         row.resize(row.len().max(column + 1), String::new());
                         row[column] = text.into_owned();
@@ -337,7 +345,6 @@ fn date(day: u64) -> String {
 mod tests {
     use super::*;
     use crate::testing::Collected;
-    use crate::unpack::Budget;
     use std::io::{Cursor, Write as _};
 
     fn text(parts: &[(&str, &str)], column: Option<&str>) -> Result<String, Refusal> {
