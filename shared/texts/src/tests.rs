@@ -155,6 +155,14 @@ fn shared_strings_count_against_the_decompression_budget() {
 }
 
 #[test]
+fn distant_cells_and_long_integers_are_read_exactly() {
+    let rows =
+        "<row><c r='A1' t='s'><v>0</v></c></row><row><c r='XFD1048576'><v>1234567890123456789</v></c></row>";
+    let expected = format!("first\t\n{}1234567890123456789\t\n", "\t".repeat(16_383));
+    check("sparse.xlsx", &workbook("first", rows), Kind::Spreadsheet, &expected);
+}
+
+#[test]
 fn truncated_files_are_refused() {
     let whole = zipped(&[("word/document.xml", WORD.as_bytes())]);
     let packed = {

@@ -1,6 +1,23 @@
 //! Reader for Excel workbooks (.xlsx): one line per row, with a tab after each cell.
 //!
 //! Worksheets are streamed. Only the shared strings, the number formats and the current row are held in memory.
+//!
+//! # Why not calamine
+//!
+//! calamine would add .xls and .xlsb, but it has no memory limit, and a failed allocation aborts the whole node. Its
+//! streaming cell readers do not help, because the memory is allocated on opening. With version 0.40, each of these
+//! files exhausts 1 GiB, although none decompresses to more than 1 MB:
+//!
+//! | File | Size | Content |
+//! |---|---|---|
+//! | .xlsx | 6 KB | 30,000 styles that share a font with a 100 KB name |
+//! | .xlsx, .xlsb | 7 KB, 2 KB | 30,000 sheets that share a 100 KB path |
+//! | .xls | 608 KB | 40,000 cells that share a 32 KB string (`max_cells` does not count bytes) |
+//! | .ods | 545 bytes | one cell, repeated over 90 columns and a million rows |
+//!
+//! Version 0.37 fails on all but the first, and earlier ones need older versions of zip and quick-xml. Guarding
+//! against such files would take a parser of our own for each format. calamine also changes the text: it rounds the ID
+//! 1234567890123456789 to 1234567890123456800, and joins the runs "rich " and "text" unless they have `xml:space`.
 
 use crate::columns::{CellSink, Column};
 use crate::package::Package;
