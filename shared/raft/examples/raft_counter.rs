@@ -1,6 +1,6 @@
-//! Three members in one process keep a counter: `cargo run -p wordraft-raft --example raft_counter`
+//! A counter replicated across three members in one process: `cargo run -p wordraft-raft --example raft_counter`
 //!
-//! Their network is a queue, their disks are in memory, and time passes when nothing else happens.
+//! The network is a queue, the disks are in memory, and the clock advances whenever the queue is empty.
 
 use base::ids::NodeId;
 use base::rng::Rng;
@@ -14,10 +14,10 @@ use std::sync::Arc;
 
 #[derive(Default)]
 struct Member {
-    /// None: it has stopped. Its disk stays.
+    /// `None` while the member is stopped. Its disk survives.
     raft: Option<Raft>,
     disk: Stored,
-    /// The state machine: all increments that are committed.
+    /// The state machine: all committed increments.
     increments: Vec<Position>,
 }
 
@@ -26,14 +26,14 @@ struct Cluster {
     now: Time,
     members: BTreeMap<NodeId, Member>,
     under_way: VecDeque<(NodeId, NodeId, Message)>,
-    /// Increments of which somebody was told that they are counted.
+    /// The number of increments acknowledged to the client.
     acknowledged: usize,
 }
 
 fn main() {
     let ids = [1, 2, 3].map(|number| NodeId::from_bytes([number; 10]));
     let mut cluster = Cluster::default();
-    // All begin with the same log, which says who votes.
+    // Bootstrap every member with the same initial configuration.
     let payload = Payload::Membership(Arc::new(Membership::of_voters(ids)));
     let first = Entry { term: Term::new(1), index: Index::new(1), payload };
     let hard_state = HardState { term: Term::new(1), vote: None };
@@ -63,7 +63,7 @@ fn main() {
 impl Cluster {
     fn start(&mut self, id: NodeId) {
         let member = self.members.get_mut(&id).expect("it has a disk");
-        // The log is given out again from its beginning.
+        // After a restart, Raft delivers all committed entries again.
         member.increments.clear();
         let (disk, rng) = (member.disk.clone(), Rng::from_u64(id.as_bytes()[0].into()));
         member.raft =
@@ -80,7 +80,7 @@ impl Cluster {
         id
     }
 
-    /// Acknowledged once it is committed at the place that the leader gave it.
+    /// Proposes an increment, and acknowledges it once it is committed at the proposed position.
     fn increment(&mut self, leader: NodeId) {
         let proposed = self.input(leader, |raft, now| raft.propose(now, [Bytes::from("+1")]));
         let position = proposed.expect("it runs").expect("it leads")[0].position();
@@ -91,11 +91,11 @@ impl Cluster {
         self.say(leader, &format!("has increment {} on a majority of disks, at {place}", self.acknowledged));
     }
 
-    /// Messages arrive; when there are none, the clocks go on.
+    /// Delivers messages, advancing the clock whenever none are left.
     fn run_until(&mut self, is_done: impl Fn(&Cluster) -> bool) {
         while !is_done(self) {
             if let Some((from, to, message)) = self.under_way.pop_front() {
-                // A refusal is no accident: answers may come late.
+                // Errors are normal here: late responses are rejected.
                 self.input(to, |raft, now| _ = raft.step(now, from, message));
                 continue;
             }
@@ -106,13 +106,13 @@ impl Cluster {
         }
     }
 
-    /// Gives a running member an input, and carries out what it asks for.
+    /// Feeds an input to a running member and processes its output.
     fn input<R>(&mut self, id: NodeId, input: impl FnOnce(&mut Raft, Time) -> R) -> Option<R> {
         let Member { raft, disk, increments } = self.members.get_mut(&id)?;
         let raft = raft.as_mut()?;
         let result = input(raft, self.now);
         loop {
-            // Nobody reads here, and the log stays too short for snapshots.
+            // This example has no reads, and its log stays too short for snapshots.
             let Output { send_now, persist, send_after_persist, committed, .. } = raft.take_output();
             self.under_way.extend(send_now.into_iter().map(|(to, message)| (id, to, message)));
             let commands = committed.iter().filter(|entry| matches!(entry.payload, Payload::Command(_)));

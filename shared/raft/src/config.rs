@@ -1,71 +1,72 @@
-//! Settings of a member. They may differ between members, and none of them touches safety, but for `lease_reads`.
+//! Timeouts and size limits. Except for `lease_reads`, settings may differ between members and do not affect safety.
 
 use super::mutation::Mutation;
 use base::limits;
 use base::time::Duration;
 use serde::{Deserialize, Serialize};
 
-/// Members of one configuration, learners included.
+/// Maximum number of members in a configuration, including learners.
 pub(super) const MEMBERS_MAX: usize = limits::ROOM_MEMBERS_MAX;
 
-/// Settings; [`Config::default`] suits a local network and browsers.
+/// The settings of one member. The defaults suit servers and browsers on a local network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Config {
-    /// The least silence of a leader after which a member stands for election. The real one is drawn anew each time
-    /// from `election_timeout .. 2 * election_timeout` (§3.4, §9.3).
+    /// The minimum election timeout. Each actual timeout is drawn from `election_timeout .. 2 * election_timeout`
+    /// (§3.4, §9.3).
     pub election_timeout: Duration,
-    /// The time between a leader's signs of life.
+    /// The time between a leader's heartbeats.
     pub heartbeat_interval: Duration,
-    /// After the notice that the leader's connection closed, a member stands after a time drawn from
+    /// How soon a follower campaigns after its leader is reported as disconnected. The actual delay is drawn from
     /// `prompt_delay .. 2 * prompt_delay`.
     pub prompt_delay: Duration,
-    /// So long a commit index waits for an append that takes it along to the followers, before they are told without one.
+    /// How long the leader waits to piggyback a new commit index on an append before sending it separately.
     pub commit_delay: Duration,
-    /// Entries in one message, by bytes. One larger entry still travels, alone.
+    /// Maximum bytes of entries per append. A larger entry is sent on its own.
     pub max_append_bytes: usize,
-    /// Messages with entries that are under way to one follower.
+    /// Maximum number of unacknowledged appends per follower.
     pub max_inflight_messages: usize,
-    /// Bytes of entries that are under way to one follower. A single larger message still travels, alone.
+    /// Maximum bytes of unacknowledged entries per follower. The append that fills the window may exceed it.
     pub max_inflight_bytes: usize,
-    /// Bytes of entries that a leader accepts without having committed them. With all committed, a single
-    /// larger command is still accepted.
+    /// Maximum bytes of uncommitted entries on the leader. A single larger command is accepted if everything else is
+    /// committed.
     pub max_uncommitted_bytes: usize,
-    /// Bytes of one command.
+    /// Maximum size of a command.
     pub max_command_bytes: usize,
-    /// Reads that wait for their confirmation.
+    /// Maximum number of reads awaiting confirmation.
     pub max_pending_reads: usize,
-    /// Bytes of one piece of a snapshot.
+    /// The size of a snapshot chunk.
     pub snapshot_chunk_bytes: usize,
-    /// Pieces of a snapshot that are under way to one follower.
+    /// Maximum number of unacknowledged snapshot chunks per follower.
     pub snapshot_window_chunks: usize,
-    /// Bytes of a snapshot that a follower accepts.
+    /// Maximum size of a snapshot, whether taken locally or received.
     pub max_snapshot_bytes: usize,
-    /// Entries since the last snapshot after which a new one is asked for.
+    /// Request a snapshot once this many entries have been delivered since the last one.
     pub compact_after_entries: u64,
-    /// Bytes of entries since the last snapshot after which a new one is asked for.
+    /// Request a snapshot once this many bytes of entries have been delivered since the last one.
     pub compact_after_bytes: u64,
-    /// Entries before a snapshot that stay in the log for followers that are a little behind.
+    /// How many entries covered by a snapshot stay in the log, so that slow followers can catch up without it.
     pub kept_tail_entries: u64,
-    /// Bytes of these entries; the oldest give way.
+    /// Maximum total size of those entries. The oldest are dropped first.
     pub kept_tail_bytes: u64,
-    /// A leader that does not hear a majority for an election timeout steps down (§6.2). So does one whose own writes
-    /// are not acknowledged for that long.
+    /// Whether a leader steps down after an election timeout without contact with a quorum (§6.2), or with one of its
+    /// own writes still pending.
     pub check_quorum: bool,
-    /// A leader answers reads without asking anybody for three quarters of an election timeout after it *sent* a round
-    /// of heartbeats that a majority answered (§6.4.1). Safe only if all members have this set, have the same election
-    /// timeout, and clocks whose rates differ by less than a tenth. Votes then wait for the timeout: notices that
-    /// the leader is gone start no prompt election. Off by default.
+    /// Whether the leader serves reads from a lease (§6.4.1). Off by default.
+    ///
+    /// The lease lasts three quarters of an election timeout from the *sending* of a heartbeat round that a quorum
+    /// acknowledged. This is safe only if all members enable it, use the same election timeout, and have clock rates
+    /// within 10% of each other. It disables prompt elections.
     pub lease_reads: bool,
-    /// How often the election timeout doubles where answers come after it, as over slow links.
+    /// How many times the election timeout may double when responses arrive too late, as on slow links.
     #[serde(skip, default = "doublings_max_default")]
     pub timeout_doublings_max: u8,
-    /// A rule that is switched off on purpose, to see whether the tests notice.
+    /// A bug to inject, to check that the tests catch it.
     #[cfg(feature = "mutations")]
     #[serde(skip)]
     pub mutation: Option<Mutation>,
 }
 
-/// From 0.3 s to 4.8 s: enough for phones on the worst of networks.
+/// Lets the default timeout grow from 0.3 s to 4.8 s, enough for poor mobile networks.
 const fn doublings_max_default() -> u8 {
     4
 }
@@ -99,26 +100,32 @@ impl Default for Config {
     }
 }
 
-/// Settings that cannot work.
+/// An invalid [`Config`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
+    /// The named setting is zero.
     #[error("{0} must not be zero")]
     Zero(&'static str),
+    /// `heartbeat_interval` exceeds a third of the election timeout.
     #[error(
         "the heartbeat interval must be at most a third of the election timeout, or one lost message elects"
     )]
     HeartbeatTooSlow,
+    /// `prompt_delay` exceeds a twelfth of the election timeout.
     #[error(
         "the prompt delay must be at most a twelfth of the election timeout, or a notice that the leader is gone saves no time"
     )]
     PromptTooSlow,
+    /// The named setting exceeds [`limits::RAFT_SETTING_MAX`].
     #[error("{0} must be at most {max}", max = limits::RAFT_SETTING_MAX)]
     TooLarge(&'static str),
+    /// `election_timeout` exceeds [`limits::RAFT_ELECTION_TIMEOUT_MAX`].
     #[error("the election timeout must be at most {max:?}", max = limits::RAFT_ELECTION_TIMEOUT_MAX)]
     TimeoutTooLong,
 }
 
 impl Config {
+    /// Validates the settings. [`Raft::new`](crate::Raft::new) also does this.
     pub fn check(&self) -> Result<(), ConfigError> {
         let sizes = [
             ("max_append_bytes", self.max_append_bytes),
@@ -138,7 +145,7 @@ impl Config {
             return Err(ConfigError::TooLarge(name));
         }
         let times = [("heartbeat_interval", self.heartbeat_interval), ("prompt_delay", self.prompt_delay)];
-        // A shorter time than the clock can tell is none.
+        // The clock has microsecond resolution, so anything shorter counts as zero.
         if let Some((name, _)) = times.into_iter().find(|(_, time)| time.as_micros() == 0) {
             return Err(ConfigError::Zero(name));
         }
@@ -148,36 +155,36 @@ impl Config {
         if self.heartbeat_interval.saturating_mul(3) > self.election_timeout {
             return Err(ConfigError::HeartbeatTooSlow);
         }
-        // The longest that a first prompt try lasts: that of a tab in the background.
+        // At the lowest priority, the first attempt of a prompt election lasts up to 12 prompt delays.
         if self.prompt_delay.saturating_mul(12) > self.election_timeout {
             return Err(ConfigError::PromptTooSlow);
         }
         Ok(())
     }
 
-    /// Whether this rule is switched off on purpose. Never outside of tests.
+    /// Whether a test has injected this bug.
     #[cfg(feature = "mutations")]
     pub(super) fn broken(&self, rule: Mutation) -> bool {
         self.mutation == Some(rule)
     }
 
-    /// Whether this rule is switched off on purpose. Never outside of tests.
+    /// Always false: bugs can only be injected with the `mutations` feature.
     #[cfg(not(feature = "mutations"))]
     pub(super) const fn broken(&self, _rule: Mutation) -> bool {
         false
     }
 }
 
-/// How much a member would rather not lead: each level adds half an election timeout to its own, so a better one
-/// starts its election first. It never refuses anything because of it.
+/// A member's election priority. Each step down adds half an election timeout to its timer, so preferred members tend
+/// to campaign first. Priority never affects how a member votes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Priority {
-    /// A server.
+    /// No extra delay. Meant for servers.
     #[default]
     Preferred,
-    /// A tab that somebody looks at.
+    /// Half a timeout later. Meant for visible browser tabs.
     Normal,
-    /// A tab in the background, whose timers the browser slows down.
+    /// A full timeout later. Meant for background tabs, whose timers the browser throttles.
     Reluctant,
 }
 

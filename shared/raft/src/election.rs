@@ -1,4 +1,12 @@
-//! Leader election (§3.4) with pre-vote (§9.6), stickiness (§4.2.3) and prompt elections.
+//! Leader election (§3.4) and leadership transfer (§3.10).
+//!
+//! When its election timer expires, a member first runs a pre-vote (§9.6), and increments its term only if a quorum
+//! would vote for it. Members that recently heard from a leader refuse (stickiness, §4.2.3). Together, these rules keep
+//! a partitioned member from disrupting the cluster.
+//!
+//! The transport often notices a failed leader long before the timer does. [`Raft::peer_lost`] then starts a *prompt
+//! election*, which is an ordinary election with much shorter timeouts. Since all followers then campaign at nearly the
+//! same time, pre-candidates break ties among themselves to avoid split votes.
 
 use super::leadership::Leadership;
 use super::message::{Message, Refusal, StepError};
@@ -10,23 +18,27 @@ use base::ids::NodeId;
 use base::time::{Duration, Time};
 use std::collections::BTreeMap;
 
-/// Pre-votes in quick succession after a notice that the leader is gone. Others may get the notice later, and refuse
-/// until then; after these tries, the election timeout is back to normal.
+/// The number of quick pre-votes in a prompt election, after which the normal timeout applies again. Retries are needed
+/// because other members refuse until they also learn that the leader disconnected.
 const PROMPT_ATTEMPTS: u8 = 4;
 
-/// A time without a leader, as this member lives through it. It decides nothing; it is there to be told.
+/// Diagnostics for the current period without a leader. The protocol does not depend on them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Campaign {
+    /// When this member started or lost its leader.
     pub since: Time,
-    /// How often this member asked who would vote for it.
+    /// The number of pre-votes this member has started since then.
     pub rounds: u32,
-    /// What each voter said last.
+    /// Each voter's latest pre-vote response.
     pub answers: BTreeMap<NodeId, Answer>,
 }
 
+/// A voter's response to a pre-vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Answer {
+    /// When the response arrived.
     pub at: Time,
+    /// Why the pre-vote was refused, or `None` if it was granted.
     pub refusal: Option<Refusal>,
 }
 
@@ -37,7 +49,8 @@ impl Campaign {
 }
 
 impl Raft {
-    /// A fresh random election timeout (§3.4): drawn once per election, not at every look at the clock, or ties would never end.
+    /// Restarts the election timer with a random timeout (§3.4). Must not run on every tick, or the timer would never
+    /// expire.
     pub(super) fn reset_election_deadline(&mut self) {
         let timeout = self.election_timeout();
         let priority_delay = timeout / 2 * self.priority.level();
@@ -45,9 +58,10 @@ impl Raft {
         self.election_deadline = self.now + self.rng.between(timeout, latest) + priority_delay;
     }
 
-    /// A peer's connection is gone, says a notice. What it sent before may still be on its way, be it the last word of the
-    /// leader or the first of a new one: for an election timeout, its signs of life as a leader are worth no more than an
-    /// interval. Only voters come to lead, so nobody else is remembered.
+    /// Records that `peer` was reported as disconnected, and schedules a prompt election if it is the leader.
+    ///
+    /// Messages it sent as an old or newly elected leader may still be in flight. For one election timeout, each of
+    /// them therefore delays the election by only a heartbeat interval. Only voters are tracked.
     pub(super) fn suspect(&mut self, peer: NodeId) {
         let now = self.now;
         self.suspected.insert(peer, now + self.config.election_timeout);
@@ -64,6 +78,7 @@ impl Raft {
         self.election_deadline = self.election_deadline.min(soon);
     }
 
+    /// Restarts the election timer after a message from the leader.
     pub(super) fn trust_leader(&mut self, leader: NodeId) {
         self.leader_contact = Some(self.now);
         self.learner_may_campaign = false;
@@ -79,7 +94,8 @@ impl Raft {
         self.rng.between(delay, delay * 2) + delay * 2 * self.priority.level()
     }
 
-    /// The timeout of an election that is under way. After a notice it is short, and doubles with every try, up to the usual.
+    /// Sets the deadline for collecting votes. In a prompt election it starts short and doubles with each attempt, up
+    /// to the normal timeout.
     fn await_votes(&mut self) {
         self.reset_election_deadline();
         if self.prompt_attempts > 0 {
@@ -89,10 +105,10 @@ impl Raft {
         }
     }
 
-    /// Somebody else is about to start an election: to do the same at the same time would split the votes. The wait is too short for
-    /// a member that can never win to keep this one from an election of its own.
+    /// Briefly delays this member's campaign after granting a pre-vote, to avoid a split vote. The delay is short
+    /// enough that a candidate that can never win does not starve this member.
     fn defer_to_candidate(&mut self) {
-        // Who asked a while ago keeps the grants that it has: with slow links, two would else give way to each other.
+        // Abandon only a recent pre-vote. On slow links, two members would otherwise keep deferring to each other.
         if matches!(self.state, State::PreCandidate(_)) && self.has_just_asked() {
             self.take_role(State::Follower, None);
         }
@@ -100,15 +116,18 @@ impl Raft {
         self.election_deadline = self.election_deadline.max(soon);
     }
 
-    /// Voters can start an election. So can a member that the newest configuration leaves out, as long as that one may
-    /// not be committed: it can be the only one that is able to commit it (§4.2.2). And so can a learner whose log keeps
-    /// others from winning. After the last term there is no next one.
+    /// Whether this member may start an election.
+    ///
+    /// Besides voters, this includes a member whose removal may be uncommitted, since it may be the only one able to
+    /// commit it (§4.2.2), and a learner whose newer log blocks a candidate.
     pub(super) fn can_campaign(&self) -> bool {
         self.hard_state.term < Term::MAX && (self.learner_may_campaign || self.log.may_be_voter(self.id))
     }
 
-    /// A candidate needs this vote and does not get it, because its log is behind. By its own log this member has no vote;
-    /// but if nobody else's log is as new, nobody else can win. Voters have a chance first: its election timeout begins.
+    /// Lets a learner campaign after it refused a candidate whose log is behind.
+    ///
+    /// The candidate regards this member as a voter, although its own log says otherwise. If no other log is as up to
+    /// date, only this member can win. It waits a full election timeout to give the voters a chance first.
     fn allow_learner_campaign(&mut self) {
         if !self.can_campaign() && !self.config.broken(Mutation::LearnersNeverStand) {
             self.learner_may_campaign = true;
@@ -138,7 +157,7 @@ impl Raft {
         self.count_votes();
     }
 
-    /// Starts an election. The own vote counts, and the request leaves, once the vote is on disk.
+    /// Starts an election. The requests are sent, and this member's own vote counts, once that vote is durable.
     pub(super) fn start_election(&mut self, transfer: bool) {
         let term = self.hard_state.term.next();
         self.set_hard_state(HardState { term, vote: Some(self.id) });
@@ -155,7 +174,7 @@ impl Raft {
         queue.extend(others.map(|id| (id, message.clone())));
     }
 
-    /// A candidate's own vote counts once it is durable.
+    /// Counts a candidate's vote for itself, now that it is durable.
     pub(super) fn own_vote_is_durable(&mut self) {
         if let State::Candidate(votes) = &mut self.state {
             votes.insert(self.id, true);
@@ -169,7 +188,7 @@ impl Raft {
             (Tally::Open, _) => {}
             (Tally::Won, State::PreCandidate(_)) => self.start_election(false),
             (Tally::Won, _) => self.become_leader(),
-            // A refused pre-candidate keeps asking: the grants it has stay good until its election timeout ends.
+            // A refused pre-candidate keeps its grants until its timer expires, then tries again.
             (Tally::Lost, State::PreCandidate(_)) => {}
             (Tally::Lost, _) => self.take_role(State::Follower, None),
         }
@@ -184,7 +203,8 @@ impl Raft {
         membership.tally(|id| votes.get(&id).copied())
     }
 
-    /// By links of any length that suits the timeout, a question of the same moment has arrived by then.
+    /// Whether this member's pre-vote is recent enough to have crossed an incoming one. Assumes that one-way latency is
+    /// at most a third of the election timeout.
     pub(super) fn has_just_asked(&self) -> bool {
         self.now.since(self.asked_at) <= self.election_timeout() / 3
     }
@@ -199,7 +219,7 @@ impl Raft {
         self.heartbeat_due();
     }
 
-    /// The leader was heard so recently that it would be rash to help anybody else (§4.2.3).
+    /// Whether a follower has heard from its leader, or a leader from a quorum, within the election timeout.
     fn is_leader_alive(&self) -> bool {
         let timeout = self.election_timeout();
         match &self.state {
@@ -211,11 +231,13 @@ impl Raft {
         }
     }
 
-    /// A leader that asks for votes leads no more.
+    /// Whether stickiness (§4.2.3) or a lease rules out voting for `candidate`. Neither applies to the leader itself:
+    /// if it requests votes, it has stepped down.
     fn is_sticky_towards(&self, candidate: NodeId) -> bool {
         self.is_leader_alive() && self.leader != Some(candidate) || self.has_promised_not_to_help(candidate)
     }
 
+    /// The election restriction (§3.6.1): whether a log ending at `last` is at least as up to date as ours.
     fn is_up_to_date(&self, last: Position) -> bool {
         if self.config.broken(Mutation::LearnersDoNotVote) && !self.log.membership().is_voter(self.id) {
             return false;
@@ -223,10 +245,11 @@ impl Raft {
         last >= self.log.last() || self.config.broken(Mutation::VoteForAnyLog)
     }
 
-    /// Of two members that ask each other at the same time, the one with the longer log, or else the higher id, goes on,
-    /// and the other lets it: if each helped the other, both would start an election, and neither would win. Only at the same time:
-    /// one that asked a while ago got no majority, and may be the reason why the other does not (it may be the one
-    /// member that reaches enough).
+    /// Breaks the tie between simultaneous pre-votes: the more up-to-date log wins, then the higher id. If both were
+    /// granted, both members would campaign and split the vote.
+    ///
+    /// An older pre-vote never wins. It has failed to reach a quorum, and must not block the other member, which may be
+    /// the only one that can.
     fn wins_tie(&self, other: NodeId, request: Term, last: Position) -> bool {
         matches!(self.state, State::PreCandidate(_))
             && request == self.hard_state.term.next()
@@ -235,8 +258,10 @@ impl Raft {
             && !self.config.broken(Mutation::TiesRepeat)
     }
 
-    /// The answer names the term asked about; a refusal also teaches the own one, which may be higher: a long log with a
-    /// low term and a short log with a high term would otherwise refuse each other for ever.
+    /// Responds to a pre-vote for the term `request`.
+    ///
+    /// The response includes this member's term so that a refused sender can catch up. Otherwise, a member with a long
+    /// log and a low term and one with a short log and a high term would refuse each other forever.
     pub(super) fn handle_pre_vote(&mut self, from: NodeId, request: Term, last: Position) {
         let HardState { term, vote } = self.hard_state;
         let is_free = request > term || (request == term && vote.is_none_or(|vote| vote == from));
@@ -280,6 +305,7 @@ impl Raft {
         Ok(())
     }
 
+    /// Handles RequestVote. A granted vote is sent only after it is durable.
     pub(super) fn handle_vote(
         &mut self,
         from: NodeId,
@@ -319,13 +345,13 @@ impl Raft {
             }
             return Err(StepError::NotExpected);
         };
-        // The first answer stands: a doubled or contradicting one changes nothing.
+        // Only a voter's first response counts.
         votes.entry(from).or_insert(granted);
         self.count_votes();
         Ok(())
     }
 
-    /// The leader asks this member to start an election at once (§3.10).
+    /// Starts an election at the leader's request, skipping the pre-vote.
     pub(super) fn handle_timeout_now(&mut self, from: NodeId) -> Result<(), StepError> {
         if self.leader != Some(from) || !self.can_campaign() || self.is_disk_stalled() {
             return Err(StepError::NotExpected);

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::{Deref, Range};
 use std::sync::Arc;
 
-/// A run of entries, shared: the log, the disk and each follower get the same one, and nothing is copied.
+/// A reference-counted slice of consecutive entries. The log, storage writes and appends share it without copying.
 #[derive(Clone, Default)]
 pub struct Entries {
     shared: Arc<[Entry]>,
@@ -16,7 +16,7 @@ pub struct Entries {
 }
 
 impl Entries {
-    /// A part of it, shared as well.
+    /// Returns a subslice that shares the same allocation.
     pub(super) fn part(&self, range: Range<usize>) -> Entries {
         debug_assert!(range.start <= range.end && range.end <= self.len());
         let (start, end) = (self.start + range.start, self.start + range.end);

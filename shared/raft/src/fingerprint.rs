@@ -1,8 +1,8 @@
-//! What tells two members apart for the model checker: everything that can make a difference to what they do next.
+//! State hashing for the model checker: covers everything that can affect a member's future behaviour.
 //!
-//! Left out are the random generator and the election timeout that was drawn from it, because a model of time lets it end at
-//! any moment, and moments themselves: of them counts only which bound of time they have passed. Every structure is
-//! taken apart without `..`, so that nothing new is left out by accident.
+//! The random generator and the election deadline are omitted, because the model lets a timeout fire at any point.
+//! Timestamps are reduced to whether their timeout has expired. Structs are destructured without `..`, so a new field
+//! fails to compile until it is handled here.
 
 use super::leadership::{Leadership, Transfer};
 use super::progress::{Progress, RemovedPeer};
@@ -11,8 +11,8 @@ use base::time::Time;
 use std::hash::{Hash, Hasher};
 
 impl Raft {
-    /// Two members of the same cluster with the same fingerprint behave alike, if each clock only ever moves by much less
-    /// than an election timeout or by more than one.
+    /// Hashes this member's state. Within a cluster, states with equal fingerprints behave identically, provided that
+    /// the clock only advances by much less, or by more, than an election timeout.
     pub fn fingerprint(&self, hasher: &mut impl Hasher) {
         let Raft {
             id,
@@ -25,7 +25,7 @@ impl Raft {
             writes,
             state,
             leader,
-            // What people are told.
+            // Diagnostics only.
             campaign: _,
             leader_contact,
             suspected,
@@ -34,7 +34,7 @@ impl Raft {
             asked_at: _,
             learner_may_campaign,
             prompt_attempts,
-            // The model's links are never slow.
+            // The model disables timeout doubling.
             patience: _,
             second_disk,
             snapshot_not_before,

@@ -8,6 +8,7 @@ use super::types::{Entry, Index, Payload, Position, Term};
 use base::ids::NodeId;
 
 impl Raft {
+    /// Handles AppendEntries: runs the consistency check, appends new entries and advances the commit index.
     pub(super) fn handle_append(
         &mut self,
         from: NodeId,
@@ -16,7 +17,7 @@ impl Raft {
         commit: Index,
     ) -> Result<(), StepError> {
         if previous.index < self.log.base().index {
-            // All of it up to the commit index is here, or its effect in a snapshot is.
+            // `previous` has been compacted away. Committed entries always match, so report the commit index.
             self.acknowledge(from, self.log.commit());
             return Ok(());
         }
@@ -32,13 +33,13 @@ impl Raft {
         Ok(())
     }
 
-    /// The entries are missing or conflict: they take the place of everything from the first one on.
+    /// Appends `entries`, first truncating any conflicting suffix of the log.
     fn replace_tail(&mut self, entries: Entries) -> Result<(), StepError> {
         let Some(first) = entries.first().map(|entry| entry.index) else { return Ok(()) };
         if first <= self.log.commit() {
             return Err(StepError::Malformed("entries contradict what is committed"));
         }
-        // Read before the truncation, which may take a configuration back.
+        // Truncation may roll back the configuration, so remember the current one.
         let before = (self.log.membership_index(), self.log.membership().clone());
         if first <= self.log.last().index {
             if self.config.broken(Mutation::KeepConflictingTail) {
@@ -67,7 +68,7 @@ impl Raft {
         Ok(())
     }
 
-    /// Says that the log matches up to `matched`, as soon as that is on disk.
+    /// Acknowledges the log up to `matched`, as soon as it is durable that far.
     pub(super) fn acknowledge(&mut self, to: NodeId, matched: Index) {
         let outcome = AppendOutcome::Accepted { matched };
         let message = Message::AppendResponse { term: self.hard_state.term, outcome };
@@ -75,7 +76,7 @@ impl Raft {
         if durable || self.config.broken(Mutation::AppendNotPersisted) {
             return self.send(to, message);
         }
-        // One acknowledgement stands for all earlier ones that wait for the same write.
+        // Coalesce acknowledgements that wait for the same write.
         if let Some((
             waiting_to,
             Message::AppendResponse { term, outcome: AppendOutcome::Accepted { matched: waiting } },
@@ -90,8 +91,8 @@ impl Raft {
     }
 }
 
-/// Entries as one leader may send them: they follow each other and `previous`, and none is of a later term than the
-/// message.
+/// Validates an append: indexes are consecutive after `previous`, terms neither decrease nor exceed the message's term,
+/// and configurations are valid.
 pub(super) fn check_append(term: Term, previous: Position, entries: &[Entry]) -> Result<(), StepError> {
     let mut before = previous;
     for entry in entries {
@@ -104,7 +105,7 @@ pub(super) fn check_append(term: Term, previous: Position, entries: &[Entry]) ->
         if let Payload::Membership(membership) = &entry.payload {
             membership.check().map_err(|_| StepError::Malformed("an impossible configuration"))?;
         } else if before.index == Index::ZERO {
-            // Snapshots of such a log would have no configuration, and no disk with one would be read again.
+            // A snapshot of such a log would have no configuration and could not be restored.
             return Err(StepError::Malformed("a log that does not begin with a configuration"));
         }
         before = entry.position();

@@ -9,14 +9,15 @@ use base::ids::NodeId;
 use base::time::Time;
 
 impl Raft {
-    /// The heartbeat interval passed: first the leader asks itself whether it still is one, then it says so.
+    /// Runs once per heartbeat interval: checks the quorum, sends heartbeats and retransmits unanswered messages.
     pub(super) fn heartbeat_due(&mut self) {
         let doubts = self.config.check_quorum && !self.config.broken(Mutation::LeaderNeverDoubts);
         if doubts && (self.has_lost_quorum() || self.is_leader_disk_stalled()) {
             return self.become_follower(self.hard_state.term, None);
         }
         self.give_up_late_transfer();
-        // Only here: rounds for reads come as often as reads do. They must not put the doubts off, nor repeat questions.
+        // Not part of `broadcast_heartbeat`: reads also start rounds, at any rate, and must neither postpone the quorum
+        // check nor trigger retransmissions.
         if let State::Leader(leadership) = &mut self.state {
             leadership.heartbeat_at = self.now + self.config.heartbeat_interval;
             leadership.peers.values_mut().for_each(|progress| progress.may_repeat = true);
@@ -27,7 +28,7 @@ impl Raft {
         self.repeat_questions();
     }
 
-    /// Begins a round of heartbeats.
+    /// Starts a new heartbeat round.
     pub(super) fn beat(&mut self) {
         let now = self.now;
         let commit = self.log.commit();
@@ -51,7 +52,7 @@ impl Raft {
         self.confirm_reads();
     }
 
-    /// When a majority was last heard, the leader itself at this moment. None without voters.
+    /// When the leader last heard from a quorum, counting itself as heard now. `None` on other members.
     pub(super) fn quorum_heard_at(&self) -> Option<Time> {
         let State::Leader(leadership) = &self.state else { return None };
         let heard_at = |id: NodeId| {
@@ -67,7 +68,7 @@ impl Raft {
         self.quorum_heard_at().is_some_and(|at| self.now.since(at) >= self.election_timeout())
     }
 
-    /// A write has been on its way for an election timeout.
+    /// Whether a write has been pending for an election timeout.
     pub(super) fn is_disk_stalled(&self) -> bool {
         let is_watched = !self.config.broken(Mutation::DiskStallIgnored);
         is_watched
@@ -77,14 +78,16 @@ impl Raft {
                 .is_some_and(|at| self.now.since(at) >= self.config.election_timeout)
     }
 
-    /// A leader whose disk hangs makes way, unless nobody else could do any better.
+    /// Whether the leader should step down because of a stalled disk. A sole voter has no successor, so it stays.
     fn is_leader_disk_stalled(&self) -> bool {
         let alone = self.log.membership().all_voters().iter().all(|voter| *voter == self.id);
         !alone && self.is_disk_stalled()
     }
 
-    /// The leader knows this member to hold everything up to `commit`. After a start this member does not know it itself: its disk
-    /// may have lost some of it, or be a copy from before a part was replaced. So it refuses, and hears how far the logs agree.
+    /// Handles a heartbeat, which has no consistency check: the leader believes that our log matches up to `commit`.
+    ///
+    /// After a restart that may be false, if the disk lost entries or was restored from an old copy. So the follower
+    /// commits only what it has verified in this term and rejects the rest, which makes the leader check its log.
     pub(super) fn handle_heartbeat(
         &mut self,
         from: NodeId,
@@ -114,7 +117,7 @@ impl Raft {
         let repeats = std::mem::take(&mut progress.may_repeat);
         match &mut progress.flow {
             Flow::Probe { waiting } if repeats => *waiting = false,
-            // An acknowledgement may have been lost, or entries: an empty append finds out which.
+            // Entries or their acknowledgement may have been lost. An empty append reveals which.
             Flow::Replicate(_) if repeats && progress.matched < last => self.send_empty_append(from),
             _ => {}
         }

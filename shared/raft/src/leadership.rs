@@ -11,26 +11,29 @@ use base::ids::NodeId;
 use base::time::Time;
 use std::collections::BTreeMap;
 
+/// The leader's volatile state, created when it wins an election and dropped when it steps down.
 #[derive(Clone, Debug)]
 pub(super) struct Leadership {
-    /// Every other member, and for a while those that left.
+    /// All other members, including recently removed ones.
     pub peers: BTreeMap<NodeId, Progress>,
-    /// This leader's first entry. Once it commits, so is everything before, and the leader knows the commit index (§6.4).
+    /// The index of this leader's first entry. Once it commits, the leader's commit index is up to date (§6.4).
     pub noop: Index,
+    /// The latest heartbeat round.
     pub round: Round,
     pub reads: Reads,
     pub lease: Lease,
+    /// When the next heartbeat is due.
     pub heartbeat_at: Time,
-    /// When those followers are told what is committed who do not know it yet.
+    /// When to send the commit index to followers that have not received it with an append.
     pub tell_at: Option<Time>,
     pub transfer: Option<Transfer>,
-    /// How many followers were asked whether they hold what they have acknowledged.
+    /// The number of log checks started, used to give each a unique id.
     pub questions: usize,
-    /// Something changed that may let messages go out.
+    /// Whether there may be something new to send to followers.
     pub pump: bool,
 }
 
-/// Leadership on its way to another member (§3.10).
+/// A leadership transfer in progress (§3.10).
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Transfer {
     pub to: NodeId,
@@ -38,8 +41,8 @@ pub(super) struct Transfer {
 }
 
 impl Leadership {
-    /// `last` is the end of the log before the leader's first entry. Whom the leader before removed last, it may not have
-    /// told: they hear of it until `removal_notice_until`.
+    /// `last` is the end of the log before the leader's no-op entry. Members removed by the latest change are tracked
+    /// until `removal_notice_until`, since the previous leader may not have notified them.
     pub fn new(me: NodeId, log: &Log, last: Position, now: Time, removal_notice_until: Time) -> Leadership {
         let next = last.index.next();
         let members = log.last_change().flat_map(Membership::members).filter(|id| *id != me);
@@ -59,8 +62,8 @@ impl Leadership {
         leadership
     }
 
-    /// Brings the peers in line with the configuration in force. New ones are probed from `next`; those that left
-    /// hear of it until `removal_notice_until`.
+    /// Updates `peers` to match the current configuration. New members are probed from `next`; removed ones are kept
+    /// until `removal_notice_until` so that they learn of their removal.
     pub fn follow_membership(
         &mut self,
         me: NodeId,
@@ -86,7 +89,7 @@ impl Leadership {
         }
     }
 
-    /// The latest round that a majority has answered.
+    /// The latest heartbeat round acknowledged by a quorum.
     pub fn confirmed_round(&self, me: NodeId, membership: &Membership) -> Round {
         let answered = |id| match self.peers.get(&id) {
             _ if id == me => self.round,
@@ -96,6 +99,7 @@ impl Leadership {
         membership.reached(answered).unwrap_or_default()
     }
 
+    /// Whether the leader has committed an entry of its own term.
     pub fn is_ready(&self, log: &Log) -> bool {
         log.commit() >= self.noop
     }

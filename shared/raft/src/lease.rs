@@ -12,14 +12,14 @@ use base::ids::NodeId;
 use base::time::Time;
 use std::collections::VecDeque;
 
-/// Rounds whose sending a leader remembers. Forgetting the oldest only makes leases shorter.
+/// How many rounds' send times the leader keeps. Dropping the oldest can only shorten a lease.
 const ROUNDS_MAX: usize = 64;
 
-/// When a leader's rounds of heartbeats were sent.
+/// The send times of recent heartbeat rounds, from which the lease is measured.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Lease {
     sent: VecDeque<(Round, Time)>,
-    /// Somebody may have been told to start an election at once: nothing can be counted on for the rest of this leadership.
+    /// Set by a leadership transfer. Its target may be elected at any time, so leases are off for the rest of the term.
     has_ended: bool,
 }
 
@@ -35,7 +35,7 @@ impl Lease {
         self.has_ended = true;
     }
 
-    /// When the promises began that the answers to `round` speak of.
+    /// The start of the lease obtained when a quorum acknowledges `round`.
     fn begins(&self, round: Round) -> Option<Time> {
         let sent = self.sent.iter().rev().find(|(sent, _)| *sent <= round).map(|(_, at)| *at);
         sent.filter(|_| !self.has_ended)
@@ -43,6 +43,7 @@ impl Lease {
 }
 
 impl Raft {
+    /// Promises not to vote for anyone but the leader for one election timeout.
     pub(super) fn promise_lease(&mut self) {
         if self.config.lease_reads {
             self.promised_until = self.now + self.config.election_timeout;
@@ -53,7 +54,7 @@ impl Raft {
         self.config.lease_reads && self.now < self.promised_until && self.leader != Some(candidate)
     }
 
-    /// Whether this leader knows without asking that there is no other.
+    /// Whether this member is the leader and holds a valid lease.
     pub(super) fn holds_lease(&self) -> bool {
         let State::Leader(leadership) = &self.state else { return false };
         if !self.config.lease_reads || !leadership.is_ready(&self.log) {

@@ -1,46 +1,55 @@
 #![doc = include_str!("../README.md")]
-//! # What it does
+//! # The protocol
 //!
-//! It follows Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice" (2014). Section numbers here and in the code
-//! are those of the dissertation.
+//! The crate follows Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice" (2014). All section and
+//! figure numbers refer to it. A *member* is what the dissertation calls a server, and the *driver* is the code that
+//! embeds [`Raft`] and performs its IO. The cluster stays available while a majority of its voters can communicate.
 //!
-//! A few members keep the same log of commands. Each applies it in order to its own copy of a state machine, so the
-//! copies stay equal. Any minority of the voters may stop, or lose its connections, and the rest goes on.
+//! **Elections (§3.3, §3.4).** Each term has at most one leader, because a member votes once per term and a leader
+//! needs a majority. A member campaigns when its randomized election timeout expires. It persists a vote before sending
+//! it, so that it cannot vote again after a crash.
 //!
-//! **Terms and votes (§3.3, §3.4).** Time is cut into terms, and each term has at most one leader, because a member
-//! votes once per term and a leader needs a majority. A member that hears from no leader for a random time stands for
-//! election. Its vote is on its disk before anybody hears of it: a vote that a crash could undo could be given twice.
+//! **Replication (§3.5).** The leader sends entries together with the position of the preceding entry. A follower that
+//! lacks that entry rejects the append, and the leader backtracks until the logs match. The follower then replaces any
+//! conflicting entries, and acknowledges the new ones once they are durable.
 //!
-//! **Replication (§3.5).** Only the leader adds entries. It sends them with the position of the entry before; a follower
-//! that does not hold that entry refuses, and the leader goes back until they agree. From there the follower takes
-//! over the leader's log and gives up its own. An acknowledgement says that the entries are on the follower's disk.
+//! **Commitment (§3.6).** An entry of the leader's current term is committed once it is durable on a majority, which
+//! also commits all earlier entries. Entries of earlier terms are never committed by counting replicas (Figure 3.7).
+//! Members vote only for candidates whose log is at least as up to date as their own, so every later leader has all
+//! committed entries.
 //!
-//! **Commit (§3.6).** An entry is committed once a majority has it on disk and it is of the leader's own term; with it,
-//! all entries before it are. Entries of earlier terms must not be counted by themselves: Figure 3.7 shows how they
-//! could still be lost. A member votes for no candidate whose log is less up to date than its own, so every later
-//! leader holds everything that is committed.
+//! **Membership changes (§4).** A configuration takes effect when it is appended, and is rolled back if its entry is
+//! truncated. A leader must commit an entry of its own term before it changes the configuration. Otherwise, two
+//! successive leaders could each change one voter and end up with disjoint majorities.
 //!
-//! # What is added to the core of the paper
+//! # Extensions
 //!
-//! | what | where | why |
+//! | extension | module | purpose |
 //! |---|---|---|
-//! | pre-vote (§9.6) | `election` | a member that was cut off comes back without raising anybody's term |
-//! | stickiness (§4.2.3) | `election` | nobody helps to unseat a leader that was heard just now |
-//! | check-quorum (§6.2) | `heartbeat` | a leader without a majority makes way, and so does one whose disk hangs |
-//! | prompt election | `election` | a notice that the leader's connection closed replaces the wait, and may be wrong |
-//! | elections of learners | `election` | one with the newest log refuses its vote to whoever needs it: only itself can win |
-//! | priority | `election` | servers start elections before tabs: it lengthens the timeout and never refuses a vote |
-//! | pipelining (§10.2.2) | `replication`, `progress` | entries leave ahead of acknowledgements, within a window |
-//! | parallel writes (§10.2.1) | `writes` | the leader sends while it writes, and counts itself when it has written |
-//! | reads (§6.4) | `reads` | one round of heartbeats instead of a log entry |
-//! | lease reads (§6.4.1) | `lease` | no round at all, where clocks can be trusted; off by default |
-//! | joint consensus (§4.3) | `membership`, `reconfiguration` | any configuration follows any other in one atomic change |
-//! | transfer (§3.10) | `transfer` | leadership moves without waiting for a timeout |
-//! | snapshots (§5) | `snapshot`, `log` | the log stays short; a follower that is far behind gets the state instead |
+//! | pre-vote (§9.6) | `election` | a partitioned member rejoins without raising the cluster's term |
+//! | leader stickiness (§4.2.3) | `election` | members that recently heard from a leader refuse to vote |
+//! | prompt elections | `election` | a hint that the leader disconnected shortens the election timeout |
+//! | learner campaigns | `election` | a learner may campaign if its newer log blocks another candidate |
+//! | priorities | `election` | preferred members time out first; priority never affects a vote |
+//! | leadership transfer (§3.10) | `election` | leadership moves without waiting for a timeout |
+//! | adaptive timeout | `adaptive_timeout` | the election timeout grows on slow links |
+//! | check-quorum (§6.2) | `replication` | a leader steps down if it loses its quorum or its disk stalls |
+//! | pipelining (§10.2.2) | `replication` | the leader keeps a window of appends in flight |
+//! | log checks | `replication` | the leader detects followers that lost acknowledged entries |
+//! | parallel writes (§10.2.1) | `storage` | the leader replicates entries while it writes them to its own disk |
+//! | ReadIndex (§6.4) | `reads` | a linearizable read costs a heartbeat round instead of a log entry |
+//! | lease reads (§6.4.1) | `reads` | reads skip the round if clock rates can be trusted; off by default |
+//! | joint consensus (§4.3) | `membership` | any number of voters can change atomically |
+//! | snapshots (§5) | `snapshot` | the log stays short, and a lagging follower receives the state instead |
 //!
-//! Configurations are in force as soon as they are in a log, committed or not (§4.1), and are taken back with the entry
-//! if it is replaced. A leader changes none before it has committed an entry of its own term: without that rule two
-//! leaders in a row could each change one voter and end up with majorities that do not meet.
+//! # Reading the source
+//!
+//! Start with `lib.rs`, which holds the state, dispatches messages and assembles the output. The protocol is in
+//! `election.rs`, `replication.rs`, `reads.rs`, `membership.rs` and `snapshot.rs`. The other modules define the types
+//! and data structures that these use.
+//!
+//! Read every `config.broken(Mutation::…)` as `false`. These branches inject known bugs to check that the tests catch
+//! them, and are compiled out of normal builds.
 
 mod config;
 mod election;
@@ -99,55 +108,58 @@ use snapshot::Incoming;
 use std::collections::BTreeMap;
 use writes::Writes;
 
-/// The highest index that anybody may claim; nobody gets there in earnest.
+/// The highest snapshot index accepted from a peer or from disk. No real log reaches it.
 const INDEX_MAX: Index = Index::new(u64::MAX / 2);
 
+/// The responses to an election or pre-vote so far: `true` if granted.
 type Votes = BTreeMap<NodeId, bool>;
 
-/// One member of a cluster.
+/// One member of a Raft cluster.
 ///
-/// Every method is an input; [`Raft::take_output`] gives what the inputs so far led to. Drivers may give several
-/// inputs before they take the output: proposals and acknowledgements of a batch then share messages and writes.
+/// The driver feeds it inputs, then collects their effects with [`Raft::take_output`]. Feeding several inputs first
+/// batches their messages and writes.
 #[derive(Debug)]
-// Two copies of a member could vote twice: only the model checker, which tries every future of one, may have them.
+// Two copies of a member could vote twice, so only the model checker may clone one.
 #[cfg_attr(feature = "mutations", derive(Clone))]
 pub struct Raft {
     id: NodeId,
     config: Config,
     priority: Priority,
     rng: Rng,
-    /// The latest time that an input brought. It never goes back.
+    /// The latest time passed to any input. Never decreases.
     now: Time,
     hard_state: HardState,
     log: Log,
     writes: Writes,
     state: State,
     leader: Option<NodeId>,
-    /// While there is no leader.
+    /// Election diagnostics. Present while no leader is known.
     campaign: Option<Campaign>,
+    /// When the leader was last heard from. Cleared when it is reported as disconnected.
     leader_contact: Option<Time>,
-    /// Voters whose connections closed, and until when that counts.
+    /// Voters reported as disconnected, and when each report expires.
     suspected: BTreeMap<NodeId, Time>,
-    /// With leases: no vote before this time, because a leader may count on it.
+    /// With lease reads, this member refuses to vote before this time, because the leader's lease depends on it.
     promised_until: Time,
     election_deadline: Time,
-    /// When this member last asked who would vote for it.
+    /// When this member last started a pre-vote.
     asked_at: Time,
-    /// Without a vote, it has refused a candidate for the sake of its own log. Until a leader is heard.
+    /// Set when this non-voter refuses a pre-vote because its own log is newer. Cleared once there is a leader.
     learner_may_campaign: bool,
+    /// The remaining attempts of a prompt election; see [`Raft::peer_lost`].
     prompt_attempts: u8,
     patience: Patience,
-    /// A learner that a leader waits for while it votes alone.
+    /// See [`Raft::set_required_learner`].
     second_disk: Option<NodeId>,
-    /// A snapshot that was too large is not asked for again before the log has come so far.
+    /// After an oversized snapshot, no new one is requested until this index has been delivered.
     snapshot_not_before: Index,
     incoming: Option<Incoming>,
-    /// So far this log is known to be that of the leader in this term, since this process started.
+    /// The index up to which the log is known to match the current leader's. Resets with each term and restart.
     agreed: Index,
     output: Output,
 }
 
-/// The roles of Figure 3.3, and the one before candidate (§9.6), each with what only it knows.
+/// The roles of Figure 3.3 plus pre-candidate (§9.6), each with its own volatile state.
 #[derive(Clone, Debug)]
 enum State {
     Follower,
@@ -157,8 +169,10 @@ enum State {
 }
 
 impl Raft {
-    /// A member as its disk left it. The first output installs the stored snapshot, if there is one; committed
-    /// entries follow it again.
+    /// Starts a member from its persistent state. Fails if `config` is invalid or `stored` is inconsistent.
+    ///
+    /// The first output installs the stored snapshot, if any. Later entries are delivered again once they are known to
+    /// be committed.
     pub fn new(id: NodeId, config: Config, stored: Stored, rng: Rng, now: Time) -> Result<Raft, NewError> {
         config.check()?;
         let install = stored.snapshot.clone();
@@ -177,7 +191,7 @@ impl Raft {
         if log.last().term > stored.hard_state.term {
             return Err(NewError::Stored("an entry of a term that was never entered"));
         }
-        // With leases, somebody who led before this configuration may still count on a promise that was made here.
+        // A sole voter campaigns immediately, unless the leader of an earlier configuration may still hold a lease.
         let is_alone = !config.lease_reads && log.membership().all_voters() == [id].into();
         let mut raft = Raft {
             id,
@@ -206,20 +220,20 @@ impl Raft {
             output: Output { install, state_changed: true, ..Output::default() },
         };
         if !is_alone {
-            // What it promised before it stopped is forgotten, and still holds.
+            // Lease promises are not persisted, so assume that one was made just before the restart.
             raft.promise_lease();
             raft.reset_election_deadline();
         }
         Ok(raft)
     }
 
-    /// A message came from a peer. Whatever it says, nothing panics; what breaks the rules writes nothing into the log.
+    /// Processes a message from a peer. An invalid message returns an error; it never panics or changes the log.
     pub fn step(&mut self, now: Time, from: NodeId, message: Message) -> Result<(), StepError> {
         self.advance(now);
         self.dispatch(from, message)
     }
 
-    /// Time went on. May be called at any time, and should be at [`Raft::deadline`].
+    /// Advances the clock and fires expired timers. Call it at [`Raft::deadline`]; extra calls are harmless.
     pub fn tick(&mut self, now: Time) {
         self.advance(now);
         if self.config.broken(Mutation::PatienceDrawnAtEveryTick) {
@@ -230,8 +244,10 @@ impl Raft {
         }
     }
 
-    /// A leader does what is due before anything else: after a pause it must doubt itself before it believes answers
-    /// that waited in a queue. Followers are patient: what waits in theirs may be their leader's sign of life.
+    /// Updates the clock and fires the leader's timers before an input is processed.
+    ///
+    /// After a process pause, a leader must check its quorum before it trusts queued responses. The election timer
+    /// fires only in `tick`, because a follower's queue may contain a heartbeat.
     fn advance(&mut self, now: Time) {
         let is_dazed = self.config.broken(Mutation::PauseGoesUnnoticed)
             && now.since(self.now) > self.config.election_timeout;
@@ -248,18 +264,19 @@ impl Raft {
         self.give_up_late_transfer();
     }
 
-    /// This member did not run for much longer than an election timeout. A leader doubts itself; whoever follows waits anew, since
-    /// what its leader said meanwhile is still in a queue.
+    /// Reports that the process was suspended for much longer than an election timeout.
+    ///
+    /// A leader checks its quorum. A follower restarts its election timer, since heartbeats may still be queued.
     pub fn woke(&mut self, now: Time) {
         self.advance(now);
-        // Votes that wait in a queue are of a time before.
+        // Any queued pre-vote responses are out of date.
         if matches!(self.state, State::PreCandidate(_)) {
             self.take_role(State::Follower, None);
         }
         self.reset_election_deadline();
     }
 
-    /// When [`Raft::tick`] is wanted next.
+    /// Returns when to call [`Raft::tick`] next, or `None` if no timer is running.
     pub fn deadline(&self) -> Option<Time> {
         match &self.state {
             State::Leader(leadership) => {
@@ -270,7 +287,7 @@ impl Raft {
         }
     }
 
-    /// The writes up to and including this batch are durable.
+    /// Reports that all write batches up to and including `sequence` are durable.
     pub fn persisted(&mut self, now: Time, sequence: PersistSequence) {
         self.advance(now);
         if !self.writes.acknowledge(sequence) {
@@ -282,8 +299,10 @@ impl Raft {
         self.advance_commit();
     }
 
-    /// Appends commands, all or none, and gives them back as the entries that they are now. They are committed when
-    /// `Output::committed` shows the same position: another term at that index means that the command was lost.
+    /// Appends all of `commands` to the leader's log, or none on error, and returns the new entries.
+    ///
+    /// A command is committed when [`Output::committed`] contains its position. A different term at its index means
+    /// that the command was lost.
     pub fn propose(
         &mut self,
         now: Time,
@@ -326,8 +345,9 @@ impl Raft {
         Ok(())
     }
 
-    /// Starts the change to another configuration, through a joint one if need be. It is complete when
-    /// `status().membership` is committed and not joint.
+    /// Starts a membership change, using joint consensus if necessary, and returns the position of its first entry.
+    ///
+    /// The change is complete when [`Status::is_settled`](crate::Status::is_settled) returns true.
     pub fn change_membership(
         &mut self,
         now: Time,
@@ -337,28 +357,32 @@ impl Raft {
         self.begin_change(&change)
     }
 
-    /// Asks for an index from which a read is linearizable (§6.4). The answer comes in `Output::reads`.
+    /// Requests a read index for a linearizable read (§6.4). The result arrives in [`Output::reads`].
     pub fn read(&mut self, now: Time, token: ReadToken) {
         self.advance(now);
         self.take_read(token);
     }
 
-    /// Hands leadership over (§3.10). Given up after an election timeout.
+    /// Transfers leadership to the voter `to` (§3.10). The attempt is aborted after an election timeout.
     pub fn transfer(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
         self.advance(now);
         self.begin_transfer(to)
     }
 
-    /// The same for a leader that may be gone any moment: the target is told at once, right behind the entries that are
-    /// on their way to it. Should they be lost, so is the election, and another follows. Refused if the target is not
-    /// heard, or lacks more than what is on its way: it could not win.
+    /// Like [`Raft::transfer`], for a leader that may stop at any moment.
+    ///
+    /// Sends `TimeoutNow` right after the entries in flight, without waiting for their acknowledgement. If they are
+    /// lost, the target may lose its election and a regular one follows. Fails if the target is unresponsive or has not
+    /// been sent the whole log.
     pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
         self.advance(now);
         self.hurry_transfer(to)
     }
 
-    /// A notice that this peer's connection closed. It may be wrong. A follower whose leader it was stands for
-    /// election after a short random delay.
+    /// Reports that the connection to `peer` closed. This is only a hint: a false report is safe.
+    ///
+    /// A leader pauses replication to the peer. If the peer is the leader, this member starts a *prompt election*: it
+    /// campaigns after [`Config::prompt_delay`] instead of a full election timeout.
     pub fn peer_lost(&mut self, now: Time, peer: NodeId) {
         self.advance(now);
         self.give_up_transfer_to(peer);
@@ -372,7 +396,7 @@ impl Raft {
         }
     }
 
-    /// A notice that this peer's connection opened: a leader probes it at once.
+    /// Reports that the connection to `peer` opened. A leader probes the peer immediately.
     pub fn peer_back(&mut self, now: Time, peer: NodeId) {
         self.advance(now);
         self.suspected.remove(&peer);
@@ -385,31 +409,32 @@ impl Raft {
         }
     }
 
-    /// The snapshot of the state machine that `Output::want_snapshot` asked for (any other moment is fine too):
-    /// `data` is the state after the entry at `applied`.
+    /// Compacts the log. `data` is the serialized state machine after applying the entry at `applied`.
+    ///
+    /// Call it when [`Output::want_snapshot`](crate::Output::want_snapshot) is set, or at any other time.
     pub fn compact(&mut self, now: Time, applied: Index, data: Bytes) -> Result<(), CompactError> {
         self.advance(now);
         self.take_snapshot(applied, data)
     }
 
-    /// All that the log has behind this entry, confirmed or not.
+    /// Returns all entries in the log after `index`, committed or not.
     pub fn entries_after(&self, index: Index) -> Vec<Entry> {
         self.log.runs_from(index.next()).flat_map(|run| run.to_vec()).collect()
     }
 
-    /// How much this member would rather not lead, from the next election on.
+    /// Sets this member's election priority. Takes effect when the election timer is next reset.
     pub fn set_priority(&mut self, priority: Priority) {
         self.priority = priority;
     }
 
-    /// What the inputs since the last output led to.
+    /// Returns the effects of all inputs since the previous output.
     pub fn take_output(&mut self) -> Output {
         let mut output = Output::default();
         self.fill_output(&mut output);
         output
     }
 
-    /// The same into an output that is used again.
+    /// Like [`Raft::take_output`], but overwrites `output` to reuse its allocations.
     pub fn fill_output(&mut self, output: &mut Output) {
         if matches!(&self.state, State::Leader(leadership) if leadership.reads.want_round()) {
             self.beat();
@@ -421,7 +446,7 @@ impl Raft {
         output.clear();
         std::mem::swap(output, &mut self.output);
         if self.writes.are_backed_up() {
-            // What is to be written waits here, for one write later. Whoever misses an answer asks again.
+            // Hold pending writes back for a later batch. Peers retry, so the responses can be dropped.
             output.send_after_persist.clear();
         } else {
             let waits = !output.send_after_persist.is_empty();

@@ -20,30 +20,41 @@ use super::types::{Index, Position};
 use super::{Raft, State};
 use base::ids::NodeId;
 
-/// No log gets as far as the indexes of these questions.
+/// Log check ids start here, far beyond any real log index.
 const QUESTIONS_FROM: Index = Index::new(1 << 62);
 
-/// Whether a follower still holds what it has acknowledged.
+/// A pending check of whether a follower still has the entries it acknowledged.
+///
+/// Raft assumes stable storage (§3.8). A follower whose disk was damaged or restored from an old copy breaks that
+/// assumption: its acknowledgements are void, and it may vote for a candidate that lacks committed entries. When the
+/// leader detects this, it excludes the follower from commit and read quorums until it has caught up, and reports it in
+/// [`PeerStatus::loss`](crate::PeerStatus::loss).
+///
+/// A rejection of an acknowledged entry is no proof, since it may predate the acknowledgement. To get a fresh response,
+/// the leader sends an empty append whose `previous` has the acknowledged entry's term and a unique, impossibly high
+/// index. The follower's rejection echoes that index, and its hint is the follower's last entry of that term or an
+/// earlier one. The entries of a term are consecutive, so the follower has the acknowledged entry if and only if the
+/// hint is not before it.
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Question {
     number: Index,
     acknowledged: Position,
 }
 
-/// What a follower has lost.
+/// The range of acknowledged entries that a follower has lost, for example to disk damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Loss {
-    /// It had acknowledged everything up to here.
+    /// The highest index the follower had acknowledged.
     pub acknowledged: Index,
-    /// It still had everything up to here, as far as the leader can tell.
+    /// The highest index it still had, as far as the leader can tell.
     pub kept: Index,
-    /// The end of the leader's log when it noticed. All acknowledgements from before the loss are of entries up to here, so they
-    /// are true again once the follower holds this one.
+    /// The leader's last index when it detected the loss. No earlier acknowledgement exceeds it, so they are all valid
+    /// again once the follower reaches it.
     pub(super) restored_at: Index,
 }
 
 impl Raft {
-    /// Asks the follower whether it holds what it has acknowledged.
+    /// Starts a [`LogCheck`] for `peer`, unless one is pending.
     pub(super) fn ask_for_acknowledged(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };
@@ -60,8 +71,8 @@ impl Raft {
         self.send_question(peer);
     }
 
-    /// A follower that had lost entries has as much again as the leader had then, it says. An acknowledgement from before the loss
-    /// would say the same.
+    /// Starts another check once a follower appears to have recovered its lost entries. Its acknowledgement alone is no
+    /// proof, since it may predate the loss.
     pub(super) fn may_be_restored(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &self.state else { return };
         let progress = leadership.peers.get(&peer);
@@ -79,7 +90,7 @@ impl Raft {
         self.send(peer, Message::Append { term, previous, entries, commit });
     }
 
-    /// Questions and answers may be lost.
+    /// Resends pending checks, in case a request or response was lost.
     pub(super) fn repeat_questions(&mut self) {
         let State::Leader(leadership) = &self.state else { return };
         let asked = leadership.peers.iter().filter(|(_, progress)| progress.question.is_some());
@@ -87,7 +98,7 @@ impl Raft {
         asked.into_iter().for_each(|peer| self.send_question(peer));
     }
 
-    /// Takes a refusal if it answers a question, and says whether it does.
+    /// Handles a rejection that responds to a log check. Returns false for an ordinary rejection.
     pub(super) fn question_answered(&mut self, from: NodeId, previous: Index, hint: Position) -> bool {
         if previous < QUESTIONS_FROM {
             return false;
@@ -108,12 +119,12 @@ impl Raft {
             self.confirm_reads();
         }
         self.confirm_agreement(from);
-        // It may have come that far while the answer was on its way.
+        // The follower may have caught up while the response was in flight.
         self.may_be_restored(from);
         true
     }
 
-    /// A follower that started again does not know how far its log is the leader's, until an append tells it.
+    /// Sends an append at the match index, so that a restarted follower can verify its log against the leader's.
     fn confirm_agreement(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };
@@ -130,13 +141,13 @@ impl Raft {
         }
     }
 
-    /// The log goes there again, from where the follower's own ends.
+    /// Records the loss and restarts replication from the end of what the follower kept.
     fn has_lost_entries(&mut self, peer: NodeId, acknowledged: Index, hint: Position) {
         let kept = self.agreement_with(hint);
         let restored_at = self.log.last().index;
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };
-        // What it loses while it is sent the log is part of the same loss.
+        // A further loss during recovery extends the one already recorded.
         let (acknowledged, kept) = match progress.loss {
             Some(before) => (before.acknowledged.max(acknowledged), before.kept.min(kept)),
             None => (acknowledged, kept),

@@ -1,77 +1,94 @@
-//! Configurations of the cluster and how one follows another (§4).
+//! Cluster configurations and membership changes (§4).
+//!
+//! The caller specifies the target configuration. Adding or removing a single voter takes one entry, because the old
+//! and new majorities always overlap (§4.1). Larger changes go through a joint configuration (§4.3), which the leader
+//! leaves automatically once it is committed.
 
 use super::quorum;
 use base::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A configuration. It is *joint* while `outgoing` is not empty: then every decision needs a majority of `voters` and
-/// one of `outgoing` (§4.3).
+/// A cluster configuration. It is *joint* while `outgoing` is not empty: a quorum then requires separate majorities of
+/// `voters` and `outgoing` (§4.3).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Membership {
-    /// Who votes; in a joint configuration, who will.
+    /// The voters. In a joint configuration, the new voters (C_new).
     pub voters: BTreeSet<NodeId>,
-    /// Who voted before, while the change is under way.
+    /// The old voters (C_old) of a joint configuration; otherwise empty.
     pub outgoing: BTreeSet<NodeId>,
-    /// Who gets the log without a say (§4.2.1).
+    /// Non-voting members, which only receive the log (§4.2.1).
     pub learners: BTreeSet<NodeId>,
     /// Outgoing voters that become learners when the joint configuration is left.
     pub learners_next: BTreeSet<NodeId>,
 }
 
-/// The configuration that is wanted: the whole of it, reached in one atomic change.
+/// The complete target configuration of a membership change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MembershipChange {
+    /// All voters after the change.
     pub voters: BTreeSet<NodeId>,
+    /// All learners after the change.
     pub learners: BTreeSet<NodeId>,
 }
 
-/// Why a wanted configuration is none.
+/// An invalid [`MembershipChange`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MembershipError {
+    /// The set of voters is empty.
     #[error("a cluster needs a voter")]
     NoVoters,
+    /// This member is listed as both a voter and a learner.
     #[error("{0:?} cannot be voter and learner at once")]
     VoterAndLearner(NodeId),
+    /// The configuration has too many members.
     #[error("more than {max} members")]
-    TooMany { max: usize },
+    TooMany {
+        /// The limit, including learners.
+        max: usize,
+    },
+    /// The target equals the current configuration.
     #[error("this is the configuration already")]
     Unchanged,
 }
 
 impl Membership {
+    /// Creates a configuration with these voters and no learners.
     pub fn of_voters(voters: impl IntoIterator<Item = NodeId>) -> Membership {
         Membership { voters: voters.into_iter().collect(), ..Membership::default() }
     }
 
+    /// Whether this is a joint configuration.
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
 
-    /// A voter of either half.
+    /// Whether `id` is a voter, in either half of a joint configuration.
     pub fn is_voter(&self, id: NodeId) -> bool {
         self.voters.contains(&id) || self.outgoing.contains(&id)
     }
 
+    /// Whether `id` is a learner.
     pub fn is_learner(&self, id: NodeId) -> bool {
         self.learners.contains(&id)
     }
 
+    /// Whether `id` is a voter or a learner.
     pub fn contains(&self, id: NodeId) -> bool {
         self.is_voter(id) || self.is_learner(id)
     }
 
-    /// Everybody, each once, in order.
+    /// Returns all voters and learners.
     pub fn members(&self) -> BTreeSet<NodeId> {
         self.voters.iter().chain(&self.outgoing).chain(&self.learners).copied().collect()
     }
 
-    /// Everybody who may vote, each once, in order.
+    /// Returns all voters, including outgoing ones.
     pub fn all_voters(&self) -> BTreeSet<NodeId> {
         self.voters.union(&self.outgoing).copied().collect()
     }
 
-    /// The configuration that begins the way from here to `change`: joint if more than one voter comes or goes.
+    /// Returns the next configuration on the way to `change`. It is joint if more than one voter is added or removed.
     pub fn enter(&self, change: &MembershipChange) -> Result<Membership, MembershipError> {
         change.check()?;
         let moving = self.voters.symmetric_difference(&change.voters).count();
@@ -91,7 +108,7 @@ impl Membership {
         Ok(Membership { voters: wanted.voters, outgoing: self.voters.clone(), learners, learners_next })
     }
 
-    /// The configuration that ends a joint one.
+    /// Returns the configuration that follows this joint one.
     pub fn leave(&self) -> Membership {
         Membership {
             voters: self.voters.clone(),
@@ -100,7 +117,7 @@ impl Membership {
         }
     }
 
-    /// What a peer or a disk sent must be a configuration that [`Membership::enter`] or [`Membership::leave`] could make.
+    /// Checks that [`Membership::enter`] or [`Membership::leave`] could have produced this configuration.
     pub(super) fn check(&self) -> Result<(), MembershipError> {
         let Membership { voters, learners, .. } = self.leave();
         MembershipChange { voters, learners }.check()?;
@@ -117,7 +134,7 @@ impl Membership {
         Ok(())
     }
 
-    /// The highest value that a majority of each half has reached; nothing without voters.
+    /// The highest value that a quorum has reached, or `None` if there are no voters.
     pub(super) fn reached<T: Ord + Copy>(&self, value_of: impl Fn(NodeId) -> T) -> Option<T> {
         let voters = quorum::reached(&self.voters, &value_of)?;
         match quorum::reached(&self.outgoing, &value_of) {
@@ -126,7 +143,7 @@ impl Membership {
         }
     }
 
-    /// What the votes given so far decide.
+    /// The result of an election, given the votes so far.
     pub(super) fn tally(&self, vote_of: impl Fn(NodeId) -> Option<bool>) -> quorum::Tally {
         let voters = quorum::tally(&self.voters, &vote_of);
         if self.outgoing.is_empty() {

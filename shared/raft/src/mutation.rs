@@ -1,35 +1,35 @@
-//! Rules of the core that tests can switch off, one at a time, to see whether they notice. Only the feature `mutations` has
-//! a way to do so; without it every question is answered at compile time, and nothing of this is left.
+//! Bugs that tests can inject, one at a time, to check that the test suite catches them. Without the `mutations`
+//! feature, `Config::broken` is constant and the faulty branches are compiled out.
 
-/// A rule, named after what happens without it.
+/// A deliberate violation of one protocol rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mutation {
     // Elections.
-    /// A vote leaves before it is on disk.
+    /// A vote is granted without being persisted.
     VoteNotPersisted,
-    /// Votes go to logs that are not up to date (§3.6.1).
+    /// Votes are granted to candidates whose log is out of date (§3.6.1).
     VoteForAnyLog,
-    /// Half of the voters are taken for a majority.
+    /// Half of the voters count as a majority.
     HalfIsMajority,
-    /// A member votes only if it knows itself to be a voter.
+    /// A member votes only if its own configuration lists it as a voter.
     LearnersDoNotVote,
-    /// A member without a vote never stands, even when it keeps all others from winning.
+    /// A learner never campaigns, even if its log blocks every other candidate.
     LearnersNeverStand,
-    /// A pre-candidate that is refused does not take over the higher term.
+    /// A refused pre-candidate does not adopt the voter's higher term.
     RefusalTeachesNothing,
-    /// A message of a lower term is ignored without a word.
+    /// A stale leader's messages are dropped without a response.
     LowTermsGetNoAnswer,
-    /// Patience begins again with every look at the clock.
+    /// The election timer restarts on every tick.
     PatienceDrawnAtEveryTick,
-    /// Everybody has the same election timeout, and nobody defers to a candidate.
+    /// Election timeouts are not randomized, and pre-candidates do not break ties.
     TiesRepeat,
 
-    // A leader's doubts.
-    /// A leader goes on without a majority (§6.2).
+    // Check-quorum.
+    /// A leader that has lost its quorum does not step down (§6.2).
     LeaderNeverDoubts,
-    /// A disk that does not answer is waited for.
+    /// A member with a stalled disk still leads and campaigns.
     DiskStallIgnored,
-    /// The first input after a pause is taken before the pause is noticed.
+    /// After a process pause, the leader handles an input before checking its quorum.
     PauseGoesUnnoticed,
 
     // Replication and commit.
@@ -37,43 +37,43 @@ pub enum Mutation {
     AppendNotPersisted,
     /// A leader counts its own entries before they are on disk.
     LeaderCountsUnwritten,
-    /// An acknowledgement of a write counts for entries that came later to the same place.
+    /// A completed write also counts for entries that have since replaced the written ones.
     OldWritesCountForNew,
-    /// Entries of earlier terms commit by being counted (Figure 3.7, "Figure 8" of the short paper).
+    /// Entries of earlier terms are committed by counting replicas (Figure 3.7; Figure 8 of the Raft paper).
     CommitPriorTerm,
-    /// The slowest voter is left out when a majority is looked for.
+    /// The slowest voter is excluded when computing the commit quorum.
     CommitWithoutSlowest,
     /// A follower does not remove entries that conflict with the leader's.
     KeepConflictingTail,
-    /// Answers of earlier terms count.
+    /// Responses from earlier terms are accepted.
     OldTermsAnswer,
-    /// A late acknowledgement takes back a newer one.
+    /// A delayed acknowledgement lowers the match index.
     MatchedMovesBack,
-    /// A late refusal begins the search for agreement again.
+    /// A delayed rejection restarts probing.
     StaleRejectionCounts,
-    /// A follower that refuses what it has acknowledged is not asked whether it has lost it.
+    /// The leader does not check the log of a follower that rejects entries it has acknowledged.
     LossGoesUnnoticed,
-    /// What was ever proposed counts as uncommitted.
+    /// Committed entries still count towards the limit on uncommitted bytes.
     UncommittedNeverFreed,
 
     // Configurations.
     /// Configurations change before the leader committed an entry of its own term.
     ChangeBeforeOwnCommit,
-    /// A configuration is in force when it is committed instead of when it is in the log.
+    /// A configuration takes effect when it is committed instead of when it is appended.
     #[cfg(feature = "mutations")]
     ConfigurationAtCommit,
-    /// A joint configuration decides by its new half alone.
+    /// A joint configuration commits with a majority of the new voters alone.
     JointIgnoresOutgoing,
     /// Only the leader that entered a joint configuration leaves it.
     JointLeftByItsLeaderOnly,
-    /// A leader that was removed goes on.
+    /// A removed leader does not step down.
     RemovedLeaderStays,
-    /// Who was removed is told so once at most, and not by a later leader.
+    /// A removed member is notified at most once, and never by a later leader.
     FarewellForgotten,
-    /// A member whose disk is empty takes itself for the whole cluster.
+    /// A member with an empty disk acts as a single-voter cluster.
     #[cfg(feature = "mutations")]
     EmptyDiskIsCluster,
-    /// Leadership is handed over until the target takes it.
+    /// A leadership transfer does not time out.
     TransferNeverEnds,
 
     // Reads.
@@ -81,18 +81,18 @@ pub enum Mutation {
     ReadWithoutRound,
     /// Reads are answered before the leader committed an entry of its own term.
     ReadBeforeOwnCommit,
-    /// An answer to an earlier round confirms the newest.
+    /// A response to an earlier heartbeat round confirms the latest one.
     AnyAnswerConfirmsReads,
-    /// A lease counts from the answers to a round instead of from its sending.
+    /// A lease starts when the responses arrive instead of when the round was sent.
     LeaseFromAnswers,
-    /// A lease goes on while leadership is handed over.
+    /// A lease stays valid during a leadership transfer.
     LeaseOutlivesTransfer,
 
     // Snapshots.
     /// A snapshot is installed without the configuration that comes with it.
     SnapshotKeepsMembership,
-    /// A log that is as long as a snapshot is taken for one that holds it.
+    /// A follower skips a snapshot if its log is long enough, without comparing terms.
     SnapshotKeepsConflictingTail,
-    /// A leader whose log is empty after its snapshot has nothing to send.
+    /// A leader whose log is fully compacted does not send its snapshot.
     IdleLogSendsNoSnapshot,
 }

@@ -1,4 +1,7 @@
-//! What a leader knows about one follower's log, and what is under way to it (§3.5, §10.2.2).
+//! The leader's volatile state, including each follower's replication progress (§3.5, §10.2.2).
+//!
+//! As in etcd/raft, a follower is in one of three states: probe, replicate or snapshot. The leader pipelines appends
+//! only after it has found where the logs match, so it wastes little bandwidth on a follower that would reject them.
 
 use super::config::Config;
 use super::lost_entries::{Loss, Question};
@@ -10,47 +13,48 @@ use base::ids::Hash;
 use base::time::{Duration, Time};
 use std::collections::VecDeque;
 
+/// The leader's view of one follower.
 #[derive(Clone, Debug)]
 pub(super) struct Progress {
-    /// Durable there and equal to ours. Only rises, unless the follower has lost what it acknowledged.
+    /// `matchIndex`: the follower's log is durable and matches ours up to here. Decreases only after a [`Loss`].
     pub matched: Index,
-    /// The next entry that goes there.
+    /// `nextIndex`: the next entry to send.
     pub next: Index,
     pub flow: Flow,
+    /// When the follower last responded.
     pub heard_at: Time,
-    /// A heartbeat has become due since a question was last repeated. Rounds for reads come much more often.
+    /// Allows one retransmission per heartbeat interval, however many heartbeat rounds reads cause.
     pub may_repeat: bool,
-    /// The latest round of heartbeats that it answered.
+    /// The latest heartbeat round that the follower acknowledged.
     pub round: Round,
-    /// The commit index that it was sent last.
+    /// The highest commit index sent to the follower.
     pub sent_commit: Index,
-    /// Commits up to here are reported to it at once.
+    /// Commits up to this index are announced without waiting for `Config::commit_delay`.
     pub requested_commit: Index,
     pub removed: Option<RemovedPeer>,
-    /// Whether it still holds `matched` has been asked, and not answered.
     pub question: Option<Question>,
-    /// It has lost entries that it had acknowledged, and counts for nothing until it has them again.
+    /// Set while the follower lacks entries it had acknowledged. Excludes it from commit and read quorums.
     pub loss: Option<Loss>,
 }
 
-/// A peer that left the configuration gets the news of it, for a while.
+/// A removed member that the leader keeps replicating to until it learns of its removal, or `until` passes.
 #[derive(Clone, Debug)]
 pub(super) struct RemovedPeer {
+    /// The index of the configuration that removed it.
     pub index: Index,
-    /// The round that told it first. The answer to it, or to a later one, shows that the news arrived.
+    /// The first heartbeat round that told it that `index` is committed.
     pub told_in: Option<Round>,
     pub until: Time,
 }
 
-/// How entries flow to a follower.
+/// The flow control state of a follower.
 #[derive(Clone, Debug, Hash)]
 pub(super) enum Flow {
-    /// One message at a time until the logs are known to agree somewhere.
-    Probe {
-        waiting: bool,
-    },
-    /// Entries go out ahead of their acknowledgements, within a window.
+    /// The match point is unknown, so only one append is in flight at a time.
+    Probe { waiting: bool },
+    /// Appends are pipelined, up to the size of the window.
     Replicate(Window),
+    /// The follower needs compacted entries and is being sent a snapshot.
     Snapshot(SnapshotTransfer),
 }
 
@@ -71,7 +75,7 @@ impl Progress {
         }
     }
 
-    /// Looks for agreement from what is known for certain.
+    /// Restarts probing from the match index.
     pub fn probe(&mut self) {
         self.flow = Flow::Probe { waiting: false };
         self.next = self.matched.next();
@@ -82,7 +86,7 @@ impl Progress {
         self.next = self.matched.next();
     }
 
-    /// Its connection closed: nothing but heartbeats goes there until it is heard again.
+    /// Suspends appends after a disconnect, until the follower responds to a heartbeat.
     pub fn pause(&mut self) {
         self.question = None;
         if !matches!(self.flow, Flow::Snapshot(_)) {
@@ -91,7 +95,7 @@ impl Progress {
         }
     }
 
-    /// Its connection opened: whatever was under way is lost.
+    /// Resumes after a reconnect, assuming that everything in flight was lost.
     pub fn resume(&mut self, now: Time) {
         self.question = None;
         match &mut self.flow {
@@ -111,7 +115,7 @@ impl Progress {
         }
     }
 
-    /// Whether a peer that left has been told so, or has had its time.
+    /// Whether a removed member can be dropped: it has acknowledged its removal, or the deadline has passed.
     pub fn has_departed(&self, now: Time) -> bool {
         self.removed.as_ref().is_some_and(|removed| {
             removed.told_in.is_some_and(|round| self.round >= round) || now >= removed.until
@@ -119,7 +123,7 @@ impl Progress {
     }
 }
 
-/// Messages with entries that are under way: the last index of each and its bytes.
+/// The appends in flight to a follower, each as its last index and size in bytes.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Window {
     messages: VecDeque<(Index, usize)>,
@@ -144,28 +148,29 @@ impl Window {
     }
 }
 
-/// A piece of a snapshot is repeated after up to so many doublings of the time that the first one was given.
+/// How many times a chunk's retransmission timeout may double.
 const REPETITIONS_COUNTED_MAX: u32 = 6;
 
-/// A piece that takes longer was not on its way all the time: its receiver slept.
+/// Caps the measured response time. A longer one means that the follower was suspended, not that the link is slow.
 const SLOWEST_MAX: Duration = Duration::from_secs(30);
 
-/// A snapshot on its way, piece by piece. It stays the same one even if a newer is made meanwhile, or a state that
-/// changes faster than it travels would never arrive.
+/// The leader's side of a snapshot transfer. It keeps its snapshot even if a newer one is taken; otherwise, a transfer
+/// slower than the snapshot interval would never finish.
 #[derive(Clone, Debug, Hash)]
 pub(super) struct SnapshotTransfer {
     pub snapshot: Snapshot,
     pub digest: Hash,
-    /// Bytes that arrived.
+    /// The number of bytes acknowledged.
     acked: u64,
-    /// Where the next piece begins; none when all have been sent.
+    /// The offset of the next chunk, or `None` if all have been sent.
     next: Option<u64>,
+    /// When the transfer last advanced or was rewound.
     moved_at: Time,
-    /// The answer to a repeated piece tells where the follower really is, which may be further back.
+    /// Set after a rewind: only one chunk is in flight, and its response sets the offset, even to a lower one.
     asking: bool,
-    /// The longest wait for the answer to a piece that was not repeated: how slow the link is.
+    /// The longest response time so far, excluding retransmitted chunks.
     slowest: Duration,
-    /// Since the last such answer.
+    /// The number of retransmissions since the last response time was measured.
     repetitions: u32,
 }
 
@@ -187,7 +192,7 @@ impl SnapshotTransfer {
         self.snapshot.data.len() as u64
     }
 
-    /// The range of the next piece, if the window has room for it.
+    /// Returns the byte range of the next chunk, unless the window is full.
     pub fn next_chunk(&mut self, config: &Config) -> Option<std::ops::Range<usize>> {
         let start = self.next?;
         let chunk = config.snapshot_chunk_bytes as u64;
@@ -200,7 +205,7 @@ impl SnapshotTransfer {
         Some(start as usize..end as usize)
     }
 
-    /// The follower holds `received` bytes.
+    /// Records that the follower has the first `received` bytes.
     pub fn acknowledge(&mut self, received: u64, now: Time) {
         if received > self.total() || (received <= self.acked && !self.asking) {
             return;
@@ -217,15 +222,15 @@ impl SnapshotTransfer {
         self.moved_at = now;
     }
 
-    /// Sends the oldest piece without an acknowledgement again.
+    /// Rewinds to the oldest unacknowledged chunk.
     pub fn rewind(&mut self, now: Time) {
         self.next = Some(self.acked);
         self.asking = true;
         self.moved_at = now;
     }
 
-    /// A piece or its answer seems to be lost: it took much longer than any so far. Each time it gets longer, or a slow link
-    /// would be filled with repetitions.
+    /// Whether the retransmission timeout has expired. It adapts to the slowest response and backs off exponentially,
+    /// so that retransmissions do not saturate a slow link.
     pub fn is_late(&self, timeout: Duration, now: Time) -> bool {
         let timeout = timeout.max(self.slowest.saturating_mul(3));
         now.since(self.moved_at) >= timeout.saturating_mul(1 << self.repetitions.min(REPETITIONS_COUNTED_MAX))
@@ -244,8 +249,8 @@ mod tests {
 
     const CHUNK: u64 = 256 << 10;
 
-    /// A snapshot over a link that carries so many bytes per second, one after the other, and loses each piece that `is_lost`
-    /// names; the leader looks every 60 ms. Returns how long it takes and how many bytes were sent.
+    /// Simulates a transfer over a link that carries `per_second` bytes per second and drops the chunks selected by
+    /// `is_lost`. The leader checks for timeouts every 60 ms. Returns the duration and the bytes sent.
     fn transfer(total: u64, per_second: u64, is_lost: impl Fn(u64) -> bool) -> (Duration, u64) {
         let snapshot = Snapshot { data: Bytes::from(vec![0; total as usize]), ..Snapshot::default() };
         let mut transfer = SnapshotTransfer::new(snapshot, Hash::of(&[]), Time::ZERO);

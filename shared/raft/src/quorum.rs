@@ -1,9 +1,9 @@
-//! Majorities: what a set of voters has reached, and what its votes decide. Pure functions.
+//! Majority arithmetic over one set of voters. `Membership` combines two results for a joint configuration.
 
 use base::ids::NodeId;
 use std::collections::BTreeSet;
 
-/// What the votes given so far decide.
+/// The result of an election, given the votes so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tally {
     Won,
@@ -22,7 +22,7 @@ impl Tally {
     }
 }
 
-/// How many of `voters` are a majority.
+/// The size of a majority of `voters`.
 pub fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
@@ -30,7 +30,7 @@ pub fn majority(voters: usize) -> usize {
 /// Sets up to this size are sorted on the stack.
 const ON_STACK_MAX: usize = 9;
 
-/// The highest value that a majority of `voters` has reached. None for an empty set, which decides nothing.
+/// The highest value that a majority of `voters` has reached, or `None` if the set is empty.
 pub fn reached<T: Ord + Copy>(voters: &BTreeSet<NodeId>, value_of: impl Fn(NodeId) -> T) -> Option<T> {
     let first = value_of(*voters.first()?);
     if voters.len() <= ON_STACK_MAX {
@@ -44,13 +44,13 @@ pub fn reached<T: Ord + Copy>(voters: &BTreeSet<NodeId>, value_of: impl Fn(NodeI
     Some(nth_highest(&mut values))
 }
 
-/// The value at the place of a majority, counted from the highest.
+/// The n-th highest value, where n is the size of a majority.
 fn nth_highest<T: Ord + Copy>(values: &mut [T]) -> T {
     values.sort_unstable();
     values[values.len() - majority(values.len())]
 }
 
-/// What the votes decide; `None` is a voter that has not answered. An empty set is never won.
+/// Counts the votes. `vote_of` returns `None` for a voter that has not responded. An empty set always loses.
 pub fn tally(voters: &BTreeSet<NodeId>, vote_of: impl Fn(NodeId) -> Option<bool>) -> Tally {
     let granted = voters.iter().filter(|voter| vote_of(**voter) == Some(true)).count();
     let refused = voters.iter().filter(|voter| vote_of(**voter) == Some(false)).count();

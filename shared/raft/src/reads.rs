@@ -1,7 +1,12 @@
-//! Linearizable reads without a log entry: ReadIndex (§6.4).
+//! Linearizable reads that bypass the log: ReadIndex (§6.4) and, optionally, leases (§6.4.1).
 //!
-//! A read takes the commit index of its moment and waits until a majority has answered a heartbeat that was sent after
-//! that moment. Rounds are numbered by the leader, so a late answer to an earlier round confirms nothing newer.
+//! With ReadIndex, the leader records its commit index, then waits for a quorum to acknowledge a heartbeat sent after
+//! the read arrived. Rounds are numbered, so a delayed response cannot confirm a newer read.
+//!
+//! With leases, a follower that hears from the leader promises not to vote for anyone else for an election timeout on
+//! its own clock. The leader measures from when it *sent* the heartbeat, which precedes every such promise. While a
+//! quorum's promises last, no other leader can exist, so reads need no round. Only a leadership transfer releases the
+//! followers early.
 
 use super::message::Round;
 use super::mutation::Mutation;
@@ -11,14 +16,14 @@ use super::{Raft, State};
 use base::ids::NodeId;
 use std::collections::VecDeque;
 
-/// Reads of one leader, in the order in which they came.
+/// The leader's pending reads, in arrival order.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Reads {
-    /// They came before the leader committed an entry of its own term, when it did not know the commit index.
+    /// Reads without an index, because the leader has not yet committed an entry of its own term.
     postponed: Vec<ReadToken>,
-    /// They wait for a round to begin.
+    /// Reads waiting for the next heartbeat round.
     waiting: Vec<(ReadToken, Index)>,
-    /// They wait for the answers to their round.
+    /// Reads waiting for a quorum to acknowledge their round.
     asked: VecDeque<(Round, Vec<(ReadToken, Index)>)>,
 }
 
@@ -28,19 +33,19 @@ impl Reads {
         self.postponed.len() + self.waiting.len() + asked
     }
 
-    /// Reads wait and no round is under way: while one is, the next gathers.
+    /// Whether to start a round for waiting reads. While one is in flight, new reads are batched for the next.
     pub fn want_round(&self) -> bool {
         !self.waiting.is_empty() && self.asked.is_empty()
     }
 
-    /// A round begins: it confirms everything that came before.
+    /// Assigns all waiting reads to `round`.
     pub fn round_begins(&mut self, round: Round) {
         if !self.waiting.is_empty() {
             self.asked.push_back((round, std::mem::take(&mut self.waiting)));
         }
     }
 
-    /// The leader knows its commit index now.
+    /// Gives the postponed reads their index, now that the commit index is up to date.
     pub fn leader_is_ready(&mut self, commit: Index) {
         self.waiting.extend(self.postponed.drain(..).map(|token| (token, commit)));
     }
@@ -54,7 +59,7 @@ impl Reads {
         }
     }
 
-    /// Leadership ended: nothing is known any more.
+    /// Fails all pending reads when the leader steps down.
     pub fn refuse(self, leader: Option<NodeId>, output: &mut Output) {
         let asked = self.asked.into_iter().flat_map(|(_, reads)| reads);
         let tokens = asked.chain(self.waiting).map(|(token, _)| token).chain(self.postponed);
@@ -82,7 +87,7 @@ impl Raft {
         }
     }
 
-    /// Answers the reads whose round a majority has answered.
+    /// Completes the reads whose round a quorum has acknowledged.
     pub(super) fn confirm_reads(&mut self) {
         let State::Leader(leadership) = &mut self.state else { return };
         if leadership.reads.asked.is_empty() {

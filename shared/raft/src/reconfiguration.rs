@@ -8,12 +8,12 @@ use super::{ChangeError, Raft, State};
 use base::time::Time;
 use std::sync::Arc;
 
-/// Election timeouts for which a peer that left is still told so.
+/// For how many election timeouts the leader tries to notify a removed member.
 const FAREWELL_TIMEOUTS: u32 = 10;
 
 impl Raft {
-    /// One change at a time, and none before an entry of the own term is committed: otherwise two leaders could change
-    /// the same configuration into two without a common majority.
+    /// Only one change may be in progress, and the leader must first commit an entry of its own term. Otherwise, two
+    /// leaders could create configurations with disjoint majorities.
     pub(super) fn begin_change(&mut self, change: &MembershipChange) -> Result<Position, ChangeError> {
         let State::Leader(leadership) = &self.state else {
             return Err(ChangeError::NotLeader { leader: self.leader });
@@ -45,14 +45,14 @@ impl Raft {
         position
     }
 
-    /// Until when those that leave now are told so.
+    /// The deadline for notifying members that are removed now.
     pub(super) fn removal_notice_until(&self) -> Time {
         let timeouts = if self.config.broken(Mutation::FarewellForgotten) { 0 } else { FAREWELL_TIMEOUTS };
         self.now + self.config.election_timeout * timeouts
     }
 
-    /// The commit index moved. A joint configuration that is committed is left at once, by whoever leads (§4.3); a leader
-    /// that the committed configuration leaves without a vote hands over (§4.2.2).
+    /// Continues a change once its entry is committed. The current leader leaves a joint configuration, whichever
+    /// leader entered it (§4.3), and steps down if it is no longer a voter (§4.2.2).
     pub(super) fn membership_may_be_committed(&mut self) {
         if self.log.membership_index() > self.log.commit() {
             return;
@@ -69,6 +69,7 @@ impl Raft {
         }
     }
 
+    /// Announces the final commit index, tells the most up-to-date voter to campaign, and steps down.
     fn leave_office(&mut self) {
         let term = self.hard_state.term;
         let commit = self.log.commit();

@@ -1,4 +1,14 @@
-//! Log replication as the leader does it (§3.5), and what commits (§3.6.2).
+//! Log replication (§3.5), commitment (§3.6.2) and heartbeats, for both leader and follower.
+//!
+//! The file follows the path of an entry:
+//!
+//! 1. [`Raft::propose`] appends it to the leader's log.
+//! 2. `send_appends` sends it when the driver takes the output, so that proposals are batched.
+//! 3. `handle_append` adds it to the follower's log, and `acknowledge` responds once it is durable.
+//! 4. `handle_append_response` updates the match index, and `advance_commit` commits it.
+//!
+//! Heartbeats come next. They are separate from appends, so they can be sent even when a follower's window is full. The
+//! last section detects followers that have lost acknowledged entries.
 
 use super::config::Config;
 use super::entries::Entries;
@@ -13,7 +23,7 @@ use base::ids::NodeId;
 use base::time::Time;
 
 impl Raft {
-    /// Adds an entry of the own term at the end of the log.
+    /// Appends one entry of the current term to the leader's log.
     pub(super) fn append(&mut self, payload: Payload) -> Position {
         let entry = Entry { term: self.hard_state.term, index: self.log.last().index.next(), payload };
         let position = entry.position();
@@ -21,7 +31,7 @@ impl Raft {
         position
     }
 
-    /// Adds entries of the own term at the end of the log. They go to disk and to the followers as they are.
+    /// Appends entries to the leader's log. The next output persists and replicates them in parallel.
     pub(super) fn append_run(&mut self, entries: Entries) {
         self.writes.appended(self.log.last().index.next());
         self.log.extend(entries);
@@ -34,7 +44,7 @@ impl Raft {
         }
     }
 
-    /// Sends to every peer what its window has room for.
+    /// Sends each follower as much as its window allows, and announces the commit index if that is due.
     pub(super) fn pump(&mut self) {
         let Some((leadership, mut outbox)) = self.outbox() else { return };
         if !std::mem::take(&mut leadership.pump) {
@@ -52,8 +62,8 @@ impl Raft {
         leadership.tell_at = (!all_told).then_some(tell_at);
     }
 
-    /// A leader tells this member what is committed by now, without [`Config::commit_delay`]: at once, or as soon as it has
-    /// acknowledged it.
+    /// Sends the current commit index to `to` without waiting for [`Config::commit_delay`]: immediately, or as soon as
+    /// it has acknowledged those entries. Does nothing unless this member is the leader.
     pub fn tell_commit(&mut self, to: NodeId) {
         let Some((leadership, mut outbox)) = self.outbox() else { return };
         if let Some(progress) = leadership.peers.get_mut(&to) {
@@ -74,7 +84,7 @@ impl Raft {
         Some((leadership, outbox))
     }
 
-    /// A question about where the logs agree that carries nothing, so it may go even if the window is full.
+    /// Probes the follower's log with an empty append, which may be sent even if the window is full.
     pub(super) fn send_empty_append(&mut self, to: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get(&to) else { return };
@@ -120,7 +130,7 @@ impl Raft {
         match &mut progress.flow {
             Flow::Replicate(window) => window.free_to(matched),
             Flow::Probe { .. } if matched == progress.matched => progress.replicate(),
-            // Whatever brought the follower here, the log can take it on from there.
+            // The follower can now catch up from the log, whether or not it used the snapshot.
             Flow::Snapshot(_) if progress.matched >= base => progress.replicate(),
             Flow::Snapshot(transfer) if progress.matched >= transfer.snapshot.meta.last.index => {
                 progress.probe();
@@ -145,24 +155,23 @@ impl Raft {
                 progress.next = previous.min(agreement.next()).max(progress.matched.next());
                 progress.flow = Flow::Probe { waiting: false };
             }
-            // Either the answer is late, or the follower has lost what it acknowledged.
+            // Either the rejection is stale, or the follower has lost acknowledged entries.
             Flow::Probe { .. } | Flow::Replicate(_) if previous <= progress.matched => {
                 self.ask_for_acknowledged(from);
             }
-            // It answers a question that is settled.
+            // A stale rejection.
             _ => {}
         }
     }
 
-    /// Up to where a log may be equal to ours that has `hint`.
+    /// The highest index at which a follower's log could match ours, given the `hint` in its rejection.
     pub(super) fn agreement_with(&self, hint: Position) -> Index {
-        // A hint from before our base leads to a snapshot, so there is no use in asking further up.
+        // A hint in the compacted prefix is used as it is, which triggers a snapshot.
         let is_known = hint.index >= self.log.base().index;
         if is_known { self.log.agreement_before(hint).index } else { hint.index }
     }
 
-    /// Moves the commit index to what a majority holds, if that is an entry of the own term: earlier ones commit with it,
-    /// never by being counted (§3.6.2).
+    /// Commits the highest index that is durable on a quorum, if its entry is from the current term (§3.6.2).
     pub(super) fn advance_commit(&mut self) {
         let Some(reached) = self.reached_by_quorum() else { return };
         let counts = self.log.term_at(reached) == Some(self.hard_state.term)
@@ -178,14 +187,15 @@ impl Raft {
         }
     }
 
-    /// While this member leads and votes alone, it commits what this learner has on its disk, too. Whoever names one sees to it
-    /// that it keeps up.
+    /// Makes commits also wait for `learner` while this member is the leader and only voter, so that committed entries
+    /// are on two disks. Commits stall if the learner does, so the caller must then replace or clear it.
     pub fn set_second_disk(&mut self, learner: Option<NodeId>) {
         if std::mem::replace(&mut self.second_disk, learner) != learner {
             self.advance_commit();
         }
     }
 
+    /// The highest index that is durable on a quorum. The leader's own entries also count only once they are durable.
     fn reached_by_quorum(&self) -> Option<Index> {
         let State::Leader(leadership) = &self.state else { return None };
         let own = if self.config.broken(Mutation::LeaderCountsUnwritten) {
@@ -217,7 +227,7 @@ impl Raft {
     }
 }
 
-/// Writes a leader's messages about its log.
+/// The parts of [`Raft`] needed to build appends, borrowed separately so that a [`Progress`] can be updated too.
 struct Outbox<'a> {
     term: Term,
     now: Time,
@@ -230,7 +240,7 @@ impl Outbox<'_> {
     fn pump(&mut self, peer: NodeId, progress: &mut Progress) {
         let is_idle =
             self.config.broken(Mutation::IdleLogSendsNoSnapshot) && self.log.last() == self.log.base();
-        // Whoever has not answered a question may not be there.
+        // Do not start a snapshot transfer while a probe is unanswered: the follower may be down.
         let may_begin = !matches!(progress.flow, Flow::Snapshot(_) | Flow::Probe { waiting: true });
         if may_begin && progress.next <= self.log.base().index && !is_idle {
             let Some((snapshot, digest)) = self.log.snapshot() else { return };
@@ -267,7 +277,7 @@ impl Outbox<'_> {
         }
     }
 
-    /// Sends the entries from `next` on, as many as one message takes. Gives back the last one and their bytes.
+    /// Sends one append, starting at `progress.next`. Returns its last index and the size of its entries.
     fn append(&mut self, peer: NodeId, progress: &mut Progress) -> (Index, usize) {
         let index = progress.next.previous();
         let Some(term) = self.log.term_at(index) else { return (index, 0) };
@@ -275,7 +285,7 @@ impl Outbox<'_> {
         let sent = index.plus(entries.len());
         let bytes = entries.iter().map(Entry::size).sum();
         let commit = self.log.commit();
-        // A probe may fail, and then nothing was told.
+        // A probe may be rejected, in which case the follower ignores its commit index.
         if matches!(progress.flow, Flow::Replicate(_)) {
             progress.sent_commit = progress.sent_commit.max(commit.min(sent));
         }
@@ -284,12 +294,12 @@ impl Outbox<'_> {
         (sent, bytes)
     }
 
-    /// What a follower holds and does not know to be committed.
+    /// The commit index to announce to this follower, if it is higher than the last one sent.
     fn news_for(&self, progress: &Progress) -> Option<Index> {
         Some(self.log.commit().min(progress.matched)).filter(|commit| *commit > progress.sent_commit)
     }
 
-    /// Tells a follower that what it holds is committed, unless an append did. Nobody waits for an answer.
+    /// Announces the commit index in a heartbeat that needs no response, unless an append already carried it.
     fn tell_commit(&mut self, peer: NodeId, progress: &mut Progress) {
         let Some(commit) = self.news_for(progress) else { return };
         progress.sent_commit = commit;

@@ -1,7 +1,7 @@
-//! Snapshots: log compaction and InstallSnapshot in pieces (§5.1).
+//! Log compaction and chunked InstallSnapshot (§5.1).
 //!
-//! The follower answers each piece with the number of bytes it holds, and the leader goes on from there: a transfer
-//! resumes after loss, after a reconnection and even under another leader, if that one's snapshot has the same digest.
+//! The follower responds to each chunk with the number of bytes it has, and the leader continues from there. A transfer
+//! can therefore resume after message loss, a reconnect, or even a leader change if the snapshots are identical.
 
 use super::config::Config;
 use super::message::{Message, SnapshotChunk, StepError};
@@ -15,7 +15,7 @@ use base::ids::{Hash, NodeId};
 use bytes::Bytes;
 use std::ops::Range;
 
-/// A snapshot that is coming in.
+/// The follower's side of a snapshot transfer.
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Incoming {
     meta: SnapshotMeta,
@@ -52,7 +52,7 @@ impl SnapshotTransfer {
 }
 
 impl Raft {
-    /// The log has grown enough since the last snapshot to be worth another.
+    /// Whether the log has grown enough since the last snapshot to request another.
     pub(super) fn wants_snapshot(&self) -> bool {
         let (entries, bytes) = self.log.since_snapshot();
         entries > 0
@@ -97,12 +97,13 @@ impl Raft {
         Ok(())
     }
 
+    /// Handles a chunk. Installs the snapshot once it is complete and its digest matches.
     pub(super) fn handle_snapshot(&mut self, from: NodeId, chunk: SnapshotChunk) {
         let last = chunk.meta.last;
         if last.index <= self.log.commit() {
             return self.acknowledge(from, self.log.commit());
         }
-        // The log holds all that the snapshot covers: now it is known to be committed, and nothing has to travel.
+        // If the log already has the snapshot's last entry, commit up to it and skip the transfer.
         let is_taken_for_held =
             self.config.broken(Mutation::SnapshotKeepsConflictingTail) && last.index <= self.log.last().index;
         if self.log.holds(last) || is_taken_for_held {
@@ -124,7 +125,7 @@ impl Raft {
         self.acknowledge(from, last.index);
     }
 
-    /// Adds a piece if it is the next one. Gives back how many bytes are there.
+    /// Buffers the chunk if it is the next in order. Returns the number of bytes received so far.
     fn collect(&mut self, chunk: SnapshotChunk) -> u64 {
         let incoming = match self.incoming.take().filter(|incoming| incoming.is_of(&chunk)) {
             Some(incoming) => incoming,
@@ -140,7 +141,7 @@ impl Raft {
         incoming.received()
     }
 
-    /// The log came as far without it.
+    /// Discards a partial snapshot once the commit index has caught up with it.
     pub(super) fn drop_late_snapshot(&mut self) {
         let commit = self.log.commit();
         self.incoming.take_if(|incoming| incoming.meta.last.index <= commit);
@@ -177,8 +178,8 @@ impl Raft {
         }
     }
 
-    /// Transfers that have not moved for two heartbeats or more may have lost a piece or its answer. Nothing is repeated for
-    /// whoever has not answered anything for an election timeout.
+    /// Retransmits a chunk for each transfer that has stalled for at least two heartbeat intervals. Skips followers
+    /// that have been silent for an election timeout.
     pub(super) fn repeat_late_chunks(&mut self) {
         let (now, timeout) = (self.now, self.config.heartbeat_interval * 2);
         let State::Leader(leadership) = &mut self.state else { return };

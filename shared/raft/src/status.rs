@@ -1,4 +1,4 @@
-//! What a member knows about itself and its followers, for callers and people.
+//! A read-only view of a member's state, for monitoring and for membership decisions.
 
 use super::election::Campaign;
 use super::lost_entries::Loss;
@@ -13,26 +13,36 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// A member's current role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
+    /// A voter that follows a leader or waits for one.
     Follower,
+    /// Running a pre-vote (§9.6).
     PreCandidate,
+    /// Requesting votes.
     Candidate,
+    /// The leader of its current term.
     Leader,
-    /// A follower without a vote, or one that is in no configuration (yet, or any more).
+    /// A non-voting follower, or one that is not in the configuration.
     Learner,
 }
 
-/// A view of one member at one moment.
+/// A member's state at one point in time, as returned by [`Raft::status`](crate::Raft::status).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
+    /// This member's id.
     pub id: NodeId,
+    /// The current term.
     pub term: Term,
+    /// The current role.
     pub role: Role,
+    /// The current leader, if known.
     pub leader: Option<NodeId>,
+    /// The commit index.
     pub commit: Index,
-    /// The last entry that `Output::committed` or `Output::install` has given out.
+    /// The last index handed to the driver in `Output::committed` or `Output::install`.
     pub delivered: Index,
     /// The last entry of the log.
     pub last: Position,
@@ -40,71 +50,78 @@ pub struct Status {
     pub first: Index,
     /// The last entry that the newest snapshot covers.
     pub snapshot: Index,
-    /// The newest configuration in the log, which is the one in force.
+    /// The current configuration: the latest in the log, committed or not.
     pub membership: Arc<Membership>,
-    /// Where it stands in the log; it is committed once `commit` is there.
+    /// The log index of that configuration.
     pub membership_index: Index,
-    /// A leader that has committed an entry of its own term: reads and configuration changes go through.
+    /// Whether this is a leader that has committed an entry of its own term, as reads and membership changes require.
     pub ready: bool,
-    /// While there is no leader: how the search for one goes.
+    /// Election diagnostics, while no leader is known.
     pub campaign: Option<Campaign>,
-    /// The snapshot that is coming in.
+    /// The progress of the snapshot being received, if any.
     pub arriving: Option<Arrival>,
-    /// Since when the disk owes an acknowledgement.
+    /// When the oldest pending write batch was handed to the driver.
     pub writing_since: Option<Time>,
-    /// To whom leadership is being handed over.
+    /// The target of the leadership transfer in progress, if any.
     pub transferring: Option<NodeId>,
-    /// A leader's view of each other member; empty on others.
+    /// The leader's view of every other member. Empty on non-leaders.
     pub peers: BTreeMap<NodeId, PeerStatus>,
 }
 
 impl Status {
+    /// Whether this member is the leader.
     pub fn is_leader(&self) -> bool {
         self.role == Role::Leader
     }
 
-    /// No change of who votes is under way.
+    /// Whether the configuration is committed and not joint, meaning that no membership change is in progress.
     pub fn is_settled(&self) -> bool {
         self.membership_index <= self.commit && !self.membership.is_joint()
     }
 }
 
+/// The leader's view of one follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Durable on the peer and equal to the leader's log up to here.
+    /// `matchIndex`: the follower's log is durable and matches the leader's up to here.
     pub matched: Index,
-    /// The next entry that goes to it.
+    /// `nextIndex`: the next entry to send.
     pub next: Index,
+    /// The flow control state.
     pub state: PeerState,
-    /// When it last answered in this term; the start of the term before it did.
+    /// When the follower last responded. Initially, when this leader started tracking it.
     pub heard_at: Time,
-    /// It answered within an election timeout.
+    /// Whether `heard_at` is within the last election timeout.
     pub active: bool,
-    /// It has lost entries that it had acknowledged, and has not been sent all of them again.
+    /// Set if the follower has lost acknowledged entries and has not caught up yet.
     pub loss: Option<Loss>,
 }
 
-/// How much of a snapshot has come in.
+/// The progress of an incoming snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
-    /// The last entry that it covers.
+    /// The last index that the snapshot covers.
     pub last: Index,
+    /// The number of bytes received.
     pub bytes: u64,
+    /// The size of the snapshot.
     pub bytes_total: u64,
 }
 
+/// How the leader is replicating to a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PeerState {
-    /// Where the logs agree is being found out, one message at a time.
+    /// Searching for the point where the logs match, one append at a time.
     Probe,
-    /// Entries are streamed.
+    /// Pipelining appends.
     Replicate,
-    /// A snapshot is under way.
+    /// Sending a snapshot.
     Snapshot,
 }
 
 impl Raft {
+    /// Returns this member's current state and, on a leader, the progress of its followers.
     pub fn status(&self) -> Status {
         let log = &self.log;
         let leadership = match &self.state {
@@ -133,6 +150,7 @@ impl Raft {
         }
     }
 
+    /// Returns this member's role. Cheaper than [`Raft::status`].
     pub fn role(&self) -> Role {
         match &self.state {
             State::Follower if !self.log.membership().is_voter(self.id) => Role::Learner,

@@ -47,8 +47,10 @@ impl Raft {
         }
     }
 
-    /// No member gets ahead of the others by so many terms; somebody who wants to use them all up does. Whoever is new knows
-    /// no term yet, and takes that of a leader: a lie keeps a newcomer out, where a bound would keep out all of them after a few.
+    /// Whether the message's term is implausibly far ahead, as in an attempt to exhaust the term space.
+    ///
+    /// A member with an empty log accepts any term from a leader. A forged term can then lock out that one member,
+    /// whereas enforcing the limit would lock out all new members once the cluster's term exceeded it.
     fn is_jump(&self, message: &Message) -> bool {
         let is_new = self.log.last() == Position::ZERO;
         let is_leaders =
@@ -57,12 +59,12 @@ impl Raft {
         ahead > limits::RAFT_TERM_JUMP_MAX && !(is_new && is_leaders)
     }
 
-    /// Only members that were asked may answer: a removed one with a high term disturbs nobody.
+    /// Accepts vote responses only from voters, so that a removed member with a high term cannot disrupt the cluster.
     fn check_asked(&self, from: NodeId) -> Result<(), StepError> {
         if self.log.membership().is_voter(from) { Ok(()) } else { Err(StepError::NotAsked(from)) }
     }
 
-    /// True for the own term. A higher one ends whatever this member was; a lower one is an error.
+    /// Returns true for the current term. Steps down and returns false for a higher one, and fails for a lower one.
     fn is_current(&mut self, term: Term) -> Result<bool, StepError> {
         if term < self.hard_state.term && !self.config.broken(Mutation::OldTermsAnswer) {
             return Err(self.stale(term));
@@ -98,7 +100,7 @@ impl Raft {
         }
     }
 
-    /// Someone claims to lead `term`.
+    /// Follows `from` as the leader of `term`, unless that term is stale or already has another leader.
     fn hear_leader(&mut self, from: NodeId, term: Term) -> Result<(), StepError> {
         if term < self.hard_state.term {
             self.hear_former_leader(term);
@@ -114,8 +116,8 @@ impl Raft {
         Ok(())
     }
 
-    /// Tells a leader of an earlier term that it is over. If it were not told, and this member not heard, neither could
-    /// ever follow the other (pre-vote and check-quorum together).
+    /// Sends our term to a stale leader so that it steps down. Otherwise, this member could never rejoin: it rejects
+    /// the leader's messages, and the other members refuse its pre-votes.
     fn teach_term(&mut self, to: NodeId) {
         if self.config.broken(Mutation::LowTermsGetNoAnswer) {
             return;
@@ -132,7 +134,7 @@ impl Raft {
             return Err(StepError::NotExpected);
         };
         let Some(progress) = leadership.peers.get(&from) else { return Err(StepError::NotAsked(from)) };
-        // Who has left still gets the news, but its term is nobody's any more.
+        // A removed member still receives entries, but its term must not depose the leader.
         if progress.removed.is_some() && message.term() > self.hard_state.term {
             return Err(StepError::NotAsked(from));
         }
@@ -160,7 +162,7 @@ impl Raft {
         }
     }
 
-    /// Follows, in a term that is not lower than the own: with `leader`, or until one is heard.
+    /// Becomes a follower in `term`, which must be at least the current term.
     pub(super) fn become_follower(&mut self, term: Term, leader: Option<NodeId>) {
         let was_follower = matches!(self.state, State::Follower);
         if term > self.hard_state.term {
@@ -174,7 +176,7 @@ impl Raft {
         }
     }
 
-    /// The one place where role and leader change.
+    /// Changes the role and the known leader. Every role transition goes through here.
     pub(super) fn take_role(&mut self, state: State, leader: Option<NodeId>) {
         self.output.state_changed = true;
         self.leader = leader;

@@ -1,4 +1,8 @@
-//! What goes to disk and what comes back from it.
+//! Persistent state, the writes that change it, and the tracking of writes in flight.
+//!
+//! The driver writes asynchronously, so the log in memory can be ahead of the disk. This lets a leader replicate
+//! entries while it writes them (§10.2.1). `Writes` tracks how much of the log is durable, since only that part may be
+//! acknowledged or counted towards a quorum.
 
 use super::entries::Entries;
 use super::membership::Membership;
@@ -8,17 +12,17 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Where a snapshot stands in the log, and the configuration in force there (§5.1).
+/// A snapshot's log position and configuration (§5.1).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotMeta {
     /// The last entry that the snapshot covers.
     pub last: Position,
-    /// The configuration as of `last`; a joint one is possible.
+    /// The configuration as of `last`. May be joint.
     pub membership: Membership,
 }
 
 impl SnapshotMeta {
-    /// What a peer or a disk sent must be possible.
+    /// Validates metadata from a peer or from disk.
     pub(super) fn check(&self) -> Result<(), &'static str> {
         if self.last.index == Index::ZERO || self.last.index > super::INDEX_MAX {
             return Err("a snapshot of no possible entry");
@@ -27,24 +31,28 @@ impl SnapshotMeta {
     }
 }
 
-/// The state machine as of `meta.last`. Raft never looks inside `data`.
+/// A snapshot of the state machine as of `meta.last`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Snapshot {
+    /// The log position and configuration.
     pub meta: SnapshotMeta,
+    /// The serialized state machine, opaque to Raft.
     pub data: Bytes,
 }
 
-/// What a member finds on its disk when it starts. The default is an empty disk: a member that waits to be added.
+/// A member's persistent state, as loaded at startup. The default is empty, for a member that waits to be added.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Stored {
+    /// The current term and vote.
     pub hard_state: HardState,
+    /// The latest snapshot, if any.
     pub snapshot: Option<Snapshot>,
-    /// Without gaps, in order. They may begin before the end of the snapshot (a tail kept for slow followers).
+    /// Consecutive log entries. They may overlap the snapshot, since a tail is kept for slow followers.
     pub entries: Vec<Entry>,
 }
 
 impl Stored {
-    /// The disk of the first member of a new cluster: a log of one entry, the configuration whose only voter it is (§4.4).
+    /// Bootstraps a new cluster: the log has one entry, a configuration with `id` as the only voter (§4.4).
     pub fn founder(id: NodeId) -> Stored {
         let term = Term::new(1);
         let membership = Arc::new(Membership::of_voters([id]));
@@ -55,7 +63,7 @@ impl Stored {
         }
     }
 
-    /// Carries out one write on a copy in memory: the meaning of [`StorageOp`], for tests and simulated disks.
+    /// Applies a write in memory. This is the reference implementation of [`StorageOp`], for tests and simulated disks.
     pub fn apply(&mut self, op: StorageOp) {
         match op {
             StorageOp::HardState(hard_state) => self.hard_state = hard_state,
@@ -77,15 +85,20 @@ impl Stored {
     }
 }
 
-/// One write. The writes of one batch are carried out in order and become durable together, batches in order too.
+/// A write to stable storage. The writes of a batch must be applied in order and atomically, and batches in order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum StorageOp {
     /// Replaces the stored hard state.
     HardState(HardState),
-    /// Adds these entries, after removing every stored entry from the first one's index on. Never empty.
+    /// Truncates the stored log at the first entry's index, then appends these entries. Never empty.
     Append(Entries),
-    /// A leader's snapshot: replaces the stored snapshot and *all* stored entries.
+    /// Installs a snapshot from the leader, replacing the stored snapshot and *all* stored entries.
     Snapshot(Snapshot),
-    /// This member's own snapshot: replaces the stored one; stored entries before `first_kept` are removed.
-    CompactTo { snapshot: Snapshot, first_kept: Index },
+    /// Stores a local snapshot and compacts the log.
+    CompactTo {
+        /// Replaces the stored snapshot.
+        snapshot: Snapshot,
+        /// Entries before this index are removed.
+        first_kept: Index,
+    },
 }

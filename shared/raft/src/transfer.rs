@@ -41,7 +41,7 @@ impl Raft {
         Ok(())
     }
 
-    /// In haste there is no time for another try: the target must answer, and everything must be on its way to it.
+    /// There is no time to retry, so the target must be responsive and have been sent the whole log.
     pub(super) fn hurry_transfer(&mut self, to: NodeId) -> Result<(), TransferError> {
         self.check_transfer(to)?;
         self.pump();
@@ -51,7 +51,7 @@ impl Raft {
         self.begin_transfer(to)?;
         let State::Leader(leadership) = &self.state else { return Ok(()) };
         let matched = leadership.peers.get(&to).map(|progress| progress.matched);
-        // Who holds the whole log has been told already.
+        // If the target is up to date, `begin_transfer` has already sent TimeoutNow.
         if matched != Some(self.log.last().index) {
             self.send(to, Message::TimeoutNow { term: self.hard_state.term });
         }
@@ -67,7 +67,7 @@ impl Raft {
         })
     }
 
-    /// Once the target holds the whole log, it may start an election.
+    /// Sends TimeoutNow if `peer` is the transfer's target and has the whole log.
     pub(super) fn finish_transfer(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &self.state else { return };
         let is_target = leadership.transfer.is_some_and(|transfer| transfer.to == peer);
@@ -77,7 +77,7 @@ impl Raft {
         }
     }
 
-    /// The message may have been lost.
+    /// Resends TimeoutNow in case it was lost.
     pub(super) fn repeat_timeout_now(&mut self) {
         if let State::Leader(leadership) = &self.state
             && let Some(transfer) = leadership.transfer
@@ -86,7 +86,7 @@ impl Raft {
         }
     }
 
-    /// A target that does not take over stops proposals for one election timeout at most.
+    /// Aborts an expired transfer, so that a failed target blocks proposals for at most one election timeout.
     pub(super) fn give_up_late_transfer(&mut self) {
         let now = self.now;
         if let State::Leader(leadership) = &mut self.state {

@@ -1,4 +1,4 @@
-//! The words of the paper as types: term, index, entry, and what else a log is made of.
+//! Terms, indexes and log entries. The counters are newtypes, so that they cannot be mixed up.
 
 use super::membership::Membership;
 use base::ids::NodeId;
@@ -11,29 +11,32 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Term(u64);
 
-/// A place in the log (§3.5). The first entry has index 1; zero means "before the first".
+/// A log index (§3.5). The first entry has index 1; zero means "before the first".
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Index(u64);
 
 macro_rules! counter {
     ($name:ident) => {
         impl $name {
+            /// The initial value.
             pub const ZERO: $name = $name(0);
 
+            /// Wraps a raw value.
             pub const fn new(value: u64) -> $name {
                 $name(value)
             }
 
+            /// Returns the raw value.
             pub const fn get(self) -> u64 {
                 self.0
             }
 
-            /// The one after this; the last one stays itself.
+            /// Adds one, saturating at `u64::MAX`.
             pub const fn next(self) -> $name {
                 $name(self.0.saturating_add(1))
             }
 
-            /// The one before this; zero stays zero.
+            /// Subtracts one, saturating at zero.
             pub const fn previous(self) -> $name {
                 $name(self.0.saturating_sub(1))
             }
@@ -52,7 +55,7 @@ counter!(Index);
 counter!(PersistSequence);
 
 impl Term {
-    /// The last one. No cluster lives to see it, unless somebody lies; after it nobody can start an election.
+    /// The highest valid term, after which no election can start. Only forged messages can reach it.
     pub const MAX: Term = Term(u64::MAX / 2);
 }
 
@@ -67,12 +70,14 @@ impl Index {
     }
 }
 
-/// What identifies an entry: two logs that hold the same position hold the same entries up to it (Log Matching, §3.5).
+/// Identifies an entry. Two logs that contain the same position are identical up to it (Log Matching, §3.5).
 ///
-/// The order (term first, then index) is the order of "more up to date" in §3.6.1.
+/// Positions are ordered by term, then index, so the greater one is "more up to date" (§3.6.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Position {
+    /// The entry's term.
     pub term: Term,
+    /// The entry's index.
     pub index: Index,
 }
 
@@ -80,6 +85,7 @@ impl Position {
     /// Before the first entry of every log.
     pub const ZERO: Position = Position { term: Term::ZERO, index: Index::ZERO };
 
+    /// Creates a position from a raw term and index.
     pub const fn new(term: u64, index: u64) -> Position {
         Position { term: Term::new(term), index: Index::new(index) }
     }
@@ -95,17 +101,21 @@ impl fmt::Display for Position {
 /// One entry of the replicated log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Entry {
+    /// The term in which a leader created the entry.
     pub term: Term,
+    /// The entry's index in the log.
     pub index: Index,
+    /// The entry's contents.
     pub payload: Payload,
 }
 
 impl Entry {
+    /// Returns the entry's term and index.
     pub const fn position(&self) -> Position {
         Position { term: self.term, index: self.index }
     }
 
-    /// What this entry counts in every limit by bytes: its payload and a fixed share for its frame.
+    /// Returns the size that counts towards byte limits: the payload plus a fixed overhead.
     pub fn size(&self) -> usize {
         ENTRY_OVERHEAD_BYTES + self.payload.size()
     }
@@ -114,14 +124,14 @@ impl Entry {
 /// Term, index and tags of an entry on the wire, rounded up.
 const ENTRY_OVERHEAD_BYTES: usize = 24;
 
-/// What an entry says.
+/// The contents of a log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Payload {
-    /// A leader's first entry: with it, all entries of earlier terms commit (§3.6.2, §6.4).
+    /// A leader's first entry. Committing it also commits all entries of earlier terms (§3.6.2, §6.4).
     Noop,
-    /// A command of the state machine. Raft never looks inside.
+    /// A state machine command, opaque to Raft.
     Command(#[serde(deserialize_with = "base::codec::in_place::deserialize")] Bytes),
-    /// A configuration of the cluster, in force from the moment it is in a log (§4.1).
+    /// A cluster configuration, which takes effect as soon as it is appended (§4.1).
     Membership(Arc<Membership>),
 }
 
@@ -135,17 +145,19 @@ impl Payload {
     }
 }
 
-/// What a member must not forget (§3.8): its term, and whom it gave its vote in it.
+/// The election state that must survive a restart (§3.8).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct HardState {
+    /// `currentTerm`: the latest term this member has entered.
     pub term: Term,
+    /// `votedFor`: the candidate it voted for in that term, if any.
     pub vote: Option<NodeId>,
 }
 
-/// Numbers the batches of writes that a member hands to its driver; one more for each.
+/// The sequence number of a write batch. Increases by one with each batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PersistSequence(u64);
 
-/// The caller's name for a read; it comes back with the outcome.
+/// A caller-chosen id for a read, returned with its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ReadToken(pub u64);

@@ -7,8 +7,8 @@ use base::limits;
 use base::time::Time;
 use std::collections::VecDeque;
 
-/// Writes of one member. They are handed out in batches and acknowledged in order; an acknowledgement covers all
-/// batches before its own, so those that come late or out of order say nothing new.
+/// Tracks pending writes and the batches in flight. Acknowledgements are cumulative, so late or reordered ones are
+/// harmless.
 #[derive(Clone, Debug)]
 pub(super) struct Writes {
     hard_state_changed: bool,
@@ -18,14 +18,14 @@ pub(super) struct Writes {
     sequence: PersistSequence,
     in_flight: VecDeque<Batch>,
     durable: Index,
-    /// The memory of an earlier batch's list.
+    /// An empty vector from an earlier batch, kept for its allocation.
     spare: Vec<StorageOp>,
 }
 
 #[derive(Clone, Debug)]
 struct Batch {
     sequence: PersistSequence,
-    /// The end of the log that is durable with this batch, as far as it has not been replaced since.
+    /// The last index that this batch makes durable. Lowered if the log is truncated in the meantime.
     last: Index,
     has_hard_state: bool,
     handed_out_at: Time,
@@ -49,13 +49,13 @@ impl Writes {
         self.hard_state_changed = true;
     }
 
-    /// An entry was added at `index`.
+    /// Records that entries were appended, starting at `index`.
     pub fn appended(&mut self, index: Index) {
         self.first_unwritten.get_or_insert(index);
     }
 
-    /// Entries from `first` on were removed. What is durable or on its way of them counts no more, even if others
-    /// take their place before the acknowledgement comes.
+    /// Records a truncation at `first`. Completed and in-flight writes of the removed entries must not count for the
+    /// entries that replace them.
     pub fn truncated(&mut self, first: Index) {
         self.forget_after(first.previous());
         self.first_unwritten = self.first_unwritten.filter(|unwritten| *unwritten < first);
@@ -79,7 +79,7 @@ impl Writes {
         }
     }
 
-    /// The end of the log that is durable here.
+    /// The last durable log index.
     pub fn durable(&self) -> Index {
         self.durable
     }
@@ -88,12 +88,12 @@ impl Writes {
         !self.hard_state_changed && !self.in_flight.iter().any(|batch| batch.has_hard_state)
     }
 
-    /// Since when the oldest batch is on its way.
+    /// When the oldest batch in flight was handed to the driver.
     pub fn waiting_since(&self) -> Option<Time> {
         self.in_flight.front().map(|batch| batch.handed_out_at)
     }
 
-    /// What is under way, but for when it was handed out and how batches are numbered: they follow each other.
+    /// Hashes the write state, omitting timestamps and sequence numbers (which are always consecutive).
     #[cfg(feature = "mutations")]
     pub fn fingerprint(&self, hasher: &mut impl std::hash::Hasher) {
         use std::hash::Hash;
@@ -113,18 +113,19 @@ impl Writes {
         }
     }
 
-    /// Takes back the list of a batch that was carried out.
+    /// Recycles the vector of a completed batch.
     pub fn reuse(&mut self, mut ops: Vec<StorageOp>) {
         ops.clear();
         self.spare = ops;
     }
 
-    /// The disk stands still, and has been given as much as it may be.
+    /// Whether the limit on batches in flight has been reached.
     pub fn are_backed_up(&self) -> bool {
         self.in_flight.len() >= limits::RAFT_WRITES_IN_FLIGHT_MAX
     }
 
-    /// Hands out a batch. With nothing to write it is a barrier if one is `wanted` and earlier batches are on their way.
+    /// Collects pending writes into a batch. If there are none, returns an empty batch only if `needs_barrier` is set
+    /// and earlier batches are still in flight.
     pub fn hand_out(
         &mut self,
         now: Time,
@@ -157,7 +158,7 @@ impl Writes {
         Some((self.sequence, ops))
     }
 
-    /// Everything up to `sequence` is durable. Says whether that is news.
+    /// Marks all batches up to `sequence` as durable. Returns whether any of them was still in flight.
     pub fn acknowledge(&mut self, sequence: PersistSequence) -> bool {
         if sequence > self.sequence {
             return false;

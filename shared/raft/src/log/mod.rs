@@ -1,4 +1,6 @@
-//! The log (§3.5) from its base on, held in memory, with what is known about it: commit, delivery, configurations.
+//! The in-memory log (§3.5), with its commit index, latest snapshot and configurations.
+//!
+//! All entries that have not been compacted stay in memory, so Raft never reads from disk after startup.
 
 mod runs;
 
@@ -14,26 +16,29 @@ use std::sync::Arc;
 
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Log {
-    /// The newest snapshot. Entries from before its end may still be here, as a tail for slow followers.
+    /// The latest snapshot. Some of the entries it covers may be kept for slow followers.
     snapshot: Option<Snapshot>,
-    /// Of its data: members tell snapshots apart by it.
+    /// The hash of the snapshot's data, which identifies it in transfers.
     digest: Hash,
+    /// The cumulative size of the entries up to the snapshot's index.
     snapshot_end: u64,
-    /// The entry before the first one here.
+    /// The position just before the first retained entry.
     base: Position,
+    /// The cumulative size of the entries up to `base`.
     base_end: u64,
     runs: Runs,
-    /// In order, never empty: the configuration of the snapshot, or the last before, and all in later entries.
+    /// The configuration as of the snapshot, followed by those in later entries. Never empty.
     configurations: Vec<(Index, Arc<Membership>)>,
     commit: Index,
+    /// The last index handed to the driver to apply.
     delivered: Index,
-    /// A rule that is switched off on purpose: see `Mutation::ConfigurationAtCommit`.
+    /// See `Mutation::ConfigurationAtCommit`.
     #[cfg(feature = "mutations")]
     pub configuration_at_commit: bool,
 }
 
 impl Log {
-    /// The log that a disk holds, refused if its parts do not fit together.
+    /// Rebuilds the log from persistent state. Fails if that state is inconsistent.
     pub fn restore(snapshot: Option<Snapshot>, entries: Vec<Entry>) -> Result<Log, NewError> {
         check_entries(&entries)?;
         if let Some(snapshot) = &snapshot {
@@ -75,7 +80,7 @@ impl Log {
         self.snapshot.as_ref().map_or(Index::ZERO, |snapshot| snapshot.meta.last.index)
     }
 
-    /// The entry before the first one here: known by position, gone by content.
+    /// The position just before the first retained entry.
     pub fn base(&self) -> Position {
         self.base
     }
@@ -92,7 +97,7 @@ impl Log {
         self.delivered
     }
 
-    /// The configuration in force: the newest in the log, committed or not (§4.1).
+    /// The current configuration: the latest in the log, committed or not (§4.1).
     pub fn membership(&self) -> &Arc<Membership> {
         &self.newest_configuration().1
     }
@@ -110,18 +115,18 @@ impl Log {
         self.configurations.last().expect("the first configuration is never removed")
     }
 
-    /// The configurations of the last change: with a joint one between, there are three.
+    /// The last three configurations, enough to cover the latest change: new, joint and old.
     pub fn last_change(&self) -> impl Iterator<Item = &Membership> {
         self.configurations.iter().rev().take(3).map(|(_, membership)| &**membership)
     }
 
-    /// Whether this member votes in a configuration that may be the committed one: the newest that surely is, or any after it.
+    /// Whether `id` is a voter in the latest configuration known to be committed, or in any later one.
     pub fn may_be_voter(&self, id: NodeId) -> bool {
         let settled = self.configurations.partition_point(|(index, _)| *index <= self.commit);
         self.configurations[settled.saturating_sub(1)..].iter().any(|(_, membership)| membership.is_voter(id))
     }
 
-    /// The term of an entry, or of the base; none where nothing is known.
+    /// The term at `index`, or `None` if the index is before the base or past the end.
     pub fn term_at(&self, index: Index) -> Option<Term> {
         if index == self.base.index {
             return Some(self.base.term);
@@ -141,13 +146,13 @@ impl Log {
         self.runs.end(self.base_end) - self.end_of(self.commit)
     }
 
-    /// Entries and bytes that were delivered since the snapshot.
+    /// The number and total size of the entries delivered since the snapshot.
     pub fn since_snapshot(&self) -> (u64, u64) {
         let entries = self.delivered.distance_from(self.snapshot_index());
         (entries, self.end_of(self.delivered).saturating_sub(self.snapshot_end))
     }
 
-    /// Adds the entries that come next.
+    /// Appends entries, which must directly follow the last one.
     pub fn extend(&mut self, entries: Entries) {
         debug_assert!(entries.first().is_none_or(|first| first.index == self.last().index.next()));
         for entry in &entries {
@@ -160,30 +165,30 @@ impl Log {
         self.runs.extend(entries, self.base_end);
     }
 
-    /// Removes the entries from `first` on, and with them their configurations.
+    /// Removes the entries from `first` on, and rolls back any configurations among them.
     pub fn truncate(&mut self, first: Index) {
         debug_assert!(first > self.commit, "committed entries stay");
         self.runs.truncate(first);
         self.configurations.retain(|(index, _)| *index < first);
     }
 
-    /// Entries from `first` on, up to a number of bytes, but at least one if there is one.
+    /// Returns up to `max_bytes` of entries from `first` on. The first entry is included even if it is larger.
     pub fn entries_from(&self, first: Index, max_bytes: usize) -> Entries {
         self.runs.take(first.max(self.base.index.next()), max_bytes as u64)
     }
 
-    /// All entries from `first` on, as they came.
+    /// Returns all entries from `first` on, in the batches in which they were appended.
     pub fn runs_from(&self, first: Index) -> impl Iterator<Item = Entries> {
         self.runs.from(first.max(self.base.index.next()))
     }
 
-    /// Where to look for agreement with a log that has `hint`: our last entry at or before its index whose term is no
-    /// higher. Everything after it in either log conflicts, so one question skips a whole term (§3.5).
+    /// Returns our last entry whose index and term are both at most the hint's. No later entry can match a log that
+    /// ends at `hint`, so backtracking skips a whole term per round trip (§3.5).
     pub fn agreement_before(&self, hint: Position) -> Position {
         self.runs.last_not_after(hint).unwrap_or(self.base)
     }
 
-    /// Moves the commit index up to `index`, which this log must hold. Says whether it moved.
+    /// Raises the commit index to `index`, which must be in the log. Returns whether it advanced.
     pub fn commit_to(&mut self, index: Index) -> bool {
         debug_assert!(index <= self.last().index);
         let moves = index > self.commit;
@@ -193,14 +198,14 @@ impl Log {
         moves
     }
 
-    /// Gives out what is committed and has not been given out.
+    /// Adds the committed entries that have not been delivered yet to `committed`.
     pub fn deliver(&mut self, committed: &mut Vec<Entry>) {
         self.runs.copy(self.delivered, self.commit, committed);
         self.delivered = self.commit;
     }
 
-    /// A snapshot of what was delivered up to `applied` takes the place of the entries before, but for a tail of so many
-    /// entries and bytes. Gives back what goes to disk: the snapshot and the first entry that stays.
+    /// Replaces the entries up to `applied` with a snapshot, keeping a tail of at most `tail_entries` and `tail_bytes`.
+    /// Returns the snapshot and the first retained index, for the caller to persist.
     pub fn compact(
         &mut self,
         applied: Index,
@@ -229,7 +234,7 @@ impl Log {
         Some((snapshot, self.base.index.next()))
     }
 
-    /// The entry before a tail that ends at `applied`.
+    /// The index just before the longest tail that ends at `applied` and fits both limits.
     fn tail_base(&self, applied: Index, entries: u64, bytes: u64) -> Index {
         let mut base = Index::new(applied.get().saturating_sub(entries)).max(self.base.index);
         let mut excess = (self.end_of(applied) - self.end_of(base)).saturating_sub(bytes);
@@ -245,7 +250,7 @@ impl Log {
         base
     }
 
-    /// A leader's snapshot takes the place of everything here.
+    /// Replaces the whole log with a snapshot from the leader.
     pub fn install(&mut self, snapshot: Snapshot, digest: Hash, membership: Membership) {
         let last = snapshot.meta.last;
         self.runs.clear();
@@ -277,7 +282,8 @@ fn check_entries(entries: &[Entry]) -> Result<(), NewError> {
     Ok(())
 }
 
-/// The first stored entry of a kept tail only tells its position: nothing stored says what comes before it.
+/// Finds the base of a restored log. If the entries overlap the snapshot, the first one becomes the base, because the
+/// term of its predecessor is not stored.
 fn restored_base(meta: &SnapshotMeta, entries: &[Entry]) -> Result<Position, NewError> {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
         return Ok(meta.last);

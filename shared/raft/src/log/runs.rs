@@ -1,16 +1,18 @@
-//! The entries of a log as the runs in which they came, so that they go on as they came: shared, not copied.
+//! Stores log entries as *runs*: the batches in which they were appended. A run can be passed on to storage and to
+//! followers without copying.
 
 use super::super::entries::Entries;
 use super::super::types::{Entry, Index, Position};
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
-/// A run that is not empty, and the bytes of all entries up to its end: any range is measured from there, and sums
-/// that are never kept cannot leak.
+/// A non-empty batch of entries.
 #[derive(Clone, Debug)]
 struct Run {
     first: Index,
     entries: Entries,
+    /// The cumulative size of the log at the end of this run. Sizes of ranges are differences of these prefix sums, so
+    /// there is no separate counter that could drift.
     end: u64,
 }
 
@@ -19,26 +21,26 @@ impl Run {
         self.entries[self.entries.len() - 1].position()
     }
 
-    /// The bytes of all entries up to the one at `offset`.
+    /// The cumulative size up to and including the entry at `offset`.
     fn end_of(&self, offset: usize) -> u64 {
         self.end - size(&self.entries[offset + 1..])
     }
 }
 
-/// Runs that are looked at one by one before the search begins.
+/// How many of the newest runs are scanned before falling back to binary search.
 const NEWEST: usize = 4;
 
 fn size(entries: &[Entry]) -> u64 {
     entries.iter().map(|entry| entry.size() as u64).sum()
 }
 
-/// Without gaps, in order.
+/// Consecutive runs in log order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Runs {
     runs: VecDeque<Run>,
 }
 
-/// Where one run ends and the next begins makes no difference.
+/// Hashes only the entries, ignoring run boundaries.
 impl Hash for Runs {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.runs.iter().flat_map(|run| &run.entries).for_each(|entry| entry.hash(hasher));
@@ -50,12 +52,12 @@ impl Runs {
         self.runs.back().map(Run::last)
     }
 
-    /// The bytes of all entries, and of `before` what is gone already.
+    /// The cumulative size at the end of the log. `before` is the size of the compacted prefix.
     pub fn end(&self, before: u64) -> u64 {
         self.runs.back().map_or(before, |run| run.end)
     }
 
-    /// The run with this entry, and where it is in there. Most questions are about the newest few.
+    /// Returns the number of the run that contains `index`, and the offset in it. Most lookups are for recent entries.
     fn find(&self, index: Index) -> Option<(usize, usize)> {
         let newest = self.runs.iter().rev().take(NEWEST);
         let number = match newest.take_while(|run| run.first > index).count() {
@@ -72,12 +74,12 @@ impl Runs {
         self.find(index).map(|(number, offset)| &self.runs[number].entries[offset])
     }
 
-    /// The bytes of all entries up to this one.
+    /// The cumulative size up to and including the entry at `index`.
     pub fn end_of(&self, index: Index) -> Option<u64> {
         self.find(index).map(|(number, offset)| self.runs[number].end_of(offset))
     }
 
-    /// Adds the entries that come next, if `before` bytes are gone already.
+    /// Appends a run. `before` is the size of the compacted prefix.
     pub fn extend(&mut self, entries: Entries, before: u64) {
         if !entries.is_empty() {
             let end = self.end(before) + size(&entries);
@@ -122,8 +124,8 @@ impl Runs {
         })
     }
 
-    /// Entries from `first` on, up to a number of bytes, but at least one if there is one. Copied only where a run
-    /// ends before the bytes do.
+    /// Returns up to `max_bytes` of entries from `first` on; the first entry is included even if it is larger. Copies
+    /// only if the result spans several runs.
     pub fn take(&self, first: Index, max_bytes: u64) -> Entries {
         let Some((number, offset)) = self.find(first) else { return Entries::default() };
         let run = &self.runs[number];
@@ -172,7 +174,7 @@ impl Runs {
     }
 }
 
-/// How many of these entries, which begin at byte `start` and end at byte `end`, end at or before `limit`.
+/// Counts the entries that end at or before `limit`. `start` and `end` are the cumulative sizes around the slice.
 fn fitting(entries: &[Entry], start: u64, end: u64, limit: u64) -> usize {
     if end <= limit {
         return entries.len();

@@ -1,4 +1,4 @@
-//! The log beside a plain list of all entries that were ever in it.
+//! Property tests that compare the log with a plain vector that is never compacted.
 
 use super::*;
 use base::ids::NodeId;
@@ -28,7 +28,7 @@ fn changes() -> impl Strategy<Value = Vec<Change>> {
     proptest::collection::vec(one, 0..80)
 }
 
-/// What the log must be equal to: entry 1 is the first of the list.
+/// The reference model. `entries[0]` has index 1.
 #[derive(Default)]
 struct Model {
     entries: Vec<Entry>,
@@ -55,7 +55,7 @@ fn apply(log: &mut Log, model: &mut Model, change: Change) {
             push(log, model, false, Payload::Membership(Arc::new(membership)));
         }
         Change::Truncate(back) => {
-            // The configuration that a log begins with stays, committed here or not.
+            // Never truncate the initial configuration.
             let first =
                 (model.entries.len() as u64 + 1).saturating_sub(back).max(model.commit as u64 + 1).max(2);
             log.truncate(Index::new(first));
@@ -117,7 +117,7 @@ proptest! {
     fn the_log_is_the_list_without_its_beginning(changes in changes()) {
         let mut log = Log::restore(None, Vec::new()).unwrap();
         let mut model = Model::default();
-        // A log begins with a configuration, or no snapshot of it could be read back.
+        // The log must start with a configuration, or its snapshots could not be restored.
         apply(&mut log, &mut model, Change::PushMembership(0));
         log.commit_to(Index::new(1));
         model.commit = 1;

@@ -131,7 +131,7 @@ fn a_removed_member_with_a_high_term_disturbs_nobody() {
     assert_eq!((cluster.leader(), cluster.status(leader).term), (Some(leader), term));
 }
 
-/// It is told of its removal for a while, and answers with its own term.
+/// The leader keeps notifying a removed member, whose responses carry its own term.
 #[test]
 fn a_member_that_is_being_told_of_its_removal_disturbs_nobody() {
     let mut cluster = Cluster::new(4);
@@ -199,7 +199,7 @@ fn a_voter_becomes_a_learner_after_the_joint_configuration() {
     cluster.commit("learners get it too");
 }
 
-/// A member holds a configuration that never became law, and the next leader has something else in its place.
+/// The next leader overwrites a member's uncommitted configuration.
 #[test]
 fn a_configuration_that_is_taken_back_is_noticed() {
     let voters = [1, 2, 3];

@@ -84,7 +84,7 @@ fn a_learner_never_stands_unasked() {
     assert_eq!(cluster.nodes[&n(1)].raft.as_ref().unwrap().deadline(), None);
 }
 
-/// The leader crashes and everybody is told: how long until there is a leader that has committed something.
+/// Crashes the leader, reports the disconnect, and measures the time until a new leader commits an entry.
 fn fail_over(cluster: &mut Cluster) -> Duration {
     let leader = cluster.elect();
     cluster.run_for(ms(500));
@@ -100,8 +100,8 @@ fn fail_over(cluster: &mut Cluster) -> Duration {
     cluster.now - lost_at
 }
 
-/// The middle, the 99th of a hundred and the longest of many fail-overs over links of this delay. What the leader had sent
-/// arrives after the notice.
+/// The median, 99th percentile and maximum failover time at this latency. The leader's last messages arrive after its
+/// disconnect is reported.
 fn slow_fail_overs(size: u8, delay: Duration) -> [Duration; 3] {
     let time = |seed| {
         let mut cluster = Cluster::new(size).seeded(seed);
@@ -126,13 +126,13 @@ fn prompt_election_after_the_leaders_connection_closed() {
 #[test]
 fn prompt_elections_do_not_split_their_votes() {
     for size in [3, 5, 7] {
-        // The shortest timeout is 300 ms: nobody waited for one.
+        // The minimum election timeout is 300 ms, so no member waited for it.
         let [_, most, longest] = slow_fail_overs(size, ms(2));
         assert!(most < ms(120) && longest < ms(300));
     }
 }
 
-/// Each hears that the other stands when it has long asked itself.
+/// Each member receives the other's pre-vote long after sending its own.
 #[test]
 fn members_far_apart_do_not_both_give_way() {
     let mut cluster = Cluster::new(3);
@@ -149,7 +149,7 @@ fn members_far_apart_do_not_both_give_way() {
     assert!(both.iter().any(|id| cluster.role(*id) == Role::PreCandidate), "{:?}", cluster.story);
 }
 
-/// As phones on a bad network: an answer takes longer than anybody waits for it at first.
+/// As on a poor mobile network, a round trip takes longer than the initial election timeout.
 #[test]
 fn members_far_apart_elect_a_leader_that_stays() {
     for (seed, delay) in (0..).zip([100, 200, 400, 600]) {
@@ -163,7 +163,7 @@ fn members_far_apart_elect_a_leader_that_stays() {
     }
 }
 
-/// The last words of the former leader cross the first ones of the next.
+/// The old leader's last messages cross the new leader's first ones.
 #[test]
 fn a_change_of_leaders_makes_nobody_more_patient() {
     for seed in 0..20 {
@@ -179,7 +179,7 @@ fn a_change_of_leaders_makes_nobody_more_patient() {
     }
 }
 
-/// How long this member, that hears nobody, waits for the answers to its first question.
+/// How long an isolated member waits for responses to its first pre-vote.
 fn patience_alone(cluster: &mut Cluster, id: NodeId) -> Duration {
     cluster.network.isolate(id, [1, 2, 3].map(n));
     cluster.run_until("it asks", |cluster| cluster.role(id) == Role::PreCandidate);
@@ -208,7 +208,7 @@ fn a_leader_that_was_elected_in_haste_has_none_when_it_leads_no_more() {
     assert!(patience_alone(&mut cluster, leader) >= cluster.config.election_timeout);
 }
 
-/// The least wanted member has the longest prompt tries, and nobody answers it.
+/// The lowest priority has the longest prompt timeouts. The member gets no responses.
 #[test]
 fn no_try_after_a_notice_takes_longer_than_one_without() {
     for seed in 0..20 {
@@ -237,7 +237,7 @@ fn prompt_elections_are_prompt_over_slow_links_too() {
     }
 }
 
-/// How long this member waits before it stands, when it has just heard `leader` for the last time.
+/// How long this member waits to campaign after its last message from `leader`.
 fn patience_after_the_last_word(cluster: &mut Cluster, id: NodeId, leader: NodeId, term: Term) -> Duration {
     let heartbeat = Message::Heartbeat { term, commit: Index::ZERO, round: Round(1) };
     cluster.step(id, leader, heartbeat).unwrap();
@@ -245,8 +245,8 @@ fn patience_after_the_last_word(cluster: &mut Cluster, id: NodeId, leader: NodeI
     cluster.nodes[&id].raft.as_ref().and_then(Raft::deadline).unwrap() - cluster.now
 }
 
-/// Whether the peer led when the notice came does not matter: its word may be the first of a new leader, or the last of one
-/// that this member had given up already.
+/// The peer need not be the known leader when its disconnect is reported. Its message may be the first from a new
+/// leader, or the last from one that has already timed out.
 #[test]
 fn a_notice_counts_against_what_a_leader_said_before_it() {
     let timeout = Config::default().election_timeout;

@@ -1,9 +1,8 @@
-//! Every way to connect five members, each direction of each link on its own. Where three can all talk to each other, one
-//! member leads, goes on to lead, and serves.
+//! Liveness on every directed graph of five members: if three are fully connected, a stable leader must emerge and
+//! serve requests.
 //!
-//! Graphs that differ only in the names of the members are one class: 9,608 of the 2^20. Each is tried without a leader and
-//! with the first leader at every place in it. Names matter a little all the same, because ties between members that
-//! stand at the same moment are broken by id, so each try names the places anew.
+//! The 2^20 graphs form 9,608 isomorphism classes. Each is tried without a leader, and with the initial leader at every
+//! vertex. Because ids break election ties, each trial assigns them to the vertices afresh.
 
 use crate::kit::*;
 use base::ids::NodeId;
@@ -15,7 +14,7 @@ const LINKS: usize = SIZE * (SIZE - 1);
 
 /// A bit for each direction of each link.
 type Graph = u32;
-/// Which place each place goes to.
+/// A permutation of the vertices.
 type Naming = [usize; SIZE];
 
 fn link(from: usize, to: usize) -> Graph {
@@ -59,7 +58,7 @@ fn classes() -> Vec<Graph> {
     classes
 }
 
-/// Three of five that hear each other, both ways.
+/// Whether three of the five members are fully connected in both directions.
 fn has_connected_quorum(graph: Graph) -> bool {
     let talk = |one, other| graph & link(one, other) != 0 && graph & link(other, one) != 0;
     (0..SIZE).any(|a| (a + 1..SIZE).any(|b| (b + 1..SIZE).any(|c| talk(a, b) && talk(b, c) && talk(a, c))))

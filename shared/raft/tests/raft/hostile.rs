@@ -1,4 +1,4 @@
-//! Whatever a peer says, nothing panics, and what is committed stays.
+//! No message from a peer may cause a panic or change committed entries.
 
 use crate::kit::*;
 use base::ids::{Hash, NodeId};
@@ -305,8 +305,8 @@ fn a_disk_that_holds_what_cannot_be_is_refused() {
     }
 }
 
-/// Whoever lies often enough brings a cluster to the last term. What it has goes on; a term beyond the last would be stored,
-/// and then no other member would listen, and the next start fail.
+/// Repeated forged terms can push a cluster to `Term::MAX`. It must keep running without exceeding it: peers would
+/// reject a higher term, and the member could not restart after persisting one.
 #[test]
 fn after_the_last_term_nobody_stands() {
     let at = |term| {
@@ -383,7 +383,7 @@ fn settings_that_cannot_work_are_refused() {
     }
 }
 
-/// Found by the random messages above: a snapshot of what is left would not be read again.
+/// A snapshot of the resulting log could not be restored.
 #[test]
 fn nobody_takes_away_the_configuration_that_a_log_begins_with() {
     let mut cluster = Cluster::new(3);

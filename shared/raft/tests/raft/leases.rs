@@ -64,7 +64,7 @@ fn a_lease_ends_when_leadership_is_handed_over() {
 pub fn lease_ends_with_transfer(config: Config) {
     let (mut cluster, old) = leased(config);
     let target = cluster.followers()[0];
-    // The old leader hears nothing any more, but what it says arrives.
+    // The old leader can still send, but no longer receives.
     for id in cluster.followers() {
         cluster.network.cut_one_way(id, old);
     }
@@ -97,7 +97,7 @@ fn no_notice_and_no_restart_breaks_the_promise_behind_a_lease() {
     cluster.run_until("somebody else leads", |cluster| cluster.leader().is_some_and(|id| id != leader));
 }
 
-/// The old leader may count on a promise that this member made before the configuration in which it votes alone.
+/// The old leader's lease may rely on a promise that this member made before it became the only voter.
 #[test]
 fn a_lone_voter_keeps_its_promise_through_a_restart() {
     let mut cluster = Cluster::with_config(2, with_leases());
@@ -118,7 +118,7 @@ fn a_lone_voter_keeps_its_promise_through_a_restart() {
     assert_eq!(read(&mut cluster, leader), Some(Err(ReadError::NotLeader { leader: None })));
 }
 
-/// A term that somebody brings up must not make a member forget its promise.
+/// Learning of a higher term must not cancel a member's promise.
 #[test]
 fn a_higher_term_breaks_no_promise() {
     let (mut cluster, leader) = leased(with_leases());

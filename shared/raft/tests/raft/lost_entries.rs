@@ -1,4 +1,4 @@
-//! A member's disk loses what the member has acknowledged. See also bug 24 in `bugs`, and the storms, where no disk does.
+//! Followers whose disk loses acknowledged entries. See also bug 24 in `bugs`; `storms` checks for false positives.
 
 use crate::kit::*;
 use base::ids::NodeId;
@@ -37,7 +37,7 @@ fn what_was_lost_is_told_until_it_is_there_again() {
     assert_eq!(cluster.leader(), Some(leader), "nobody else was disturbed");
 }
 
-/// What it acknowledged before stands for nothing, so a leader that has only this member waits until it has everything again.
+/// The follower's earlier acknowledgements are void, so a leader that needs it for a quorum waits until it catches up.
 #[test]
 fn until_then_it_counts_neither_for_commits_nor_for_reads() {
     let (mut cluster, leader, follower, other) = with_one_down(20);
@@ -60,7 +60,8 @@ fn until_then_it_counts_neither_for_commits_nor_for_reads() {
     });
 }
 
-/// The copy is longer than what its member acknowledged, and its end was replaced since. The checker would see it commit that.
+/// The restored log extends past the acknowledged index, but its tail has since been replaced and must not be
+/// committed.
 #[test]
 fn a_copy_from_before_its_end_was_replaced_commits_nothing_of_it() {
     let disks = [1, 2, 3].map(|number| (number, disk(&[1, 2, 3], &[1, 1, 3], 3)));
@@ -80,7 +81,7 @@ fn a_copy_from_before_its_end_was_replaced_commits_nothing_of_it() {
     assert_eq!(cluster.applied(n(3)), cluster.applied(n(1)));
 }
 
-/// A follower that is healthy started again before anybody noticed: it learns from a quiet leader what is committed.
+/// A healthy follower restarts unnoticed, and still learns the commit index from an idle leader.
 #[test]
 fn a_start_that_nobody_noticed_is_no_loss() {
     let (mut cluster, leader, follower, _) = with_one_down(3);
@@ -91,7 +92,7 @@ fn a_start_that_nobody_noticed_is_no_loss() {
     });
 }
 
-/// A late refusal is asked about once, and the answer to that settles it. Another answer to the same question says nothing new.
+/// A delayed rejection triggers one log check. Duplicate responses to that check are ignored.
 #[test]
 fn late_refusals_and_doubled_answers_are_no_loss() {
     let mut cluster = Cluster::new(3);
@@ -105,7 +106,7 @@ fn late_refusals_and_doubled_answers_are_no_loss() {
         outcome: AppendOutcome::Rejected { previous, hint },
     };
     cluster.step(leader, follower, refused(Index::new(4), Position::new(1, 1))).unwrap();
-    // Nobody answers a question that was not asked.
+    // A response to a check that was never started is ignored.
     for number in [1 << 62, (1 << 62) + 1_000] {
         cluster.step(leader, follower, refused(Index::new(number), Position::new(1, 1))).unwrap();
         assert_eq!(loss(&cluster, leader, follower), None);

@@ -1,4 +1,4 @@
-//! The consensus core from outside: scenarios as stories on a small cluster in memory, and storms of faults.
+//! Black-box tests of the crate on a small in-memory cluster: scripted scenarios and randomized faults (`storms`).
 
 mod bugs;
 mod changes;

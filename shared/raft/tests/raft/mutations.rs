@@ -1,4 +1,4 @@
-//! The storms prove themselves: each rule that is switched off must be noticed within a stated number of seeds.
+//! Mutation tests for `storms`: each injected bug must be caught within a given number of seeds.
 
 use crate::leases::{lease_counts_from_sending, lease_ends_with_transfer};
 use crate::storms::{storm, tight};

@@ -94,7 +94,7 @@ fn reads_repeat_no_question_more_often_than_heartbeats_do() {
     assert!(appends.iter().all(|count| (1..=4).contains(count)), "{appends:?} questions in three intervals");
 }
 
-/// Every round for a read is a heartbeat too; the leader's doubts about itself must come in between all the same.
+/// Frequent heartbeat rounds for reads must not postpone the quorum check.
 #[test]
 fn a_steady_stream_of_reads_hides_no_disk_that_hangs() {
     let mut cluster = Cluster::new(3);

@@ -3,7 +3,7 @@ use base::limits;
 use bytes::Bytes;
 use raft::*;
 
-/// The logs of Figure 3.6 (Figure 7 of the short paper): the leader's, and six followers that went astray.
+/// The logs of Figure 3.6 (Figure 7 of the Raft paper): a leader and six diverging followers.
 const FIGURE_7: [&[u64]; 7] = [
     &[1, 1, 1, 4, 4, 5, 5, 6, 6, 6],
     &[1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -182,7 +182,7 @@ fn a_command_that_is_too_large_is_refused() {
     assert!(propose(max).is_ok());
 }
 
-/// Entries count with what is around them: 24 bytes.
+/// Each entry's size includes 24 bytes of overhead.
 #[test]
 fn only_a_single_command_may_go_beyond_what_may_wait() {
     let config = Config { max_uncommitted_bytes: 1_000, ..Config::default() };

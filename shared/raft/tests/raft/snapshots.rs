@@ -74,7 +74,7 @@ fn a_member_that_is_gone_gets_no_pieces() {
     cluster.run_until("it caught up", |cluster| cluster.applied(gone).len() == 31);
 }
 
-/// Entries count with what is around them: 24 bytes.
+/// Each entry's size includes 24 bytes of overhead.
 #[test]
 fn the_tail_that_is_kept_is_bounded_in_bytes_too() {
     let kept = |bytes| {
@@ -91,7 +91,7 @@ fn the_tail_that_is_kept_is_bounded_in_bytes_too() {
     assert_eq!([0, 3 * 34 - 1, 3 * 34, u64::MAX].map(kept), [0, 2, 3, 20]);
 }
 
-/// Another leader has all that is missing in its log.
+/// The new leader still has all the missing entries in its log.
 #[test]
 fn a_snapshot_that_is_overtaken_by_the_log_is_not_kept() {
     let (mut cluster, leader, behind) = one_behind();

@@ -1,5 +1,6 @@
-//! Random faults over many seeds: loss, doubling, reordering, cuts, pauses, crashes that lose what was not synced,
-//! changes of the configuration. The checker looks at every step; in the end all faults stop and the cluster serves.
+//! A *storm* is a seeded run with random faults: message loss, duplication, reordering, partitions, pauses, crashes
+//! that lose unsynced writes, and membership changes. Invariants are checked at every step, and the cluster must
+//! recover once the faults stop.
 
 use crate::kit::*;
 use base::ids::NodeId;
@@ -83,7 +84,7 @@ impl Storm {
         }
     }
 
-    /// All stop at the same moment, some come back at once.
+    /// All members crash at once, and some restart immediately.
     fn power_fails(&mut self) {
         (1..=MEMBERS).for_each(|number| self.cluster.crash(n(number)));
         for _ in 0..MEMBERS {
@@ -112,7 +113,7 @@ impl Storm {
         self.cluster.restart(leader);
     }
 
-    /// The first thing that a new leader is asked for is another configuration, and then it is cut off.
+    /// A new leader is immediately asked for a membership change, and then partitioned.
     fn fresh_leader_changes_members(&mut self) {
         self.leader_dies_in_the_middle();
         for _ in 0..100 {
@@ -154,7 +155,7 @@ impl Storm {
         }
     }
 
-    /// True or not, a notice does no harm.
+    /// Connection reports must be harmless, whether true or false.
     fn notice(&mut self, id: NodeId, about: NodeId) {
         if self.runs(id) {
             self.cluster.with(id, |raft, now| raft.peer_lost(now, about));
@@ -170,7 +171,7 @@ impl Storm {
         }
     }
 
-    /// These disks keep what was synced, however late, doubled and out of order the answers come.
+    /// These disks keep synced writes, so delayed, duplicated or reordered responses must never look like a loss.
     fn nobody_is_said_to_have_lost_anything(&self) {
         for raft in self.cluster.nodes.values().filter_map(|node| node.raft.as_ref()) {
             let peers = raft.status().peers;
@@ -219,7 +220,7 @@ fn weather(seed: u64) -> Storm {
     storm(seed, tight())
 }
 
-/// A storm and the calm after it. Panics when something breaks.
+/// Runs a storm and the recovery after it. Panics if an invariant is violated.
 pub fn storm(seed: u64, config: Config) -> Storm {
     let mut storm = Storm::new(seed, config);
     for _ in 0..150 {

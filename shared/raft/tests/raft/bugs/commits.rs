@@ -27,7 +27,7 @@ pub fn half_of_four_elects_nobody(config: Config) {
     assert_eq!(cluster.leader(), None);
 }
 
-/// Figure 3.7; Figure 8 of the short paper.
+/// Figure 3.7; Figure 8 of the Raft paper.
 pub fn an_entry_of_an_earlier_term_does_not_commit_by_being_counted(config: Config) {
     // (c) of Figure 3.7: n1 leads again in term 4, and its entry of term 2 is on a majority.
     let voters = [1, 2, 3, 4, 5];
@@ -81,7 +81,7 @@ pub fn a_late_or_doubled_answer_takes_nothing_back(config: Config) {
     }
 }
 
-/// The same index, an earlier term: what n2 acknowledged then was another entry.
+/// A delayed acknowledgement from an earlier term refers to a different entry at the same index.
 pub fn an_acknowledgement_of_an_earlier_term_counts_for_nothing(config: Config) {
     let mut cluster = Cluster::with_config(5, config);
     cluster.campaign(n(1));
@@ -104,7 +104,7 @@ pub fn an_acknowledgement_of_an_earlier_term_counts_for_nothing(config: Config) 
     assert_eq!(stale, Err(StepError::StaleTerm { message: earlier, current: now.term }));
 }
 
-/// Acknowledgements of the disk come late and out of order, after what they speak of was replaced.
+/// Writes complete late and out of order, after their entries have been replaced.
 pub fn an_acknowledgement_of_a_write_says_nothing_about_what_came_to_its_place(config: Config) {
     let now = Time::ZERO;
     let stored = disk(&[1, 2, 3], &[1], 1);
@@ -133,7 +133,7 @@ pub fn an_acknowledgement_of_a_write_says_nothing_about_what_came_to_its_place(c
 
     raft.persisted(now, term_3);
     raft.persisted(now, entries_of_term_2);
-    // A repeated append is acknowledged behind the write of its entry, not at once: the old entry there was another.
+    // The duplicate append must wait for the new entry's write: only the replaced entry is durable.
     raft.step(now, n(3), replacement.clone()).unwrap();
     let output = raft.take_output();
     assert_eq!((output.send_now.len(), output.send_after_persist.len()), (0, 1));
@@ -145,7 +145,7 @@ pub fn an_acknowledgement_of_a_write_says_nothing_about_what_came_to_its_place(c
     assert_eq!(raft.take_output().send_now.len(), 1, "now it is known to be written");
 }
 
-/// Its disk comes back as it was a while ago. The leader remembers more, and would look for agreement only behind that.
+/// A follower's disk is restored from an old copy, so the leader's match index for it is too high.
 pub fn a_follower_that_has_lost_acknowledged_entries_gets_them_again(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     let leader = cluster.elect();
@@ -170,7 +170,7 @@ pub fn uncommitted_bytes_are_bounded_and_come_free_again(config: Config) {
         assert_eq!(cluster.propose(leader, "more"), Err(ProposeError::Busy));
         cluster.settle();
     }
-    // What is lost with a leadership does not count in the next one.
+    // Entries lost in a leader change do not count towards the limit in the next term.
     cluster.network.isolate(leader, cluster.followers());
     cluster.propose(leader, &"x".repeat(500)).unwrap();
     cluster.run_for(ms(2_000));

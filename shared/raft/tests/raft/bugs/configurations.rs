@@ -1,11 +1,11 @@
-//! Configurations that change: two quorums that do not meet, and members that do not know where they belong.
+//! Membership change bugs: disjoint quorums, and members with an outdated configuration.
 
 use crate::changes::{settled_with, wanted};
 use crate::kit::*;
 use base::ids::NodeId;
 use raft::*;
 
-/// Ongaro's example of the single-server change bug: n1 takes n5 in, n2 lets n1 go, and neither change knows of the other.
+/// Ongaro's single-server change bug: n1 adds n5 and n2 removes n1, each unaware of the other change.
 pub fn a_change_before_the_own_term_commit_would_make_two_disjoint_quorums(config: Config) {
     let mut cluster = Cluster::with_config(4, config);
     cluster.add(n(5), Stored::default());
@@ -20,7 +20,7 @@ pub fn a_change_before_the_own_term_commit_would_make_two_disjoint_quorums(confi
     let too_early = wanted(&mut cluster, n(2), change(&[2, 3, 4], &[]));
     cluster.settle();
 
-    // Now n1 meets n4 and n5: a majority of its five, and none of the three that n2 would have made.
+    // Now n1 reaches n4 and n5: a majority of its five voters, but not of n2's three.
     cluster.network.heal();
     cluster.network.isolate(n(2), [1, 4, 5].map(n));
     cluster.network.isolate(n(3), [1, 4, 5].map(n));
@@ -32,7 +32,7 @@ pub fn a_change_before_the_own_term_commit_would_make_two_disjoint_quorums(confi
     });
 }
 
-/// A commit index is forgotten by a crash, a log is not: members that look at the former fall back to old voters.
+/// The commit index does not survive a crash, so a configuration derived from it would revert to the old voters.
 pub fn a_configuration_counts_from_the_log_and_not_from_its_commit(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     cluster.add(n(4), Stored::default());
@@ -86,7 +86,7 @@ pub fn the_last_message_to_a_removed_member_may_be_lost(config: Config) {
     cluster.run_until("the leader lets go of it", |cluster| cluster.status(leader).peers.is_empty());
 }
 
-/// All arrives but the word that the removal is committed.
+/// Everything is delivered except the commit of the removal.
 pub fn the_notice_of_a_removal_is_repeated_until_it_is_answered(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     let leader = cluster.elect();

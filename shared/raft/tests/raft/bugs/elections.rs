@@ -1,10 +1,10 @@
-//! Elections that nobody wins, and leaders that do not make way.
+//! Elections that no candidate wins, and leaders that fail to step down.
 
 use crate::kit::*;
 use raft::*;
 
 pub fn pre_vote_and_check_quorum_together_still_elect(config: Config) {
-    // n1 was alone at a higher term: it refuses the leader's messages, and the others refuse its questions.
+    // n1 reached a higher term while isolated. It rejects the leader's messages, and the others refuse its pre-votes.
     let mut cluster = Cluster::with_config(3, config);
     let leader = cluster.elect();
     let odd = cluster.followers()[0];
@@ -33,7 +33,7 @@ pub fn a_long_log_of_a_low_term_and_a_short_log_of_a_high_term_find_a_leader(con
     assert!(cluster.status(n(1)).term > Term::new(9));
 }
 
-/// Everybody still reaches one member, and nobody else: only that one can win, and it hears a leader that cannot.
+/// A star topology: only the hub can win, but it still hears from a leader that has lost its quorum.
 pub fn a_leader_that_reaches_only_the_bridge_makes_way_for_it(config: Config) {
     let mut cluster = Cluster::with_config(5, config);
     let old = cluster.elect();
@@ -79,8 +79,8 @@ pub fn a_learner_votes_when_it_is_asked(config: Config) {
     assert_eq!(cluster.role(n(3)), Role::Follower);
 }
 
-/// n3 led last, gave its entry to n4 alone, and lost its disk. n1 had made n4 a voter before, and n4 never heard of it.
-/// Of every configuration a majority is left; but n4 gives its vote to no older log, and n1 cannot win without it.
+/// n3, the last leader, replicated an entry only to n4 and then lost its disk. Earlier, n1 had promoted n4 without n4
+/// learning of it. Every configuration still has a majority, but n1 needs n4's vote and n4's log is newer.
 pub fn a_learner_whose_log_is_the_newest_stands_when_its_vote_is_needed(config: Config) {
     let mut behind = disk(&[1, 2, 3], &[1], 3);
     let learner = Membership { voters: ids(&[1, 2, 3]), learners: ids(&[4]), ..Membership::default() };
@@ -95,7 +95,7 @@ pub fn a_learner_whose_log_is_the_newest_stands_when_its_vote_is_needed(config: 
     cluster.commit("again");
 }
 
-/// The driver looks at the clock far more often than anything is due.
+/// The driver ticks far more often than any timer expires.
 pub fn looking_at_the_clock_does_not_begin_patience_again(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     for _ in 0..200 {
@@ -108,7 +108,7 @@ pub fn looking_at_the_clock_does_not_begin_patience_again(config: Config) {
     assert!(cluster.leader().is_some());
 }
 
-/// All begin at the same moment, over links of the same length, with the same log.
+/// All members start at the same time, with the same latency and the same log.
 pub fn members_in_lockstep_still_elect(config: Config) {
     for size in 2..=7 {
         let mut cluster = Cluster::with_config(size, config.clone());
@@ -118,7 +118,7 @@ pub fn members_in_lockstep_still_elect(config: Config) {
     }
 }
 
-/// Its disk was lost, and it came back under its old id all the same: nothing on it says that it may vote or lead.
+/// A member restarts with its old id and an empty disk, so it has no configuration that makes it a voter.
 pub fn a_wiped_member_is_no_quorum_of_its_own(config: Config) {
     for size in 1..=3 {
         let mut cluster = Cluster::with_config(size, config.clone());

@@ -36,7 +36,7 @@ mod stalls;
 
 use raft::Config;
 
-/// The number of a bug, the story that pins it, and the rules without which the story must fail.
+/// A bug's number, its regression test, and the mutations that must make the test fail.
 macro_rules! bugs {
     ($($number:literal $file:ident::$story:ident without [$($rule:ident),+];)*) => {
         $(#[test]
@@ -88,7 +88,7 @@ bugs! {
     24 commits::a_follower_that_has_lost_acknowledged_entries_gets_them_again without [LossGoesUnnoticed];
 }
 
-/// Prints why each story failed, so that a reader sees it fail for its own reason.
+/// Prints each failure, so that a reader can check that the test fails for the intended reason.
 #[cfg(feature = "mutations")]
 #[test]
 fn every_story_fails_when_its_rule_is_taken_out() {

@@ -37,7 +37,7 @@ pub fn reads_after_a_pause_are_refused_not_answered_stale(config: Config) {
         new.or_else(|| cluster.followers().into_iter().find(|id| cluster.role(*id) == Role::Leader)).unwrap();
     cluster.propose(new, "written meanwhile").unwrap();
     cluster.run_for(ms(50));
-    // It wakes up, and first of all finds a read and old answers in its queue.
+    // The leader resumes with a read and stale responses at the front of its queue.
     cluster.nodes.get_mut(&old).unwrap().is_frozen = false;
     read(&mut cluster, old, 2);
     for (from, to, message) in waiting {

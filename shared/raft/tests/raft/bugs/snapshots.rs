@@ -25,7 +25,7 @@ pub fn a_snapshot_replaces_a_conflicting_tail_and_the_configuration(config: Conf
     assert_eq!(*status.membership, membership);
     assert_eq!(cluster.applied(n(1)), ["three"]);
     assert!(cluster.nodes[&n(1)].disk.entries.is_empty(), "nothing of the old tail is on disk");
-    // The same once more is acknowledged and not installed again.
+    // A duplicate is acknowledged but not installed again.
     cluster.step(n(1), n(4), Message::Snapshot { term: Term::new(3), chunk: Box::new(chunk) }).unwrap();
     assert_eq!(cluster.nodes[&n(1)].installs, 1);
     let acknowledged = Message::AppendResponse {

@@ -1,4 +1,4 @@
-//! What stands still: a disk, a process, a member that leadership was to go to.
+//! Stalled disks, paused processes and unresponsive transfer targets.
 
 use crate::kit::*;
 use raft::*;
@@ -16,7 +16,7 @@ pub fn a_leader_whose_disk_hangs_makes_way(config: Config) {
     cluster.commit("all three");
 }
 
-/// New writes go on to reach it; what counts is the one that has waited longest.
+/// New writes keep arriving; the stall is measured from the oldest one.
 pub fn a_disk_that_hangs_is_not_forgiven_for_newer_writes(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     let leader = cluster.elect();
@@ -30,7 +30,7 @@ pub fn a_disk_that_hangs_is_not_forgiven_for_newer_writes(config: Config) {
     assert!(cluster.writes_waiting(leader) > 20);
 }
 
-/// Its ticks stopped with it. Whatever its queue gives it first, it knows that it leads no more.
+/// A paused leader gets no ticks. It must step down on resuming, whichever input comes first.
 pub fn a_frozen_leader_doubts_itself_before_it_takes_anything(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     let frozen = cluster.elect();

@@ -1,4 +1,4 @@
-//! What must hold at every moment: Figure 3.2 of the dissertation, and that reads are never stale.
+//! Invariants checked at every step: the safety properties of Figure 3.2, and that reads are never stale.
 
 use base::ids::NodeId;
 use raft::*;
@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 pub struct Checker {
     leaders: BTreeMap<Term, NodeId>,
     committed: BTreeMap<Index, (Term, Payload)>,
-    /// What was ever written under a position, and the term before it.
+    /// The entry written at each position, and the term of its predecessor.
     written: BTreeMap<Position, (Payload, Term)>,
-    /// The least index that each read may be answered with.
+    /// The lowest valid read index for each read.
     reads: BTreeMap<ReadToken, Index>,
 }
 
@@ -19,7 +19,7 @@ impl Checker {
         self.committed.keys().next_back().copied().unwrap_or_default()
     }
 
-    /// State Machine Safety: nobody ever applies two things at one index.
+    /// State Machine Safety: no two members apply different entries at the same index.
     pub fn committed(&mut self, entry: &Entry) {
         let value = (entry.term, entry.payload.clone());
         let first = self.committed.entry(entry.index).or_insert_with(|| value.clone());
@@ -37,7 +37,7 @@ impl Checker {
         for (index, (term, _)) in self.committed.range(covered.next()..) {
             let entry = disk.entries.iter().find(|entry| entry.index == *index);
             let holds = entry.is_some_and(|entry| entry.term == *term);
-            // A leader keeps what it committed without having written it itself.
+            // A leader may commit entries that are not on its own disk yet.
             assert!(holds || *index <= status.commit, "the leader of term {} lacks {index}", status.term);
         }
     }
@@ -71,7 +71,7 @@ impl Checker {
         self.reads.insert(token, self.committed_up_to());
     }
 
-    /// A read sees everything that was committed anywhere when it was asked.
+    /// A read must see everything that any member had committed when the read started.
     pub fn answered(&mut self, outcomes: &[ReadOutcome]) {
         for ReadOutcome { token, result } in outcomes {
             if let (Ok(index), Some(least)) = (result, self.reads.get(token)) {

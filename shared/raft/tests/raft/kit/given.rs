@@ -1,4 +1,4 @@
-//! What stories begin with: members, times, disks.
+//! Fixtures: member ids, durations and disks.
 
 use base::ids::NodeId;
 use base::time::Duration;

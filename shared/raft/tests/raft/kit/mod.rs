@@ -77,7 +77,7 @@ impl Cluster {
         cluster
     }
 
-    /// A fresh start of the randomness: other timeouts, other losses.
+    /// Reseeds the random timeouts and message losses.
     pub fn seeded(mut self, seed: u64) -> Cluster {
         self.rng = Rng::from_u64(seed);
         self.network = Network::new(seed.wrapping_mul(31));
@@ -133,7 +133,7 @@ impl Cluster {
         self.status(id).role
     }
 
-    /// An input to a running member, and all that follows from it at once.
+    /// Feeds an input to a running member and processes its output.
     pub fn with<R>(&mut self, id: NodeId, input: impl FnOnce(&mut Raft, Time) -> R) -> R {
         let raft = self.nodes.get_mut(&id).unwrap().raft.as_mut().expect("it runs");
         let result = input(raft, self.now);
@@ -153,7 +153,7 @@ impl Cluster {
     pub fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
         let node = &self.nodes[&to];
         if node.raft.is_some() && !node.is_frozen {
-            // A refusal is part of the protocol here; tests that care call `step`.
+            // Rejected messages are normal here; tests that check the error call `step`.
             let _refused = self.step(to, from, message);
         }
     }
@@ -290,7 +290,7 @@ impl Cluster {
         self.now = end;
     }
 
-    /// Runs until it is so; fails with the story after ten virtual seconds.
+    /// Runs until the condition holds. Panics after ten virtual seconds.
     pub fn run_until(&mut self, what: &str, is_so: impl Fn(&Cluster) -> bool) {
         let end = self.now + ms(10_000);
         while !is_so(self) {
@@ -300,21 +300,21 @@ impl Cluster {
         }
     }
 
-    /// Delivers what is under way, and what follows from it, without any timer.
+    /// Delivers messages until none are in flight, without firing timers.
     pub fn settle(&mut self) {
         while let Some(time) = self.next_event(false) {
             self.run_events_at(time, false);
         }
     }
 
-    /// Lets time go by in which nothing happens, and then this member's timer pass.
+    /// Advances the clock and fires only this member's timer.
     pub fn campaign(&mut self, id: NodeId) {
         self.now = self.now + ms(2_000);
         self.with(id, |raft, now| raft.tick(now));
         self.settle();
     }
 
-    /// The same, but nothing happens after it was elected: what it says as a leader is still under way.
+    /// Stops as soon as this member is elected, leaving its first messages as leader in flight.
     pub fn stand(&mut self, id: NodeId) {
         self.now = self.now + ms(2_000);
         self.with(id, |raft, now| raft.tick(now));
@@ -346,7 +346,7 @@ impl Cluster {
         leader
     }
 
-    /// A leader while only these vote.
+    /// A leader of a configuration with only these voters.
     pub fn elect_among(&mut self, voters: &[u8]) -> NodeId {
         self.run_until("a leader that is ready", |cluster| {
             voters.iter().any(|number| cluster.status(n(*number)).ready)

@@ -1,4 +1,4 @@
-//! Links that delay, lose, double and reorder, each direction on its own.
+//! Directed links that delay, drop, duplicate and reorder messages.
 
 use base::ids::NodeId;
 use base::rng::Rng;
@@ -39,7 +39,7 @@ impl Network {
     }
 
     pub fn send(&mut self, now: Time, from: NodeId, to: NodeId, message: Message) {
-        // Messages cross the wire, so what they cannot say there they cannot say here.
+        // Round-trip each message through its wire encoding, as a real transport would.
         let bytes = postcard::to_stdvec(&message).expect("every message can be written");
         let message: Message = postcard::from_bytes(&bytes).expect("and read back");
         if self.keeps_sent {
@@ -71,7 +71,7 @@ impl Network {
         None
     }
 
-    /// Takes what is under way out of the network.
+    /// Removes in-flight messages from the network.
     pub fn intercept(&mut self) -> Vec<Parcel> {
         std::mem::take(&mut self.under_way).into_values().collect()
     }

@@ -1,12 +1,12 @@
-//! The core as people read it: transcripts in the `.txt` files of this folder.
+//! Golden tests: the `.txt` files in this folder are readable transcripts of protocol scenarios.
 //!
-//! A line that begins with `>` is a command, `#` a remark, and the indented lines below a command are what came of it:
-//! messages as they are delivered (`→`) or lost (`↛`), and every member that is not as it was. A log is written as in the
-//! figures of the paper, a term for each entry: those in brackets are committed, `…9` says that a snapshot stands for all
-//! entries up to 9. Nothing happens that no command asks for: messages wait until they are delivered or dropped.
+//! A line starting with `>` is a command, and `#` starts a comment. The indented lines below a command are its output:
+//! delivered (`→`) and lost (`↛`) messages, and each member whose state changed. As in the paper's figures, a log is
+//! shown as one term per entry. Committed entries are in brackets, and `…9` is a snapshot up to index 9. Messages stay
+//! in flight until a command delivers or drops them.
 //!
-//! `UPDATE_TRANSCRIPTS=1 cargo test -p wordraft-raft --test raft transcripts` writes down what comes out now; read the
-//! difference before you keep it.
+//! `UPDATE_TRANSCRIPTS=1 cargo test -p wordraft-raft --test raft transcripts` regenerates the output. Review the diff
+//! before committing it.
 
 mod script;
 mod words;
@@ -15,7 +15,7 @@ use script::Script;
 use std::fs;
 use std::path::Path;
 
-/// Runs the commands of a transcript. Remarks and empty lines stay, all else is written anew.
+/// Runs a transcript's commands and regenerates their output, keeping comments and blank lines.
 fn play(text: &str) -> String {
     let mut script = Script::default();
     let mut played = String::new();

@@ -16,7 +16,7 @@ pub struct Script {
     voters: Vec<u8>,
     under_way: Vec<Parcel>,
     held: Vec<Parcel>,
-    /// What was last said about each member.
+    /// The last state printed for each member.
     known: BTreeMap<NodeId, (String, String)>,
     said: Vec<String>,
 }
@@ -43,7 +43,7 @@ fn member(word: &str) -> NodeId {
     n(number(word))
 }
 
-/// `n1->n2`, `n1->*` or `*->n2`; without a pattern everything fits.
+/// `n1->n2`, `n1->*` or `*->n2`. Without a pattern, every message matches.
 fn fits(pattern: Option<&str>, parcel: &Parcel) -> bool {
     let Some((from, to)) = pattern.map(|pattern| pattern.split_once("->").expect("FROM->TO")) else {
         return true;
@@ -130,7 +130,7 @@ impl Script {
         self.start(member(name), disk(&self.voters, &terms, parse(term)));
     }
 
-    /// Time goes on until this member has something to do by itself, and only it looks at the clock.
+    /// Advances the clock to this member's deadline and ticks only this member.
     fn timeout(&mut self, id: NodeId) {
         let deadline = self.cluster.nodes[&id].raft.as_ref().and_then(Raft::deadline);
         let deadline: Time = deadline.expect("it waits for something");
@@ -138,7 +138,7 @@ impl Script {
         self.cluster.with(id, |raft, now| raft.tick(now));
     }
 
-    /// An election that is not what the transcript is about: only its outcome is told.
+    /// Runs an election as setup, printing only its outcome.
     fn elect(&mut self, id: NodeId) {
         self.timeout(id);
         self.collect();
@@ -245,7 +245,7 @@ impl Script {
             if old_state != state {
                 self.said.push(format!("{}  {state}", name(*id)));
             }
-            // What everybody began with is no news.
+            // Do not print the initial state.
             if old_membership != membership && !old_state.is_empty() {
                 self.said.push(format!("{}  {membership}", name(*id)));
             }

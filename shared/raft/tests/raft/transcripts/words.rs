@@ -1,4 +1,4 @@
-//! How messages and members are written down.
+//! Formats messages and member states for transcripts.
 
 use crate::kit::*;
 use base::ids::NodeId;
@@ -99,7 +99,7 @@ pub fn membership(membership: &Membership) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ")
 }
 
-/// Errors name members by their ids; people know them as n1, n2 and so on.
+/// Replaces the member ids in an error with n1, n2 and so on.
 pub fn with_names(text: String) -> String {
     (1..=9).fold(text, |text, number| text.replace(&format!("{:?}", n(number)), &name(n(number))))
 }
