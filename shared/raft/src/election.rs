@@ -49,6 +49,26 @@ impl Campaign {
 }
 
 impl Raft {
+    /// The minimum election timeout, including any backoff for slow links.
+    pub(super) fn election_timeout(&self) -> Duration {
+        self.adaptive_timeout.get(&self.config, self.now)
+    }
+
+    /// Backs off if a stale message shows that a leader that timed out here was only slow.
+    pub(super) fn note_stale_leader(&mut self, term: Term) {
+        if term == self.adaptive_timeout.leader_timed_out_in {
+            self.adaptive_timeout.back_off(&self.config, self.now, self.hard_state.term);
+        }
+    }
+
+    /// Backs off if a response arrives after this member gave up as candidate or leader. Its vote for itself shows that
+    /// it had one of those roles in the current term.
+    pub(super) fn note_late_response(&mut self) {
+        if self.leader.is_none() && self.hard_state.vote == Some(self.id) {
+            self.adaptive_timeout.back_off(&self.config, self.now, self.hard_state.term);
+        }
+    }
+
     /// Restarts the election timer with a random timeout (§3.4). Must not run on every tick, or the timer would never
     /// expire.
     pub(super) fn reset_election_deadline(&mut self) {
@@ -137,7 +157,9 @@ impl Raft {
 
     pub(super) fn election_timeout_passed(&mut self) {
         if self.can_campaign() && !self.is_disk_stalled() {
-            self.give_leader_up();
+            if self.leader.is_some() && self.prompt_attempts == 0 {
+                self.adaptive_timeout.leader_timed_out_in = self.hard_state.term;
+            }
             self.start_pre_vote();
         } else {
             self.reset_election_deadline();
@@ -341,7 +363,7 @@ impl Raft {
     pub(super) fn handle_vote_response(&mut self, from: NodeId, granted: bool) -> Result<(), StepError> {
         let State::Candidate(votes) = &mut self.state else {
             if granted {
-                self.hear_late_answer();
+                self.note_late_response();
             }
             return Err(StepError::NotExpected);
         };

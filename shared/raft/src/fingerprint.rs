@@ -35,7 +35,7 @@ impl Raft {
             learner_may_campaign,
             prompt_attempts,
             // The model disables timeout doubling.
-            patience: _,
+            adaptive_timeout: _,
             second_disk,
             snapshot_not_before,
             incoming,

@@ -51,6 +51,7 @@
 //! Read every `config.broken(Mutation::…)` as `false`. These branches inject known bugs to check that the tests catch
 //! them, and are compiled out of normal builds.
 
+mod adaptive_timeout;
 mod config;
 mod election;
 mod entries;
@@ -66,7 +67,6 @@ mod membership;
 mod message;
 mod mutation;
 mod output;
-mod patience;
 mod progress;
 mod quorum;
 mod reads;
@@ -97,13 +97,13 @@ pub use status::{Arrival, PeerState, PeerStatus, Role, Status};
 pub use storage::{Snapshot, SnapshotMeta, StorageOp, Stored};
 pub use types::{Entry, HardState, Index, Payload, PersistSequence, Position, ReadToken, Term};
 
+use adaptive_timeout::AdaptiveTimeout;
 use base::ids::NodeId;
 use base::rng::Rng;
 use base::time::Time;
 use bytes::Bytes;
 use leadership::Leadership;
 use log::Log;
-use patience::Patience;
 use snapshot::Incoming;
 use std::collections::BTreeMap;
 use writes::Writes;
@@ -148,7 +148,7 @@ pub struct Raft {
     learner_may_campaign: bool,
     /// The remaining attempts of a prompt election; see [`Raft::peer_lost`].
     prompt_attempts: u8,
-    patience: Patience,
+    adaptive_timeout: AdaptiveTimeout,
     /// See [`Raft::set_required_learner`].
     second_disk: Option<NodeId>,
     /// After an oversized snapshot, no new one is requested until this index has been delivered.
@@ -212,7 +212,7 @@ impl Raft {
             asked_at: Time::ZERO,
             learner_may_campaign: false,
             prompt_attempts: 0,
-            patience: Patience::default(),
+            adaptive_timeout: AdaptiveTimeout::default(),
             second_disk: None,
             snapshot_not_before: Index::ZERO,
             incoming: None,

@@ -103,7 +103,7 @@ impl Raft {
     /// Follows `from` as the leader of `term`, unless that term is stale or already has another leader.
     fn hear_leader(&mut self, from: NodeId, term: Term) -> Result<(), StepError> {
         if term < self.hard_state.term {
-            self.hear_former_leader(term);
+            self.note_stale_leader(term);
             self.teach_term(from);
             return Err(self.stale(term));
         }
@@ -129,7 +129,7 @@ impl Raft {
     fn dispatch_from_follower(&mut self, from: NodeId, message: Message) -> Result<(), StepError> {
         let State::Leader(leadership) = &self.state else {
             if message.term() == self.hard_state.term {
-                self.hear_late_answer();
+                self.note_late_response();
             }
             return Err(StepError::NotExpected);
         };
