@@ -25,7 +25,7 @@ struct Member {
 struct Cluster {
     now: Time,
     members: BTreeMap<NodeId, Member>,
-    under_way: VecDeque<(NodeId, NodeId, Message)>,
+    in_flight: VecDeque<(NodeId, NodeId, Message)>,
     /// The number of increments acknowledged to the client.
     acknowledged: usize,
 }
@@ -47,7 +47,7 @@ fn main() {
     (0..3).for_each(|_| cluster.increment(leader));
     let lost = cluster.input(leader, |raft, now| raft.propose(now, [Bytes::from("+1")]));
     assert!(lost.is_some_and(|proposed| proposed.is_ok()));
-    cluster.under_way.clear();
+    cluster.in_flight.clear();
     cluster.members.get_mut(&leader).expect("it is one of three").raft = None;
     cluster.say(leader, "takes one more, and stops before anybody hears of it: that one is not acknowledged");
 
@@ -94,7 +94,7 @@ impl Cluster {
     /// Delivers messages, advancing the clock whenever none are left.
     fn run_until(&mut self, is_done: impl Fn(&Cluster) -> bool) {
         while !is_done(self) {
-            if let Some((from, to, message)) = self.under_way.pop_front() {
+            if let Some((from, to, message)) = self.in_flight.pop_front() {
                 // Errors are normal here: late responses are rejected.
                 self.input(to, |raft, now| _ = raft.step(now, from, message));
                 continue;
@@ -114,12 +114,12 @@ impl Cluster {
         loop {
             // This example has no reads, and its log stays too short for snapshots.
             let Output { send_now, persist, send_after_persist, committed, .. } = raft.take_output();
-            self.under_way.extend(send_now.into_iter().map(|(to, message)| (id, to, message)));
+            self.in_flight.extend(send_now.into_iter().map(|(to, message)| (id, to, message)));
             let commands = committed.iter().filter(|entry| matches!(entry.payload, Payload::Command(_)));
             increments.extend(commands.map(Entry::position));
             let Some((sequence, writes)) = persist else { return Some(result) };
             writes.into_iter().for_each(|write| disk.apply(write));
-            self.under_way.extend(send_after_persist.into_iter().map(|(to, message)| (id, to, message)));
+            self.in_flight.extend(send_after_persist.into_iter().map(|(to, message)| (id, to, message)));
             raft.persisted(self.now, sequence);
         }
     }

@@ -87,11 +87,11 @@ impl Raft {
         self.suspected.insert(peer, now + self.config.election_timeout);
         self.suspected.retain(|peer, until| now < *until && self.log.may_be_voter(*peer));
         if self.leader == Some(peer) {
-            self.expect_prompt_election(Duration::ZERO);
+            self.schedule_prompt_election(Duration::ZERO);
         }
     }
 
-    fn expect_prompt_election(&mut self, not_before: Duration) {
+    fn schedule_prompt_election(&mut self, not_before: Duration) {
         self.leader_contact = None;
         self.prompt_attempts = PROMPT_ATTEMPTS;
         let soon = self.now + not_before + self.prompt_timeout();
@@ -99,13 +99,13 @@ impl Raft {
     }
 
     /// Restarts the election timer after a message from the leader.
-    pub(super) fn trust_leader(&mut self, leader: NodeId) {
+    pub(super) fn record_leader_contact(&mut self, leader: NodeId) {
         self.leader_contact = Some(self.now);
         self.learner_may_campaign = false;
         self.prompt_attempts = 0;
         self.reset_election_deadline();
         if self.suspected.get(&leader).is_some_and(|until| self.now < *until) {
-            self.expect_prompt_election(self.config.heartbeat_interval);
+            self.schedule_prompt_election(self.config.heartbeat_interval);
         }
     }
 
@@ -129,8 +129,8 @@ impl Raft {
     /// enough that a candidate that can never win does not starve this member.
     fn defer_to_candidate(&mut self) {
         // Abandon only a recent pre-vote. On slow links, two members would otherwise keep deferring to each other.
-        if matches!(self.state, State::PreCandidate(_)) && self.has_just_asked() {
-            self.take_role(State::Follower, None);
+        if matches!(self.state, State::PreCandidate(_)) && self.is_pre_vote_recent() {
+            self.set_role(State::Follower, None);
         }
         let soon = self.now + self.prompt_timeout() * 2;
         self.election_deadline = self.election_deadline.max(soon);
@@ -155,7 +155,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn election_timeout_passed(&mut self) {
+    pub(super) fn handle_election_timeout(&mut self) {
         if self.can_campaign() && !self.is_disk_stalled() {
             if self.leader.is_some() && self.prompt_attempts == 0 {
                 self.adaptive_timeout.leader_timed_out_in = self.hard_state.term;
@@ -167,15 +167,15 @@ impl Raft {
     }
 
     fn start_pre_vote(&mut self) {
-        self.take_role(State::PreCandidate(Votes::from([(self.id, true)])), None);
+        self.set_role(State::PreCandidate(Votes::from([(self.id, true)])), None);
         if let Some(campaign) = &mut self.campaign {
             campaign.rounds = campaign.rounds.saturating_add(1);
         }
-        self.asked_at = self.now;
+        self.pre_vote_at = self.now;
         self.await_votes();
         self.prompt_attempts = self.prompt_attempts.saturating_sub(1);
         let message = Message::PreVote { term: self.hard_state.term.next(), last: self.log.last() };
-        self.ask_voters(message, false);
+        self.send_to_voters(message, false);
         self.count_votes();
     }
 
@@ -183,12 +183,12 @@ impl Raft {
     pub(super) fn start_election(&mut self, transfer: bool) {
         let term = self.hard_state.term.next();
         self.set_hard_state(HardState { term, vote: Some(self.id) });
-        self.take_role(State::Candidate(Votes::new()), None);
+        self.set_role(State::Candidate(Votes::new()), None);
         self.await_votes();
-        self.ask_voters(Message::Vote { term, last: self.log.last(), transfer }, true);
+        self.send_to_voters(Message::Vote { term, last: self.log.last(), transfer }, true);
     }
 
-    fn ask_voters(&mut self, message: Message, after_persist: bool) {
+    fn send_to_voters(&mut self, message: Message, after_persist: bool) {
         let me = self.id;
         let queue =
             if after_persist { &mut self.output.send_after_persist } else { &mut self.output.send_now };
@@ -197,7 +197,7 @@ impl Raft {
     }
 
     /// Counts a candidate's vote for itself, now that it is durable.
-    pub(super) fn own_vote_is_durable(&mut self) {
+    pub(super) fn count_own_vote(&mut self) {
         if let State::Candidate(votes) = &mut self.state {
             votes.insert(self.id, true);
             self.count_votes();
@@ -207,12 +207,12 @@ impl Raft {
     fn count_votes(&mut self) {
         let (State::PreCandidate(votes) | State::Candidate(votes)) = &self.state else { return };
         match (self.tally(votes), &self.state) {
-            (Tally::Open, _) => {}
+            (Tally::Pending, _) => {}
             (Tally::Won, State::PreCandidate(_)) => self.start_election(false),
             (Tally::Won, _) => self.become_leader(),
             // A refused pre-candidate keeps its grants until its timer expires, then tries again.
             (Tally::Lost, State::PreCandidate(_)) => {}
-            (Tally::Lost, _) => self.take_role(State::Follower, None),
+            (Tally::Lost, _) => self.set_role(State::Follower, None),
         }
     }
 
@@ -220,15 +220,15 @@ impl Raft {
         let membership = self.log.membership();
         if self.config.broken(Mutation::HalfIsMajority) {
             let granted = votes.values().filter(|granted| **granted).count();
-            return if granted * 2 >= membership.voters.len() { Tally::Won } else { Tally::Open };
+            return if granted * 2 >= membership.voters.len() { Tally::Won } else { Tally::Pending };
         }
         membership.tally(|id| votes.get(&id).copied())
     }
 
     /// Whether this member's pre-vote is recent enough to have crossed an incoming one. Assumes that one-way latency is
     /// at most a third of the election timeout.
-    pub(super) fn has_just_asked(&self) -> bool {
-        self.now.since(self.asked_at) <= self.election_timeout() / 3
+    pub(super) fn is_pre_vote_recent(&self) -> bool {
+        self.now.since(self.pre_vote_at) <= self.election_timeout() / 3
     }
 
     fn become_leader(&mut self) {
@@ -236,9 +236,9 @@ impl Raft {
         self.prompt_attempts = 0;
         let last = self.log.last();
         let leadership = Leadership::new(self.id, &self.log, last, self.now, self.removal_notice_until());
-        self.take_role(State::Leader(Box::new(leadership)), Some(self.id));
+        self.set_role(State::Leader(Box::new(leadership)), Some(self.id));
         self.append(Payload::Noop);
-        self.heartbeat_due();
+        self.tick_heartbeat();
     }
 
     /// Whether a follower has heard from its leader, or a leader from a quorum, within the election timeout.
@@ -256,7 +256,7 @@ impl Raft {
     /// Whether stickiness (§4.2.3) or a lease rules out voting for `candidate`. Neither applies to the leader itself:
     /// if it requests votes, it has stepped down.
     fn is_sticky_towards(&self, candidate: NodeId) -> bool {
-        self.is_leader_alive() && self.leader != Some(candidate) || self.has_promised_not_to_help(candidate)
+        self.is_leader_alive() && self.leader != Some(candidate) || self.lease_blocks_vote_for(candidate)
     }
 
     /// The election restriction (§3.6.1): whether a log ending at `last` is at least as up to date as ours.
@@ -275,7 +275,7 @@ impl Raft {
     fn wins_tie(&self, other: NodeId, request: Term, last: Position) -> bool {
         matches!(self.state, State::PreCandidate(_))
             && request == self.hard_state.term.next()
-            && self.has_just_asked()
+            && self.is_pre_vote_recent()
             && (self.log.last(), self.id) > (last, other)
             && !self.config.broken(Mutation::TiesRepeat)
     }
@@ -286,8 +286,8 @@ impl Raft {
     /// log and a low term and one with a short log and a high term would refuse each other forever.
     pub(super) fn handle_pre_vote(&mut self, from: NodeId, request: Term, last: Position) {
         let HardState { term, vote } = self.hard_state;
-        let is_free = request > term || (request == term && vote.is_none_or(|vote| vote == from));
-        let refusal = if !is_free {
+        let can_vote = request > term || (request == term && vote.is_none_or(|vote| vote == from));
+        let refusal = if !can_vote {
             Some(Refusal::VoteGiven)
         } else if self.is_sticky_towards(from) {
             Some(Refusal::LeaderAlive)
@@ -342,9 +342,9 @@ impl Raft {
             self.become_follower(term, None);
         }
         let current = self.hard_state;
-        let is_free = term == current.term && current.vote.is_none_or(|vote| vote == from);
-        let is_free = is_free && (transfer || !self.has_promised_not_to_help(from));
-        if !is_free || !self.is_up_to_date(last) {
+        let can_vote = term == current.term && current.vote.is_none_or(|vote| vote == from);
+        let can_vote = can_vote && (transfer || !self.lease_blocks_vote_for(from));
+        if !can_vote || !self.is_up_to_date(last) {
             self.send(from, Message::VoteResponse { term: current.term, granted: false });
             return Ok(());
         }

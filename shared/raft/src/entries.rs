@@ -17,7 +17,7 @@ pub struct Entries {
 
 impl Entries {
     /// Returns a subslice that shares the same allocation.
-    pub(super) fn part(&self, range: Range<usize>) -> Entries {
+    pub(super) fn slice(&self, range: Range<usize>) -> Entries {
         debug_assert!(range.start <= range.end && range.end <= self.len());
         let (start, end) = (self.start + range.start, self.start + range.end);
         Entries { shared: self.shared.clone(), start, end }

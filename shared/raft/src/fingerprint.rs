@@ -31,30 +31,30 @@ impl Raft {
             suspected,
             promised_until,
             election_deadline: _,
-            asked_at: _,
+            pre_vote_at: _,
             learner_may_campaign,
             prompt_attempts,
             // The model disables timeout doubling.
             adaptive_timeout: _,
-            second_disk,
+            required_learner,
             snapshot_not_before,
             incoming,
-            agreed,
+            verified,
             output,
         } = self;
         debug_assert!(output.is_empty(), "the output is taken first");
         (id, priority, hard_state, log, leader, prompt_attempts, snapshot_not_before, incoming).hash(hasher);
-        (learner_may_campaign, second_disk, agreed).hash(hasher);
-        leader_contact.map(|at| self.is_long_ago(at)).hash(hasher);
+        (learner_may_campaign, required_learner, verified).hash(hasher);
+        leader_contact.map(|at| self.is_timeout_ago(at)).hash(hasher);
         let still_suspected = suspected.iter().filter(|(_, until)| self.now < **until).map(|(peer, _)| peer);
         still_suspected.collect::<Vec<_>>().hash(hasher);
         writes.fingerprint(hasher);
-        writes.waiting_since().map(|at| self.is_long_ago(at)).hash(hasher);
+        writes.waiting_since().map(|at| self.is_timeout_ago(at)).hash(hasher);
         std::mem::discriminant(state).hash(hasher);
         (self.now < *promised_until).hash(hasher);
         match state {
             State::Follower => {}
-            State::PreCandidate(votes) => (votes, self.has_just_asked()).hash(hasher),
+            State::PreCandidate(votes) => (votes, self.is_pre_vote_recent()).hash(hasher),
             State::Candidate(votes) => votes.hash(hasher),
             State::Leader(leadership) => self.leadership_fingerprint(leadership, hasher),
         }
@@ -67,13 +67,13 @@ impl Raft {
             round,
             reads,
             heartbeat_at: _,
-            tell_at,
+            announce_commit_at,
             transfer,
-            questions,
-            pump,
+            log_checks,
+            needs_send,
             lease,
         } = leadership;
-        (noop, round, reads, questions, pump, tell_at.is_some()).hash(hasher);
+        (noop, round, reads, log_checks, needs_send, announce_commit_at.is_some()).hash(hasher);
         if self.config.lease_reads {
             lease.hash(hasher);
         }
@@ -86,12 +86,12 @@ impl Raft {
                 next,
                 flow,
                 heard_at,
-                may_repeat,
+                may_retransmit,
                 round,
                 sent_commit,
                 requested_commit,
                 removed,
-                question,
+                log_check,
                 loss,
             } = progress;
             (
@@ -99,24 +99,24 @@ impl Raft {
                 matched,
                 next,
                 flow,
-                self.is_long_ago(*heard_at),
-                may_repeat,
+                self.is_timeout_ago(*heard_at),
+                may_retransmit,
                 round,
                 sent_commit,
                 requested_commit,
-                question,
+                log_check,
                 loss,
             )
                 .hash(hasher);
-            if let Some(RemovedPeer { index, told_in, until }) = removed {
+            if let Some(RemovedPeer { index, notified_in, until }) = removed {
                 let timeouts_left =
                     until.since(self.now).as_micros() / self.config.election_timeout.as_micros();
-                (index, told_in, timeouts_left).hash(hasher);
+                (index, notified_in, timeouts_left).hash(hasher);
             }
         }
     }
 
-    fn is_long_ago(&self, at: Time) -> bool {
+    fn is_timeout_ago(&self, at: Time) -> bool {
         self.now.since(at) >= self.config.election_timeout
     }
 }

@@ -21,13 +21,13 @@ impl Raft {
             self.acknowledge(from, self.log.commit());
             return Ok(());
         }
-        if !self.log.holds(previous) {
+        if !self.log.contains(previous) {
             return self.reject_append(from, previous);
         }
         let matched = previous.index.plus(entries.len());
-        let known = entries.iter().take_while(|entry| self.log.holds(entry.position())).count();
-        self.replace_tail(entries.part(known..entries.len()))?;
-        self.agreed = self.agreed.max(matched);
+        let known = entries.iter().take_while(|entry| self.log.contains(entry.position())).count();
+        self.replace_tail(entries.slice(known..entries.len()))?;
+        self.verified = self.verified.max(matched);
         self.log.commit_to(commit.min(matched).min(self.log.last().index));
         self.acknowledge(from, matched);
         Ok(())
@@ -62,7 +62,7 @@ impl Raft {
             return Err(StepError::Malformed("a leader does not know what is committed"));
         }
         let before = Position { term: previous.term, index: previous.index.previous() };
-        let hint = self.log.agreement_before(before);
+        let hint = self.log.find_conflict_by_term(before);
         let outcome = AppendOutcome::Rejected { previous: previous.index, hint };
         self.send(from, Message::AppendResponse { term: self.hard_state.term, outcome });
         Ok(())

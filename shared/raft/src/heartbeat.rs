@@ -10,41 +10,41 @@ use base::time::Time;
 
 impl Raft {
     /// Runs once per heartbeat interval: checks the quorum, sends heartbeats and retransmits unanswered messages.
-    pub(super) fn heartbeat_due(&mut self) {
-        let doubts = self.config.check_quorum && !self.config.broken(Mutation::LeaderNeverDoubts);
-        if doubts && (self.has_lost_quorum() || self.is_leader_disk_stalled()) {
+    pub(super) fn tick_heartbeat(&mut self) {
+        let checks_quorum = self.config.check_quorum && !self.config.broken(Mutation::LeaderNeverDoubts);
+        if checks_quorum && (self.has_lost_quorum() || self.is_leader_disk_stalled()) {
             return self.become_follower(self.hard_state.term, None);
         }
-        self.give_up_late_transfer();
+        self.abort_expired_transfer();
         // Not part of `broadcast_heartbeat`: reads also start rounds, at any rate, and must neither postpone the quorum
         // check nor trigger retransmissions.
         if let State::Leader(leadership) = &mut self.state {
             leadership.heartbeat_at = self.now + self.config.heartbeat_interval;
-            leadership.peers.values_mut().for_each(|progress| progress.may_repeat = true);
+            leadership.peers.values_mut().for_each(|progress| progress.may_retransmit = true);
         }
-        self.beat();
-        self.repeat_timeout_now();
-        self.repeat_late_chunks();
-        self.repeat_questions();
+        self.broadcast_heartbeat();
+        self.resend_timeout_now();
+        self.resend_stalled_chunks();
+        self.resend_log_checks();
     }
 
     /// Starts a new heartbeat round.
-    pub(super) fn beat(&mut self) {
+    pub(super) fn broadcast_heartbeat(&mut self) {
         let now = self.now;
         let commit = self.log.commit();
         let term = self.hard_state.term;
         let State::Leader(leadership) = &mut self.state else { return };
         leadership.round = Round(leadership.round.0 + 1);
-        leadership.reads.round_begins(leadership.round);
+        leadership.reads.start_round(leadership.round);
         if self.config.lease_reads {
-            leadership.lease.round_begins(leadership.round, now);
+            leadership.lease.start_round(leadership.round, now);
         }
-        leadership.peers.retain(|_, progress| !progress.has_departed(now));
+        leadership.peers.retain(|_, progress| !progress.is_removal_done(now));
         for (peer, progress) in &mut leadership.peers {
             let commit = commit.min(progress.matched);
             progress.sent_commit = progress.sent_commit.max(commit);
             if let Some(removed) = progress.removed.as_mut().filter(|left| commit >= left.index) {
-                removed.told_in.get_or_insert(leadership.round);
+                removed.notified_in.get_or_insert(leadership.round);
             }
             let message = Message::Heartbeat { term, commit, round: leadership.round };
             self.output.send_now.push((*peer, message));
@@ -94,9 +94,9 @@ impl Raft {
         commit: Index,
         round: Round,
     ) -> Result<(), StepError> {
-        let agreed = self.agreed.max(self.log.commit());
-        self.log.commit_to(commit.min(agreed).min(self.log.last().index));
-        if commit > agreed {
+        let verified = self.verified.max(self.log.commit());
+        self.log.commit_to(commit.min(verified).min(self.log.last().index));
+        if commit > verified {
             let hint = self.log.last();
             let outcome = AppendOutcome::Rejected { previous: commit, hint };
             self.send(from, Message::AppendResponse { term: self.hard_state.term, outcome });
@@ -114,11 +114,11 @@ impl Raft {
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
         let round = if self.config.broken(Mutation::AnyAnswerConfirmsReads) { newest } else { round };
         progress.round = progress.round.max(round.min(newest));
-        let repeats = std::mem::take(&mut progress.may_repeat);
+        let retransmits = std::mem::take(&mut progress.may_retransmit);
         match &mut progress.flow {
-            Flow::Probe { waiting } if repeats => *waiting = false,
+            Flow::Probe { waiting } if retransmits => *waiting = false,
             // Entries or their acknowledgement may have been lost. An empty append reveals which.
-            Flow::Replicate(_) if repeats && progress.matched < last => self.send_empty_append(from),
+            Flow::Replicate(_) if retransmits && progress.matched < last => self.send_empty_append(from),
             _ => {}
         }
         self.wake_replication();

@@ -25,12 +25,12 @@ pub(super) struct Leadership {
     /// When the next heartbeat is due.
     pub heartbeat_at: Time,
     /// When to send the commit index to followers that have not received it with an append.
-    pub tell_at: Option<Time>,
+    pub announce_commit_at: Option<Time>,
     pub transfer: Option<Transfer>,
     /// The number of log checks started, used to give each a unique id.
-    pub questions: usize,
+    pub log_checks: usize,
     /// Whether there may be something new to send to followers.
-    pub pump: bool,
+    pub needs_send: bool,
 }
 
 /// A leadership transfer in progress (§3.10).
@@ -53,25 +53,18 @@ impl Leadership {
             reads: Reads::default(),
             lease: Lease::default(),
             heartbeat_at: now,
-            tell_at: None,
+            announce_commit_at: None,
             transfer: None,
-            questions: 0,
-            pump: true,
+            log_checks: 0,
+            needs_send: true,
         };
-        leadership.follow_membership(me, log, next, now, removal_notice_until);
+        leadership.sync_peers(me, log, next, now, removal_notice_until);
         leadership
     }
 
     /// Updates `peers` to match the current configuration. New members are probed from `next`; removed ones are kept
     /// until `removal_notice_until` so that they learn of their removal.
-    pub fn follow_membership(
-        &mut self,
-        me: NodeId,
-        log: &Log,
-        next: Index,
-        now: Time,
-        removal_notice_until: Time,
-    ) {
+    pub fn sync_peers(&mut self, me: NodeId, log: &Log, next: Index, now: Time, removal_notice_until: Time) {
         let members = log.membership().members();
         for (id, progress) in &mut self.peers {
             if members.contains(id) {
@@ -79,7 +72,7 @@ impl Leadership {
             } else if progress.removed.is_none() {
                 progress.removed = Some(RemovedPeer {
                     index: log.membership_index(),
-                    told_in: None,
+                    notified_in: None,
                     until: removal_notice_until,
                 });
             }

@@ -24,7 +24,7 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    pub fn round_begins(&mut self, round: Round, now: Time) {
+    pub fn start_round(&mut self, round: Round, now: Time) {
         if self.sent.len() == ROUNDS_MAX {
             self.sent.pop_front();
         }
@@ -50,7 +50,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn has_promised_not_to_help(&self, candidate: NodeId) -> bool {
+    pub(super) fn lease_blocks_vote_for(&self, candidate: NodeId) -> bool {
         self.config.lease_reads && self.now < self.promised_until && self.leader != Some(candidate)
     }
 

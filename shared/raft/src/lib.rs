@@ -104,7 +104,7 @@ use base::time::Time;
 use bytes::Bytes;
 use leadership::Leadership;
 use log::Log;
-use snapshot::Incoming;
+use snapshot::IncomingSnapshot;
 use std::collections::BTreeMap;
 use writes::Writes;
 
@@ -143,19 +143,19 @@ pub struct Raft {
     promised_until: Time,
     election_deadline: Time,
     /// When this member last started a pre-vote.
-    asked_at: Time,
+    pre_vote_at: Time,
     /// Set when this non-voter refuses a pre-vote because its own log is newer. Cleared once there is a leader.
     learner_may_campaign: bool,
     /// The remaining attempts of a prompt election; see [`Raft::peer_lost`].
     prompt_attempts: u8,
     adaptive_timeout: AdaptiveTimeout,
     /// See [`Raft::set_required_learner`].
-    second_disk: Option<NodeId>,
+    required_learner: Option<NodeId>,
     /// After an oversized snapshot, no new one is requested until this index has been delivered.
     snapshot_not_before: Index,
-    incoming: Option<Incoming>,
+    incoming: Option<IncomingSnapshot>,
     /// The index up to which the log is known to match the current leader's. Resets with each term and restart.
-    agreed: Index,
+    verified: Index,
     output: Output,
 }
 
@@ -182,7 +182,7 @@ impl Raft {
         {
             log.configuration_at_commit = config.broken(Mutation::ConfigurationAtCommit);
             if config.broken(Mutation::EmptyDiskIsCluster) {
-                log.found_if_empty(id);
+                log.bootstrap_if_empty(id);
             }
         }
         if stored.hard_state.term > Term::MAX {
@@ -209,14 +209,14 @@ impl Raft {
             suspected: BTreeMap::new(),
             promised_until: now,
             election_deadline: now,
-            asked_at: Time::ZERO,
+            pre_vote_at: Time::ZERO,
             learner_may_campaign: false,
             prompt_attempts: 0,
             adaptive_timeout: AdaptiveTimeout::default(),
-            second_disk: None,
+            required_learner: None,
             snapshot_not_before: Index::ZERO,
             incoming: None,
-            agreed: Index::ZERO,
+            verified: Index::ZERO,
             output: Output { install, state_changed: true, ..Output::default() },
         };
         if !is_alone {
@@ -229,18 +229,18 @@ impl Raft {
 
     /// Processes a message from a peer. An invalid message returns an error; it never panics or changes the log.
     pub fn step(&mut self, now: Time, from: NodeId, message: Message) -> Result<(), StepError> {
-        self.advance(now);
+        self.advance_clock(now);
         self.dispatch(from, message)
     }
 
     /// Advances the clock and fires expired timers. Call it at [`Raft::deadline`]; extra calls are harmless.
     pub fn tick(&mut self, now: Time) {
-        self.advance(now);
+        self.advance_clock(now);
         if self.config.broken(Mutation::PatienceDrawnAtEveryTick) {
             self.reset_election_deadline();
         }
         if !matches!(self.state, State::Leader(_)) && self.now >= self.election_deadline {
-            self.election_timeout_passed();
+            self.handle_election_timeout();
         }
     }
 
@@ -248,30 +248,30 @@ impl Raft {
     ///
     /// After a process pause, a leader must check its quorum before it trusts queued responses. The election timer
     /// fires only in `tick`, because a follower's queue may contain a heartbeat.
-    fn advance(&mut self, now: Time) {
-        let is_dazed = self.config.broken(Mutation::PauseGoesUnnoticed)
+    fn advance_clock(&mut self, now: Time) {
+        let ignores_pause = self.config.broken(Mutation::PauseGoesUnnoticed)
             && now.since(self.now) > self.config.election_timeout;
         self.now = self.now.max(now);
-        if is_dazed {
+        if ignores_pause {
             return;
         }
         if let State::Leader(leadership) = &mut self.state {
-            leadership.pump |= leadership.tell_at.is_some_and(|at| self.now >= at);
+            leadership.needs_send |= leadership.announce_commit_at.is_some_and(|at| self.now >= at);
             if self.now >= leadership.heartbeat_at {
-                self.heartbeat_due();
+                self.tick_heartbeat();
             }
         }
-        self.give_up_late_transfer();
+        self.abort_expired_transfer();
     }
 
     /// Reports that the process was suspended for much longer than an election timeout.
     ///
     /// A leader checks its quorum. A follower restarts its election timer, since heartbeats may still be queued.
     pub fn woke(&mut self, now: Time) {
-        self.advance(now);
+        self.advance_clock(now);
         // Any queued pre-vote responses are out of date.
         if matches!(self.state, State::PreCandidate(_)) {
-            self.take_role(State::Follower, None);
+            self.set_role(State::Follower, None);
         }
         self.reset_election_deadline();
     }
@@ -281,7 +281,10 @@ impl Raft {
         match &self.state {
             State::Leader(leadership) => {
                 let transfer = leadership.transfer.map(|transfer| transfer.until);
-                [transfer, leadership.tell_at, Some(leadership.heartbeat_at)].into_iter().flatten().min()
+                [transfer, leadership.announce_commit_at, Some(leadership.heartbeat_at)]
+                    .into_iter()
+                    .flatten()
+                    .min()
             }
             _ => self.can_campaign().then_some(self.election_deadline),
         }
@@ -289,12 +292,12 @@ impl Raft {
 
     /// Reports that all write batches up to and including `sequence` are durable.
     pub fn persisted(&mut self, now: Time, sequence: PersistSequence) {
-        self.advance(now);
+        self.advance_clock(now);
         if !self.writes.acknowledge(sequence) {
             return;
         }
         if self.writes.is_hard_state_durable() {
-            self.own_vote_is_durable();
+            self.count_own_vote();
         }
         self.advance_commit();
     }
@@ -308,7 +311,7 @@ impl Raft {
         now: Time,
         commands: impl IntoIterator<Item = Bytes>,
     ) -> Result<Entries, ProposeError> {
-        self.advance(now);
+        self.advance_clock(now);
         let State::Leader(leadership) = &self.state else {
             return Err(ProposeError::NotLeader { leader: self.leader });
         };
@@ -322,12 +325,12 @@ impl Raft {
             Entry { term, index, payload: Payload::Command(command) }
         };
         let entries: Entries = commands.into_iter().enumerate().map(entry).collect();
-        self.check_room(&entries)?;
+        self.check_proposal_size(&entries)?;
         self.append_run(entries.clone());
         Ok(entries)
     }
 
-    fn check_room(&self, entries: &[Entry]) -> Result<(), ProposeError> {
+    fn check_proposal_size(&self, entries: &[Entry]) -> Result<(), ProposeError> {
         let max = self.config.max_command_bytes;
         if let Some(size) = entries.iter().map(|entry| entry.payload.size()).find(|size| *size > max) {
             return Err(ProposeError::TooLarge { size, max });
@@ -353,19 +356,19 @@ impl Raft {
         now: Time,
         change: MembershipChange,
     ) -> Result<Position, ChangeError> {
-        self.advance(now);
+        self.advance_clock(now);
         self.begin_change(&change)
     }
 
     /// Requests a read index for a linearizable read (§6.4). The result arrives in [`Output::reads`].
     pub fn read(&mut self, now: Time, token: ReadToken) {
-        self.advance(now);
+        self.advance_clock(now);
         self.take_read(token);
     }
 
     /// Transfers leadership to the voter `to` (§3.10). The attempt is aborted after an election timeout.
     pub fn transfer(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
-        self.advance(now);
+        self.advance_clock(now);
         self.begin_transfer(to)
     }
 
@@ -375,7 +378,7 @@ impl Raft {
     /// lost, the target may lose its election and a regular one follows. Fails if the target is unresponsive or has not
     /// been sent the whole log.
     pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
-        self.advance(now);
+        self.advance_clock(now);
         self.hurry_transfer(to)
     }
 
@@ -384,8 +387,8 @@ impl Raft {
     /// A leader pauses replication to the peer. If the peer is the leader, this member starts a *prompt election*: it
     /// campaigns after [`Config::prompt_delay`] instead of a full election timeout.
     pub fn peer_lost(&mut self, now: Time, peer: NodeId) {
-        self.advance(now);
-        self.give_up_transfer_to(peer);
+        self.advance_clock(now);
+        self.abort_transfer_to(peer);
         if let State::Leader(leadership) = &mut self.state
             && let Some(progress) = leadership.peers.get_mut(&peer)
         {
@@ -398,14 +401,14 @@ impl Raft {
 
     /// Reports that the connection to `peer` opened. A leader probes the peer immediately.
     pub fn peer_back(&mut self, now: Time, peer: NodeId) {
-        self.advance(now);
+        self.advance_clock(now);
         self.suspected.remove(&peer);
         let now = self.now;
         if let State::Leader(leadership) = &mut self.state
             && let Some(progress) = leadership.peers.get_mut(&peer)
         {
             progress.resume(now);
-            leadership.pump = true;
+            leadership.needs_send = true;
         }
     }
 
@@ -413,7 +416,7 @@ impl Raft {
     ///
     /// Call it when [`Output::want_snapshot`](crate::Output::want_snapshot) is set, or at any other time.
     pub fn compact(&mut self, now: Time, applied: Index, data: Bytes) -> Result<(), CompactError> {
-        self.advance(now);
+        self.advance_clock(now);
         self.take_snapshot(applied, data)
     }
 
@@ -437,9 +440,9 @@ impl Raft {
     /// Like [`Raft::take_output`], but overwrites `output` to reuse its allocations.
     pub fn fill_output(&mut self, output: &mut Output) {
         if matches!(&self.state, State::Leader(leadership) if leadership.reads.want_round()) {
-            self.beat();
+            self.broadcast_heartbeat();
         }
-        self.pump();
+        self.send_appends();
         if let Some((_, ops)) = output.persist.take() {
             self.writes.reuse(ops);
         }
@@ -449,14 +452,14 @@ impl Raft {
             // Hold pending writes back for a later batch. Peers retry, so the responses can be dropped.
             output.send_after_persist.clear();
         } else {
-            let waits = !output.send_after_persist.is_empty();
-            output.persist = self.writes.hand_out(self.now, &self.log, self.hard_state, waits);
+            let needs_barrier = !output.send_after_persist.is_empty();
+            output.persist = self.writes.take_batch(self.now, &self.log, self.hard_state, needs_barrier);
             if output.persist.is_none() {
                 output.send_now.append(&mut output.send_after_persist);
             }
         }
         self.log.deliver(&mut output.committed);
-        self.drop_late_snapshot();
+        self.drop_obsolete_snapshot();
         output.want_snapshot = self.wants_snapshot();
     }
 }

@@ -21,7 +21,7 @@ use super::{Raft, State};
 use base::ids::NodeId;
 
 /// Log check ids start here, far beyond any real log index.
-const QUESTIONS_FROM: Index = Index::new(1 << 62);
+const LOG_CHECK_ID_MIN: Index = Index::new(1 << 62);
 
 /// A pending check of whether a follower still has the entries it acknowledged.
 ///
@@ -36,8 +36,8 @@ const QUESTIONS_FROM: Index = Index::new(1 << 62);
 /// earlier one. The entries of a term are consecutive, so the follower has the acknowledged entry if and only if the
 /// hint is not before it.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(super) struct Question {
-    number: Index,
+pub(super) struct LogCheck {
+    id: Index,
     acknowledged: Position,
 }
 
@@ -55,77 +55,84 @@ pub struct Loss {
 
 impl Raft {
     /// Starts a [`LogCheck`] for `peer`, unless one is pending.
-    pub(super) fn ask_for_acknowledged(&mut self, peer: NodeId) {
+    pub(super) fn start_log_check(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };
         let index = progress.matched;
         let Some(term) = self.log.term_at(index) else { return };
-        if progress.question.is_some() || self.config.broken(Mutation::LossGoesUnnoticed) {
+        if progress.log_check.is_some() || self.config.broken(Mutation::LossGoesUnnoticed) {
             return;
         }
-        leadership.questions += 1;
-        progress.question = Some(Question {
-            number: QUESTIONS_FROM.plus(leadership.questions),
+        leadership.log_checks += 1;
+        progress.log_check = Some(LogCheck {
+            id: LOG_CHECK_ID_MIN.plus(leadership.log_checks),
             acknowledged: Position { term, index },
         });
-        self.send_question(peer);
+        self.send_log_check(peer);
     }
 
     /// Starts another check once a follower appears to have recovered its lost entries. Its acknowledgement alone is no
     /// proof, since it may predate the loss.
-    pub(super) fn may_be_restored(&mut self, peer: NodeId) {
+    pub(super) fn maybe_confirm_recovery(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &self.state else { return };
         let progress = leadership.peers.get(&peer);
-        if progress.is_some_and(|seen| seen.loss.is_some_and(|loss| seen.matched >= loss.restored_at)) {
-            self.ask_for_acknowledged(peer);
+        if progress
+            .is_some_and(|progress| progress.loss.is_some_and(|loss| progress.matched >= loss.restored_at))
+        {
+            self.start_log_check(peer);
         }
     }
 
-    fn send_question(&mut self, peer: NodeId) {
+    fn send_log_check(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &self.state else { return };
-        let question = leadership.peers.get(&peer).and_then(|progress| progress.question);
-        let Some(Question { number, acknowledged }) = question else { return };
-        let previous = Position { term: acknowledged.term, index: number };
+        let log_check = leadership.peers.get(&peer).and_then(|progress| progress.log_check);
+        let Some(LogCheck { id, acknowledged }) = log_check else { return };
+        let previous = Position { term: acknowledged.term, index: id };
         let (term, entries, commit) = (self.hard_state.term, Entries::default(), Index::ZERO);
         self.send(peer, Message::Append { term, previous, entries, commit });
     }
 
     /// Resends pending checks, in case a request or response was lost.
-    pub(super) fn repeat_questions(&mut self) {
+    pub(super) fn resend_log_checks(&mut self) {
         let State::Leader(leadership) = &self.state else { return };
-        let asked = leadership.peers.iter().filter(|(_, progress)| progress.question.is_some());
-        let asked: Vec<NodeId> = asked.map(|(peer, _)| *peer).collect();
-        asked.into_iter().for_each(|peer| self.send_question(peer));
+        let pending = leadership.peers.iter().filter(|(_, progress)| progress.log_check.is_some());
+        let pending: Vec<NodeId> = pending.map(|(peer, _)| *peer).collect();
+        pending.into_iter().for_each(|peer| self.send_log_check(peer));
     }
 
     /// Handles a rejection that responds to a log check. Returns false for an ordinary rejection.
-    pub(super) fn question_answered(&mut self, from: NodeId, previous: Index, hint: Position) -> bool {
-        if previous < QUESTIONS_FROM {
+    pub(super) fn handle_log_check_response(
+        &mut self,
+        from: NodeId,
+        previous: Index,
+        hint: Position,
+    ) -> bool {
+        if previous < LOG_CHECK_ID_MIN {
             return false;
         }
         let State::Leader(leadership) = &mut self.state else { return true };
         let Some(progress) = leadership.peers.get_mut(&from) else { return true };
-        let Some(question) = progress.question.take_if(|question| question.number == previous) else {
+        let Some(log_check) = progress.log_check.take_if(|log_check| log_check.id == previous) else {
             return true;
         };
-        if hint < question.acknowledged {
-            self.has_lost_entries(from, question.acknowledged.index, hint);
+        if hint < log_check.acknowledged {
+            self.record_loss(from, log_check.acknowledged.index, hint);
             return true;
         }
-        let is_restored = |loss: &mut Loss| question.acknowledged.index >= loss.restored_at;
+        let is_restored = |loss: &mut Loss| log_check.acknowledged.index >= loss.restored_at;
         if progress.loss.take_if(is_restored).is_some() {
             self.output.state_changed = true;
             self.advance_commit();
             self.confirm_reads();
         }
-        self.confirm_agreement(from);
+        self.confirm_match(from);
         // The follower may have caught up while the response was in flight.
-        self.may_be_restored(from);
+        self.maybe_confirm_recovery(from);
         true
     }
 
     /// Sends an append at the match index, so that a restarted follower can verify its log against the leader's.
-    fn confirm_agreement(&mut self, peer: NodeId) {
+    fn confirm_match(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };
         match progress.flow {
@@ -142,8 +149,8 @@ impl Raft {
     }
 
     /// Records the loss and restarts replication from the end of what the follower kept.
-    fn has_lost_entries(&mut self, peer: NodeId, acknowledged: Index, hint: Position) {
-        let kept = self.agreement_with(hint);
+    fn record_loss(&mut self, peer: NodeId, acknowledged: Index, hint: Position) {
+        let kept = self.possible_match(hint);
         let restored_at = self.log.last().index;
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };

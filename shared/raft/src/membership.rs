@@ -91,21 +91,21 @@ impl Membership {
     /// Returns the next configuration on the way to `change`. It is joint if more than one voter is added or removed.
     pub fn enter(&self, change: &MembershipChange) -> Result<Membership, MembershipError> {
         change.check()?;
-        let moving = self.voters.symmetric_difference(&change.voters).count();
-        if moving == 0 && self.learners == change.learners {
+        let changed_voters = self.voters.symmetric_difference(&change.voters).count();
+        if changed_voters == 0 && self.learners == change.learners {
             return Err(MembershipError::Unchanged);
         }
-        let wanted = Membership {
+        let target = Membership {
             voters: change.voters.clone(),
             learners: change.learners.clone(),
             ..Membership::default()
         };
-        if moving <= 1 {
-            return Ok(wanted);
+        if changed_voters <= 1 {
+            return Ok(target);
         }
         let (learners_next, learners) =
-            wanted.learners.into_iter().partition(|learner| self.voters.contains(learner));
-        Ok(Membership { voters: wanted.voters, outgoing: self.voters.clone(), learners, learners_next })
+            target.learners.into_iter().partition(|learner| self.voters.contains(learner));
+        Ok(Membership { voters: target.voters, outgoing: self.voters.clone(), learners, learners_next })
     }
 
     /// Returns the configuration that follows this joint one.

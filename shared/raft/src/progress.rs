@@ -4,7 +4,7 @@
 //! only after it has found where the logs match, so it wastes little bandwidth on a follower that would reject them.
 
 use super::config::Config;
-use super::lost_entries::{Loss, Question};
+use super::lost_entries::{LogCheck, Loss};
 use super::message::Round;
 use super::status::PeerState;
 use super::storage::Snapshot;
@@ -24,7 +24,7 @@ pub(super) struct Progress {
     /// When the follower last responded.
     pub heard_at: Time,
     /// Allows one retransmission per heartbeat interval, however many heartbeat rounds reads cause.
-    pub may_repeat: bool,
+    pub may_retransmit: bool,
     /// The latest heartbeat round that the follower acknowledged.
     pub round: Round,
     /// The highest commit index sent to the follower.
@@ -32,7 +32,7 @@ pub(super) struct Progress {
     /// Commits up to this index are announced without waiting for `Config::commit_delay`.
     pub requested_commit: Index,
     pub removed: Option<RemovedPeer>,
-    pub question: Option<Question>,
+    pub log_check: Option<LogCheck>,
     /// Set while the follower lacks entries it had acknowledged. Excludes it from commit and read quorums.
     pub loss: Option<Loss>,
 }
@@ -43,7 +43,7 @@ pub(super) struct RemovedPeer {
     /// The index of the configuration that removed it.
     pub index: Index,
     /// The first heartbeat round that told it that `index` is committed.
-    pub told_in: Option<Round>,
+    pub notified_in: Option<Round>,
     pub until: Time,
 }
 
@@ -65,12 +65,12 @@ impl Progress {
             next,
             flow: Flow::Probe { waiting: false },
             heard_at: now,
-            may_repeat: false,
+            may_retransmit: false,
             round: Round::default(),
             sent_commit: Index::ZERO,
             requested_commit: Index::ZERO,
             removed: None,
-            question: None,
+            log_check: None,
             loss: None,
         }
     }
@@ -88,7 +88,7 @@ impl Progress {
 
     /// Suspends appends after a disconnect, until the follower responds to a heartbeat.
     pub fn pause(&mut self) {
-        self.question = None;
+        self.log_check = None;
         if !matches!(self.flow, Flow::Snapshot(_)) {
             self.probe();
             self.flow = Flow::Probe { waiting: true };
@@ -97,10 +97,10 @@ impl Progress {
 
     /// Resumes after a reconnect, assuming that everything in flight was lost.
     pub fn resume(&mut self, now: Time) {
-        self.question = None;
+        self.log_check = None;
         match &mut self.flow {
             Flow::Snapshot(transfer) => {
-                (transfer.slowest, transfer.repetitions) = (Duration::ZERO, 0);
+                (transfer.slowest, transfer.retransmissions) = (Duration::ZERO, 0);
                 transfer.rewind(now);
             }
             Flow::Probe { .. } | Flow::Replicate(_) => self.probe(),
@@ -116,9 +116,9 @@ impl Progress {
     }
 
     /// Whether a removed member can be dropped: it has acknowledged its removal, or the deadline has passed.
-    pub fn has_departed(&self, now: Time) -> bool {
+    pub fn is_removal_done(&self, now: Time) -> bool {
         self.removed.as_ref().is_some_and(|removed| {
-            removed.told_in.is_some_and(|round| self.round >= round) || now >= removed.until
+            removed.notified_in.is_some_and(|round| self.round >= round) || now >= removed.until
         })
     }
 }
@@ -149,10 +149,10 @@ impl Window {
 }
 
 /// How many times a chunk's retransmission timeout may double.
-const REPETITIONS_COUNTED_MAX: u32 = 6;
+const RETRANSMIT_DOUBLINGS_MAX: u32 = 6;
 
 /// Caps the measured response time. A longer one means that the follower was suspended, not that the link is slow.
-const SLOWEST_MAX: Duration = Duration::from_secs(30);
+const RESPONSE_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// The leader's side of a snapshot transfer. It keeps its snapshot even if a newer one is taken; otherwise, a transfer
 /// slower than the snapshot interval would never finish.
@@ -167,11 +167,11 @@ pub(super) struct SnapshotTransfer {
     /// When the transfer last advanced or was rewound.
     moved_at: Time,
     /// Set after a rewind: only one chunk is in flight, and its response sets the offset, even to a lower one.
-    asking: bool,
+    probing: bool,
     /// The longest response time so far, excluding retransmitted chunks.
     slowest: Duration,
     /// The number of retransmissions since the last response time was measured.
-    repetitions: u32,
+    retransmissions: u32,
 }
 
 impl SnapshotTransfer {
@@ -182,9 +182,9 @@ impl SnapshotTransfer {
             acked: 0,
             next: Some(0),
             moved_at: now,
-            asking: false,
+            probing: false,
             slowest: Duration::ZERO,
-            repetitions: 0,
+            retransmissions: 0,
         }
     }
 
@@ -196,7 +196,7 @@ impl SnapshotTransfer {
     pub fn next_chunk(&mut self, config: &Config) -> Option<std::ops::Range<usize>> {
         let start = self.next?;
         let chunk = config.snapshot_chunk_bytes as u64;
-        let window = if self.asking { 1 } else { config.snapshot_window_chunks as u64 };
+        let window = if self.probing { 1 } else { config.snapshot_window_chunks as u64 };
         if start >= self.acked.saturating_add(window.saturating_mul(chunk)) {
             return None;
         }
@@ -207,16 +207,16 @@ impl SnapshotTransfer {
 
     /// Records that the follower has the first `received` bytes.
     pub fn acknowledge(&mut self, received: u64, now: Time) {
-        if received > self.total() || (received <= self.acked && !self.asking) {
+        if received > self.total() || (received <= self.acked && !self.probing) {
             return;
         }
-        if self.asking {
+        if self.probing {
             self.next = Some(received);
         } else {
-            self.slowest = now.since(self.moved_at).max(self.slowest).min(SLOWEST_MAX);
-            self.repetitions = 0;
+            self.slowest = now.since(self.moved_at).max(self.slowest).min(RESPONSE_TIME_MAX);
+            self.retransmissions = 0;
         }
-        self.asking = false;
+        self.probing = false;
         self.acked = received;
         self.next = self.next.map(|next| next.max(received));
         self.moved_at = now;
@@ -225,19 +225,20 @@ impl SnapshotTransfer {
     /// Rewinds to the oldest unacknowledged chunk.
     pub fn rewind(&mut self, now: Time) {
         self.next = Some(self.acked);
-        self.asking = true;
+        self.probing = true;
         self.moved_at = now;
     }
 
     /// Whether the retransmission timeout has expired. It adapts to the slowest response and backs off exponentially,
     /// so that retransmissions do not saturate a slow link.
-    pub fn is_late(&self, timeout: Duration, now: Time) -> bool {
+    pub fn has_timed_out(&self, timeout: Duration, now: Time) -> bool {
         let timeout = timeout.max(self.slowest.saturating_mul(3));
-        now.since(self.moved_at) >= timeout.saturating_mul(1 << self.repetitions.min(REPETITIONS_COUNTED_MAX))
+        now.since(self.moved_at)
+            >= timeout.saturating_mul(1 << self.retransmissions.min(RETRANSMIT_DOUBLINGS_MAX))
     }
 
-    pub fn repeat(&mut self, now: Time) {
-        self.repetitions += 1;
+    pub fn retransmit(&mut self, now: Time) {
+        self.retransmissions += 1;
         self.rewind(now);
     }
 }
@@ -255,23 +256,23 @@ mod tests {
         let snapshot = Snapshot { data: Bytes::from(vec![0; total as usize]), ..Snapshot::default() };
         let mut transfer = SnapshotTransfer::new(snapshot, Hash::of(&[]), Time::ZERO);
         let config = Config::default();
-        let (mut now, mut received, mut sent, mut pieces) = (Time::ZERO, 0, 0, 0);
-        let mut under_way: VecDeque<(Time, u64, u64)> = VecDeque::new();
+        let (mut now, mut received, mut sent, mut chunks) = (Time::ZERO, 0, 0, 0);
+        let mut in_flight: VecDeque<(Time, u64, u64)> = VecDeque::new();
         let mut free_at = Time::ZERO;
         let mut heartbeat_at = Time::from_millis(60);
         while received < total {
             while let Some(range) = transfer.next_chunk(&config) {
                 let (offset, bytes) = (range.start as u64, range.len() as u64);
                 sent += bytes;
-                pieces += 1;
+                chunks += 1;
                 free_at = free_at.max(now) + Duration::from_micros(bytes * 1_000_000 / per_second);
-                if !is_lost(pieces) {
-                    under_way.push_back((free_at, offset, bytes));
+                if !is_lost(chunks) {
+                    in_flight.push_back((free_at, offset, bytes));
                 }
             }
-            match under_way.front().copied() {
+            match in_flight.front().copied() {
                 Some((at, offset, bytes)) if at <= heartbeat_at => {
-                    under_way.pop_front();
+                    in_flight.pop_front();
                     now = at;
                     received += if offset == received { bytes } else { 0 };
                     transfer.acknowledge(received, now);
@@ -279,8 +280,8 @@ mod tests {
                 _ => {
                     now = heartbeat_at;
                     heartbeat_at = now + config.heartbeat_interval;
-                    if transfer.is_late(config.heartbeat_interval * 2, now) {
-                        transfer.repeat(now);
+                    if transfer.has_timed_out(config.heartbeat_interval * 2, now) {
+                        transfer.retransmit(now);
                     }
                 }
             }
@@ -290,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_link_is_not_filled_with_repetitions() {
+    fn retransmissions_do_not_saturate_a_slow_link() {
         for per_second in [50_000, 250_000, 1_000_000, 5_000_000] {
             let total = 64 * CHUNK;
             let (took, sent) = transfer(total, per_second, |_| false);
@@ -300,9 +301,9 @@ mod tests {
     }
 
     #[test]
-    fn a_fast_link_with_losses_is_not_waited_for() {
+    fn a_fast_lossy_link_retransmits_quickly() {
         let total = 64 * CHUNK;
-        let (took, _) = transfer(total, 100_000_000, |piece| piece % 4 == 0);
+        let (took, _) = transfer(total, 100_000_000, |chunk| chunk % 4 == 0);
         assert!(took < Duration::from_secs(10), "{took:?}");
     }
 }

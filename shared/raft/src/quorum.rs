@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 pub enum Tally {
     Won,
     Lost,
-    Open,
+    Pending,
 }
 
 impl Tally {
@@ -17,7 +17,7 @@ impl Tally {
         match (self, other) {
             (Tally::Lost, _) | (_, Tally::Lost) => Tally::Lost,
             (Tally::Won, Tally::Won) => Tally::Won,
-            _ => Tally::Open,
+            _ => Tally::Pending,
         }
     }
 }
@@ -60,7 +60,7 @@ pub fn tally(voters: &BTreeSet<NodeId>, vote_of: impl Fn(NodeId) -> Option<bool>
     } else if voters.len() - refused < needed {
         Tally::Lost
     } else {
-        Tally::Open
+        Tally::Pending
     }
 }
 
@@ -98,7 +98,7 @@ mod tests {
             let expected = if granted * 2 > votes.len() {
                 Tally::Won
             } else if (granted + open) * 2 > votes.len() {
-                Tally::Open
+                Tally::Pending
             } else {
                 Tally::Lost
             };
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_decides_nothing() {
+    fn an_empty_voter_set_has_no_quorum() {
         let nobody = BTreeSet::new();
         assert_eq!(reached(&nobody, |_| 7), None);
         assert_eq!(tally(&nobody, |_| Some(true)), Tally::Lost);

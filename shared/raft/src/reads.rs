@@ -24,24 +24,24 @@ pub(super) struct Reads {
     /// Reads waiting for the next heartbeat round.
     waiting: Vec<(ReadToken, Index)>,
     /// Reads waiting for a quorum to acknowledge their round.
-    asked: VecDeque<(Round, Vec<(ReadToken, Index)>)>,
+    in_flight: VecDeque<(Round, Vec<(ReadToken, Index)>)>,
 }
 
 impl Reads {
     fn len(&self) -> usize {
-        let asked: usize = self.asked.iter().map(|(_, reads)| reads.len()).sum();
-        self.postponed.len() + self.waiting.len() + asked
+        let in_flight: usize = self.in_flight.iter().map(|(_, reads)| reads.len()).sum();
+        self.postponed.len() + self.waiting.len() + in_flight
     }
 
     /// Whether to start a round for waiting reads. While one is in flight, new reads are batched for the next.
     pub fn want_round(&self) -> bool {
-        !self.waiting.is_empty() && self.asked.is_empty()
+        !self.waiting.is_empty() && self.in_flight.is_empty()
     }
 
     /// Assigns all waiting reads to `round`.
-    pub fn round_begins(&mut self, round: Round) {
+    pub fn start_round(&mut self, round: Round) {
         if !self.waiting.is_empty() {
-            self.asked.push_back((round, std::mem::take(&mut self.waiting)));
+            self.in_flight.push_back((round, std::mem::take(&mut self.waiting)));
         }
     }
 
@@ -51,18 +51,18 @@ impl Reads {
     }
 
     fn confirm(&mut self, round: Round, outcomes: &mut Vec<ReadOutcome>) {
-        while let Some((_, reads)) = self.asked.front().filter(|(asked, _)| *asked <= round) {
+        while let Some((_, reads)) = self.in_flight.front().filter(|(sent, _)| *sent <= round) {
             let answers =
                 reads.iter().map(|(token, index)| ReadOutcome { token: *token, result: Ok(*index) });
             outcomes.extend(answers);
-            self.asked.pop_front();
+            self.in_flight.pop_front();
         }
     }
 
     /// Fails all pending reads when the leader steps down.
-    pub fn refuse(self, leader: Option<NodeId>, output: &mut Output) {
-        let asked = self.asked.into_iter().flat_map(|(_, reads)| reads);
-        let tokens = asked.chain(self.waiting).map(|(token, _)| token).chain(self.postponed);
+    pub fn fail_all(self, leader: Option<NodeId>, output: &mut Output) {
+        let in_flight = self.in_flight.into_iter().flat_map(|(_, reads)| reads);
+        let tokens = in_flight.chain(self.waiting).map(|(token, _)| token).chain(self.postponed);
         let refusals =
             tokens.map(|token| ReadOutcome { token, result: Err(ReadError::NotLeader { leader }) });
         output.reads.extend(refusals);
@@ -90,7 +90,7 @@ impl Raft {
     /// Completes the reads whose round a quorum has acknowledged.
     pub(super) fn confirm_reads(&mut self) {
         let State::Leader(leadership) = &mut self.state else { return };
-        if leadership.reads.asked.is_empty() {
+        if leadership.reads.in_flight.is_empty() {
             return;
         }
         let confirmed = leadership.confirmed_round(self.id, self.log.membership());

@@ -9,7 +9,7 @@ use base::time::Time;
 use std::sync::Arc;
 
 /// For how many election timeouts the leader tries to notify a removed member.
-const FAREWELL_TIMEOUTS: u32 = 10;
+const REMOVAL_NOTICE_TIMEOUTS: u32 = 10;
 
 impl Raft {
     /// Only one change may be in progress, and the leader must first commit an entry of its own term. Otherwise, two
@@ -39,7 +39,7 @@ impl Raft {
         let position = self.append(Payload::Membership(Arc::new(membership)));
         let removal_notice_until = self.removal_notice_until();
         if let State::Leader(leadership) = &mut self.state {
-            leadership.follow_membership(self.id, &self.log, last.next(), self.now, removal_notice_until);
+            leadership.sync_peers(self.id, &self.log, last.next(), self.now, removal_notice_until);
         }
         self.output.state_changed = true;
         position
@@ -47,13 +47,14 @@ impl Raft {
 
     /// The deadline for notifying members that are removed now.
     pub(super) fn removal_notice_until(&self) -> Time {
-        let timeouts = if self.config.broken(Mutation::FarewellForgotten) { 0 } else { FAREWELL_TIMEOUTS };
+        let timeouts =
+            if self.config.broken(Mutation::FarewellForgotten) { 0 } else { REMOVAL_NOTICE_TIMEOUTS };
         self.now + self.config.election_timeout * timeouts
     }
 
     /// Continues a change once its entry is committed. The current leader leaves a joint configuration, whichever
     /// leader entered it (§4.3), and steps down if it is no longer a voter (§4.2.2).
-    pub(super) fn membership_may_be_committed(&mut self) {
+    pub(super) fn maybe_finish_change(&mut self) {
         if self.log.membership_index() > self.log.commit() {
             return;
         }
@@ -65,12 +66,12 @@ impl Raft {
                 self.append_membership(membership.leave());
             }
         } else if !membership.is_voter(self.id) && !self.config.broken(Mutation::RemovedLeaderStays) {
-            self.leave_office();
+            self.step_down_after_removal();
         }
     }
 
     /// Announces the final commit index, tells the most up-to-date voter to campaign, and steps down.
-    fn leave_office(&mut self) {
+    fn step_down_after_removal(&mut self) {
         let term = self.hard_state.term;
         let commit = self.log.commit();
         let State::Leader(leadership) = &self.state else { return };

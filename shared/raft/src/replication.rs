@@ -40,26 +40,27 @@ impl Raft {
 
     pub(super) fn wake_replication(&mut self) {
         if let State::Leader(leadership) = &mut self.state {
-            leadership.pump = true;
+            leadership.needs_send = true;
         }
     }
 
     /// Sends each follower as much as its window allows, and announces the commit index if that is due.
-    pub(super) fn pump(&mut self) {
+    pub(super) fn send_appends(&mut self) {
         let Some((leadership, mut outbox)) = self.outbox() else { return };
-        if !std::mem::take(&mut leadership.pump) {
+        if !std::mem::take(&mut leadership.needs_send) {
             return;
         }
-        let tell_at = leadership.tell_at.unwrap_or(outbox.now + outbox.config.commit_delay);
-        let mut all_told = true;
+        let announce_commit_at =
+            leadership.announce_commit_at.unwrap_or(outbox.now + outbox.config.commit_delay);
+        let mut all_announced = true;
         for (peer, progress) in &mut leadership.peers {
-            outbox.pump(*peer, progress);
-            if tell_at <= outbox.now || progress.sent_commit < progress.requested_commit {
+            outbox.replicate_to(*peer, progress);
+            if announce_commit_at <= outbox.now || progress.sent_commit < progress.requested_commit {
                 outbox.tell_commit(*peer, progress);
             }
-            all_told &= outbox.news_for(progress).is_none();
+            all_announced &= outbox.unannounced_commit(progress).is_none();
         }
-        leadership.tell_at = (!all_told).then_some(tell_at);
+        leadership.announce_commit_at = (!all_announced).then_some(announce_commit_at);
     }
 
     /// Sends the current commit index to `to` without waiting for [`Config::commit_delay`]: immediately, or as soon as
@@ -107,10 +108,10 @@ impl Raft {
             AppendOutcome::Accepted { matched } if matched > self.log.last().index => {
                 return Err(StepError::Malformed("an acknowledgement of entries that were never sent"));
             }
-            AppendOutcome::Accepted { matched } => self.accepted(from, matched),
+            AppendOutcome::Accepted { matched } => self.handle_accepted(from, matched),
             AppendOutcome::Rejected { previous, hint } => {
-                if !self.question_answered(from, previous, hint) {
-                    self.rejected(from, previous, hint);
+                if !self.handle_log_check_response(from, previous, hint) {
+                    self.handle_rejected(from, previous, hint);
                 }
             }
         }
@@ -118,12 +119,12 @@ impl Raft {
         Ok(())
     }
 
-    fn accepted(&mut self, from: NodeId, matched: Index) {
+    fn handle_accepted(&mut self, from: NodeId, matched: Index) {
         let base = self.log.base().index;
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
-        let news = matched > progress.matched;
-        if news || self.config.broken(Mutation::MatchedMovesBack) {
+        let advanced = matched > progress.matched;
+        if advanced || self.config.broken(Mutation::MatchedMovesBack) {
             progress.matched = matched;
         }
         progress.next = progress.next.max(progress.matched.next());
@@ -137,27 +138,27 @@ impl Raft {
             }
             Flow::Probe { .. } | Flow::Snapshot(_) => {}
         }
-        if news {
+        if advanced {
             self.advance_commit();
-            self.finish_transfer(from);
-            self.may_be_restored(from);
+            self.maybe_send_timeout_now(from);
+            self.maybe_confirm_recovery(from);
         }
     }
 
-    fn rejected(&mut self, from: NodeId, previous: Index, hint: Position) {
-        let agreement = self.agreement_with(hint);
+    fn handle_rejected(&mut self, from: NodeId, previous: Index, hint: Position) {
+        let possible_match = self.possible_match(hint);
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
-        let is_trusting = self.config.broken(Mutation::StaleRejectionCounts);
+        let accepts_stale = self.config.broken(Mutation::StaleRejectionCounts);
         match progress.flow {
-            Flow::Replicate(_) if previous > progress.matched || is_trusting => progress.probe(),
+            Flow::Replicate(_) if previous > progress.matched || accepts_stale => progress.probe(),
             Flow::Probe { .. } if previous == progress.next.previous() && previous > progress.matched => {
-                progress.next = previous.min(agreement.next()).max(progress.matched.next());
+                progress.next = previous.min(possible_match.next()).max(progress.matched.next());
                 progress.flow = Flow::Probe { waiting: false };
             }
             // Either the rejection is stale, or the follower has lost acknowledged entries.
             Flow::Probe { .. } | Flow::Replicate(_) if previous <= progress.matched => {
-                self.ask_for_acknowledged(from);
+                self.start_log_check(from);
             }
             // A stale rejection.
             _ => {}
@@ -165,15 +166,15 @@ impl Raft {
     }
 
     /// The highest index at which a follower's log could match ours, given the `hint` in its rejection.
-    pub(super) fn agreement_with(&self, hint: Position) -> Index {
+    pub(super) fn possible_match(&self, hint: Position) -> Index {
         // A hint in the compacted prefix is used as it is, which triggers a snapshot.
         let is_known = hint.index >= self.log.base().index;
-        if is_known { self.log.agreement_before(hint).index } else { hint.index }
+        if is_known { self.log.find_conflict_by_term(hint).index } else { hint.index }
     }
 
     /// Commits the highest index that is durable on a quorum, if its entry is from the current term (§3.6.2).
     pub(super) fn advance_commit(&mut self) {
-        let Some(reached) = self.reached_by_quorum() else { return };
+        let Some(reached) = self.quorum_match_index() else { return };
         let counts = self.log.term_at(reached) == Some(self.hard_state.term)
             || self.config.broken(Mutation::CommitPriorTerm);
         if !counts || !self.log.commit_to(reached) {
@@ -183,20 +184,20 @@ impl Raft {
         let State::Leader(leadership) = &mut self.state else { return };
         if leadership.is_ready(&self.log) {
             leadership.reads.leader_is_ready(self.log.commit());
-            self.membership_may_be_committed();
+            self.maybe_finish_change();
         }
     }
 
     /// Makes commits also wait for `learner` while this member is the leader and only voter, so that committed entries
     /// are on two disks. Commits stall if the learner does, so the caller must then replace or clear it.
     pub fn set_second_disk(&mut self, learner: Option<NodeId>) {
-        if std::mem::replace(&mut self.second_disk, learner) != learner {
+        if std::mem::replace(&mut self.required_learner, learner) != learner {
             self.advance_commit();
         }
     }
 
     /// The highest index that is durable on a quorum. The leader's own entries also count only once they are durable.
-    fn reached_by_quorum(&self) -> Option<Index> {
+    fn quorum_match_index(&self) -> Option<Index> {
         let State::Leader(leadership) = &self.state else { return None };
         let own = if self.config.broken(Mutation::LeaderCountsUnwritten) {
             self.log.last().index
@@ -220,10 +221,10 @@ impl Raft {
             return super::quorum::reached(&voters, matched);
         }
         let reached = self.log.membership().reached(matched)?;
-        let is_sound = |id: &NodeId| leadership.peers.get(id).is_none_or(|progress| progress.loss.is_none());
+        let is_intact = |id: &NodeId| leadership.peers.get(id).is_none_or(|progress| progress.loss.is_none());
         let is_alone = self.log.membership().all_voters().len() == 1;
-        let second_disk = self.second_disk.filter(|learner| is_alone && is_sound(learner));
-        Some(second_disk.map_or(reached, |learner| reached.min(matched(learner))))
+        let required_learner = self.required_learner.filter(|learner| is_alone && is_intact(learner));
+        Some(required_learner.map_or(reached, |learner| reached.min(matched(learner))))
     }
 }
 
@@ -237,7 +238,7 @@ struct Outbox<'a> {
 }
 
 impl Outbox<'_> {
-    fn pump(&mut self, peer: NodeId, progress: &mut Progress) {
+    fn replicate_to(&mut self, peer: NodeId, progress: &mut Progress) {
         let is_idle =
             self.config.broken(Mutation::IdleLogSendsNoSnapshot) && self.log.last() == self.log.base();
         // Do not start a snapshot transfer while a probe is unanswered: the follower may be down.
@@ -250,7 +251,7 @@ impl Outbox<'_> {
             Flow::Probe { waiting: true } => {}
             Flow::Probe { waiting } => {
                 *waiting = true;
-                self.append(peer, progress);
+                self.send_append(peer, progress);
             }
             Flow::Replicate(_) => self.stream(peer, progress),
             Flow::Snapshot(transfer) => {
@@ -269,7 +270,7 @@ impl Outbox<'_> {
                 Flow::Replicate(window) if !window.is_full(self.config) => {}
                 _ => return,
             }
-            let (sent, bytes) = self.append(peer, progress);
+            let (sent, bytes) = self.send_append(peer, progress);
             if let Flow::Replicate(window) = &mut progress.flow {
                 window.add(sent, bytes);
             }
@@ -278,7 +279,7 @@ impl Outbox<'_> {
     }
 
     /// Sends one append, starting at `progress.next`. Returns its last index and the size of its entries.
-    fn append(&mut self, peer: NodeId, progress: &mut Progress) -> (Index, usize) {
+    fn send_append(&mut self, peer: NodeId, progress: &mut Progress) -> (Index, usize) {
         let index = progress.next.previous();
         let Some(term) = self.log.term_at(index) else { return (index, 0) };
         let entries = self.log.entries_from(progress.next, self.config.max_append_bytes);
@@ -295,13 +296,13 @@ impl Outbox<'_> {
     }
 
     /// The commit index to announce to this follower, if it is higher than the last one sent.
-    fn news_for(&self, progress: &Progress) -> Option<Index> {
+    fn unannounced_commit(&self, progress: &Progress) -> Option<Index> {
         Some(self.log.commit().min(progress.matched)).filter(|commit| *commit > progress.sent_commit)
     }
 
     /// Announces the commit index in a heartbeat that needs no response, unless an append already carried it.
     fn tell_commit(&mut self, peer: NodeId, progress: &mut Progress) {
-        let Some(commit) = self.news_for(progress) else { return };
+        let Some(commit) = self.unannounced_commit(progress) else { return };
         progress.sent_commit = commit;
         let round = Round::default();
         self.messages.push((peer, Message::Heartbeat { term: self.term, commit, round }));

@@ -17,14 +17,14 @@ use std::ops::Range;
 
 /// The follower's side of a snapshot transfer.
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Incoming {
+pub(super) struct IncomingSnapshot {
     meta: SnapshotMeta,
     digest: Hash,
     total: u64,
     data: Vec<u8>,
 }
 
-impl Incoming {
+impl IncomingSnapshot {
     fn is_of(&self, chunk: &SnapshotChunk) -> bool {
         self.digest == chunk.digest && self.total == chunk.total && self.meta == chunk.meta
     }
@@ -33,7 +33,7 @@ impl Incoming {
         self.data.len() as u64
     }
 
-    pub(super) fn arrival(&self) -> Arrival {
+    pub(super) fn progress(&self) -> Arrival {
         Arrival { last: self.meta.last.index, bytes: self.received(), bytes_total: self.total }
     }
 }
@@ -104,15 +104,15 @@ impl Raft {
             return self.acknowledge(from, self.log.commit());
         }
         // If the log already has the snapshot's last entry, commit up to it and skip the transfer.
-        let is_taken_for_held =
+        let skips_term_check =
             self.config.broken(Mutation::SnapshotKeepsConflictingTail) && last.index <= self.log.last().index;
-        if self.log.holds(last) || is_taken_for_held {
+        if self.log.contains(last) || skips_term_check {
             self.log.commit_to(last.index);
-            self.agreed = self.agreed.max(last.index);
+            self.verified = self.verified.max(last.index);
             return self.acknowledge(from, last.index);
         }
         let digest = chunk.digest;
-        let received = self.collect(chunk);
+        let received = self.buffer_chunk(chunk);
         let Some(incoming) = self.incoming.take_if(|incoming| incoming.received() == incoming.total) else {
             let term = self.hard_state.term;
             return self.send(from, Message::SnapshotResponse { term, last, digest, received });
@@ -126,12 +126,12 @@ impl Raft {
     }
 
     /// Buffers the chunk if it is the next in order. Returns the number of bytes received so far.
-    fn collect(&mut self, chunk: SnapshotChunk) -> u64 {
+    fn buffer_chunk(&mut self, chunk: SnapshotChunk) -> u64 {
         let incoming = match self.incoming.take().filter(|incoming| incoming.is_of(&chunk)) {
             Some(incoming) => incoming,
             None => {
                 let SnapshotChunk { meta, digest, total, .. } = chunk;
-                Incoming { meta, digest, total, data: Vec::new() }
+                IncomingSnapshot { meta, digest, total, data: Vec::new() }
             }
         };
         let incoming = self.incoming.insert(incoming);
@@ -142,7 +142,7 @@ impl Raft {
     }
 
     /// Discards a partial snapshot once the commit index has caught up with it.
-    pub(super) fn drop_late_snapshot(&mut self) {
+    pub(super) fn drop_obsolete_snapshot(&mut self) {
         let commit = self.log.commit();
         self.incoming.take_if(|incoming| incoming.meta.last.index <= commit);
     }
@@ -174,22 +174,22 @@ impl Raft {
             && transfer.snapshot.meta.last == last
         {
             transfer.acknowledge(received, now);
-            leadership.pump = true;
+            leadership.needs_send = true;
         }
     }
 
     /// Retransmits a chunk for each transfer that has stalled for at least two heartbeat intervals. Skips followers
     /// that have been silent for an election timeout.
-    pub(super) fn repeat_late_chunks(&mut self) {
+    pub(super) fn resend_stalled_chunks(&mut self) {
         let (now, timeout) = (self.now, self.config.heartbeat_interval * 2);
         let State::Leader(leadership) = &mut self.state else { return };
         for progress in leadership.peers.values_mut() {
             if let Flow::Snapshot(transfer) = &mut progress.flow
                 && now.since(progress.heard_at) < self.config.election_timeout
-                && transfer.is_late(timeout, now)
+                && transfer.has_timed_out(timeout, now)
             {
-                transfer.repeat(now);
-                leadership.pump = true;
+                transfer.retransmit(now);
+                leadership.needs_send = true;
             }
         }
     }

@@ -4,7 +4,7 @@ use super::election::Campaign;
 use super::lost_entries::Loss;
 use super::membership::Membership;
 use super::progress::Progress;
-use super::snapshot::Incoming;
+use super::snapshot::IncomingSnapshot;
 use super::types::{Index, Position, Term};
 use super::{Raft, State};
 use base::ids::NodeId;
@@ -143,7 +143,7 @@ impl Raft {
             membership_index: log.membership_index(),
             ready: leadership.is_some_and(|leadership| leadership.is_ready(log)),
             campaign: self.campaign.clone(),
-            arriving: self.incoming.as_ref().map(Incoming::arrival),
+            arriving: self.incoming.as_ref().map(IncomingSnapshot::progress),
             writing_since: self.writes.waiting_since(),
             transferring: leadership.and_then(|leadership| leadership.transfer).map(|transfer| transfer.to),
             peers: peers.map(|(id, progress)| (*id, self.peer_status(progress))).collect(),

@@ -15,7 +15,7 @@ impl Raft {
         if from == self.id {
             return Err(StepError::FromSelf);
         }
-        if message.term() > Term::MAX || self.is_jump(&message) {
+        if message.term() > Term::MAX || self.is_term_jump(&message) {
             return Err(StepError::Malformed("an impossible term"));
         }
         match message {
@@ -25,12 +25,12 @@ impl Raft {
             }
             Message::Vote { term, last, transfer } => self.handle_vote(from, term, last, transfer),
             Message::PreVoteResponse { term, request, refusal } => {
-                self.check_asked(from)?;
+                self.check_voter(from)?;
                 self.handle_pre_vote_response(from, term, request, refusal)
             }
             Message::VoteResponse { term, granted } => {
-                self.check_asked(from)?;
-                if self.is_current(term)? { self.handle_vote_response(from, granted) } else { Ok(()) }
+                self.check_voter(from)?;
+                if self.check_term(term)? { self.handle_vote_response(from, granted) } else { Ok(()) }
             }
             Message::Append { .. } | Message::Heartbeat { .. } | Message::Snapshot { .. } => {
                 self.dispatch_from_leader(from, message)
@@ -51,21 +51,21 @@ impl Raft {
     ///
     /// A member with an empty log accepts any term from a leader. A forged term can then lock out that one member,
     /// whereas enforcing the limit would lock out all new members once the cluster's term exceeded it.
-    fn is_jump(&self, message: &Message) -> bool {
+    fn is_term_jump(&self, message: &Message) -> bool {
         let is_new = self.log.last() == Position::ZERO;
-        let is_leaders =
+        let is_from_leader =
             matches!(message, Message::Append { .. } | Message::Heartbeat { .. } | Message::Snapshot { .. });
         let ahead = message.term().get().saturating_sub(self.hard_state.term.get());
-        ahead > limits::RAFT_TERM_JUMP_MAX && !(is_new && is_leaders)
+        ahead > limits::RAFT_TERM_JUMP_MAX && !(is_new && is_from_leader)
     }
 
     /// Accepts vote responses only from voters, so that a removed member with a high term cannot disrupt the cluster.
-    fn check_asked(&self, from: NodeId) -> Result<(), StepError> {
+    fn check_voter(&self, from: NodeId) -> Result<(), StepError> {
         if self.log.membership().is_voter(from) { Ok(()) } else { Err(StepError::NotAsked(from)) }
     }
 
     /// Returns true for the current term. Steps down and returns false for a higher one, and fails for a lower one.
-    fn is_current(&mut self, term: Term) -> Result<bool, StepError> {
+    fn check_term(&mut self, term: Term) -> Result<bool, StepError> {
         if term < self.hard_state.term && !self.config.broken(Mutation::OldTermsAnswer) {
             return Err(self.stale(term));
         }
@@ -86,7 +86,7 @@ impl Raft {
             Message::Snapshot { term, chunk } => self.check_chunk(*term, chunk)?,
             _ => {}
         }
-        self.hear_leader(from, message.term())?;
+        self.accept_leader(from, message.term())?;
         match message {
             Message::Append { previous, entries, commit, .. } => {
                 self.handle_append(from, previous, entries, commit)
@@ -101,10 +101,10 @@ impl Raft {
     }
 
     /// Follows `from` as the leader of `term`, unless that term is stale or already has another leader.
-    fn hear_leader(&mut self, from: NodeId, term: Term) -> Result<(), StepError> {
+    fn accept_leader(&mut self, from: NodeId, term: Term) -> Result<(), StepError> {
         if term < self.hard_state.term {
             self.note_stale_leader(term);
-            self.teach_term(from);
+            self.reject_stale_leader(from);
             return Err(self.stale(term));
         }
         if let Some(leader) = self.leader.filter(|leader| *leader != from && term == self.hard_state.term) {
@@ -112,13 +112,13 @@ impl Raft {
         }
         self.become_follower(term, Some(from));
         self.promise_lease();
-        self.trust_leader(from);
+        self.record_leader_contact(from);
         Ok(())
     }
 
     /// Sends our term to a stale leader so that it steps down. Otherwise, this member could never rejoin: it rejects
     /// the leader's messages, and the other members refuse its pre-votes.
-    fn teach_term(&mut self, to: NodeId) {
+    fn reject_stale_leader(&mut self, to: NodeId) {
         if self.config.broken(Mutation::LowTermsGetNoAnswer) {
             return;
         }
@@ -138,10 +138,10 @@ impl Raft {
         if progress.removed.is_some() && message.term() > self.hard_state.term {
             return Err(StepError::NotAsked(from));
         }
-        if !self.is_current(message.term())? {
+        if !self.check_term(message.term())? {
             return Ok(());
         }
-        self.hear_follower(from);
+        self.record_follower_contact(from);
         match message {
             Message::AppendResponse { outcome, .. } => return self.handle_append_response(from, outcome),
             Message::HeartbeatResponse { round, .. } => self.handle_heartbeat_response(from, round),
@@ -153,7 +153,7 @@ impl Raft {
         Ok(())
     }
 
-    fn hear_follower(&mut self, from: NodeId) {
+    fn record_follower_contact(&mut self, from: NodeId) {
         let now = self.now;
         if let State::Leader(leadership) = &mut self.state
             && let Some(progress) = leadership.peers.get_mut(&from)
@@ -170,14 +170,14 @@ impl Raft {
         } else if was_follower && self.leader == leader {
             return;
         }
-        self.take_role(State::Follower, leader);
+        self.set_role(State::Follower, leader);
         if !was_follower {
             self.reset_election_deadline();
         }
     }
 
     /// Changes the role and the known leader. Every role transition goes through here.
-    pub(super) fn take_role(&mut self, state: State, leader: Option<NodeId>) {
+    pub(super) fn set_role(&mut self, state: State, leader: Option<NodeId>) {
         self.output.state_changed = true;
         self.leader = leader;
         self.campaign = match leader {
@@ -186,7 +186,7 @@ impl Raft {
         };
         self.leader_contact = None;
         if let State::Leader(leadership) = std::mem::replace(&mut self.state, state) {
-            leadership.reads.refuse(leader, &mut self.output);
+            leadership.reads.fail_all(leader, &mut self.output);
         }
     }
 
@@ -194,7 +194,7 @@ impl Raft {
         if self.hard_state != hard_state {
             if self.hard_state.term != hard_state.term {
                 self.output.state_changed = true;
-                self.agreed = Index::ZERO;
+                self.verified = Index::ZERO;
             }
             self.hard_state = hard_state;
             self.writes.hard_state_changed();

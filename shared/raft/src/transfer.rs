@@ -33,18 +33,18 @@ impl Raft {
         let timeouts = if self.config.broken(Mutation::TransferNeverEnds) { 1_000 } else { 1 };
         let until = self.now + self.config.election_timeout * timeouts;
         leadership.transfer = Some(Transfer { to, until });
-        leadership.pump = true;
+        leadership.needs_send = true;
         if !self.config.broken(Mutation::LeaseOutlivesTransfer) {
             leadership.lease.end();
         }
-        self.finish_transfer(to);
+        self.maybe_send_timeout_now(to);
         Ok(())
     }
 
     /// There is no time to retry, so the target must be responsive and have been sent the whole log.
     pub(super) fn hurry_transfer(&mut self, to: NodeId) -> Result<(), TransferError> {
         self.check_transfer(to)?;
-        self.pump();
+        self.send_appends();
         if !self.may_win(to) {
             return Err(TransferError::CannotWin(to));
         }
@@ -68,7 +68,7 @@ impl Raft {
     }
 
     /// Sends TimeoutNow if `peer` is the transfer's target and has the whole log.
-    pub(super) fn finish_transfer(&mut self, peer: NodeId) {
+    pub(super) fn maybe_send_timeout_now(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &self.state else { return };
         let is_target = leadership.transfer.is_some_and(|transfer| transfer.to == peer);
         let matched = leadership.peers.get(&peer).map(|progress| progress.matched);
@@ -78,23 +78,23 @@ impl Raft {
     }
 
     /// Resends TimeoutNow in case it was lost.
-    pub(super) fn repeat_timeout_now(&mut self) {
+    pub(super) fn resend_timeout_now(&mut self) {
         if let State::Leader(leadership) = &self.state
             && let Some(transfer) = leadership.transfer
         {
-            self.finish_transfer(transfer.to);
+            self.maybe_send_timeout_now(transfer.to);
         }
     }
 
     /// Aborts an expired transfer, so that a failed target blocks proposals for at most one election timeout.
-    pub(super) fn give_up_late_transfer(&mut self) {
+    pub(super) fn abort_expired_transfer(&mut self) {
         let now = self.now;
         if let State::Leader(leadership) = &mut self.state {
             leadership.transfer.take_if(|transfer| now >= transfer.until);
         }
     }
 
-    pub(super) fn give_up_transfer_to(&mut self, peer: NodeId) {
+    pub(super) fn abort_transfer_to(&mut self, peer: NodeId) {
         if let State::Leader(leadership) = &mut self.state {
             leadership.transfer.take_if(|transfer| transfer.to == peer);
         }

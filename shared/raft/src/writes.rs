@@ -28,7 +28,7 @@ struct Batch {
     /// The last index that this batch makes durable. Lowered if the log is truncated in the meantime.
     last: Index,
     has_hard_state: bool,
-    handed_out_at: Time,
+    issued_at: Time,
 }
 
 impl Writes {
@@ -90,7 +90,7 @@ impl Writes {
 
     /// When the oldest batch in flight was handed to the driver.
     pub fn waiting_since(&self) -> Option<Time> {
-        self.in_flight.front().map(|batch| batch.handed_out_at)
+        self.in_flight.front().map(|batch| batch.issued_at)
     }
 
     /// Hashes the write state, omitting timestamps and sequence numbers (which are always consecutive).
@@ -108,7 +108,7 @@ impl Writes {
             spare: _,
         } = self;
         (hard_state_changed, first_unwritten, installed, compacted, in_flight.len(), durable).hash(hasher);
-        for Batch { sequence: _, last, has_hard_state, handed_out_at: _ } in in_flight {
+        for Batch { sequence: _, last, has_hard_state, issued_at: _ } in in_flight {
             (last, has_hard_state).hash(hasher);
         }
     }
@@ -126,12 +126,12 @@ impl Writes {
 
     /// Collects pending writes into a batch. If there are none, returns an empty batch only if `needs_barrier` is set
     /// and earlier batches are still in flight.
-    pub fn hand_out(
+    pub fn take_batch(
         &mut self,
         now: Time,
         log: &Log,
         hard_state: HardState,
-        wanted: bool,
+        needs_barrier: bool,
     ) -> Option<(PersistSequence, Vec<StorageOp>)> {
         let mut ops = std::mem::take(&mut self.spare);
         let has_hard_state = std::mem::take(&mut self.hard_state_changed);
@@ -147,13 +147,13 @@ impl Writes {
         if let Some((snapshot, first_kept)) = self.compacted.take() {
             ops.push(StorageOp::CompactTo { snapshot, first_kept });
         }
-        if ops.is_empty() && (!wanted || self.in_flight.is_empty()) {
+        if ops.is_empty() && (!needs_barrier || self.in_flight.is_empty()) {
             self.spare = ops;
             return None;
         }
         self.sequence = self.sequence.next();
         let last = log.last().index;
-        let batch = Batch { sequence: self.sequence, last, has_hard_state, handed_out_at: now };
+        let batch = Batch { sequence: self.sequence, last, has_hard_state, issued_at: now };
         self.in_flight.push_back(batch);
         Some((self.sequence, ops))
     }
@@ -163,12 +163,12 @@ impl Writes {
         if sequence > self.sequence {
             return false;
         }
-        let mut news = false;
+        let mut advanced = false;
         while let Some(batch) = self.in_flight.front().filter(|batch| batch.sequence <= sequence) {
             self.durable = self.durable.max(batch.last);
             self.in_flight.pop_front();
-            news = true;
+            advanced = true;
         }
-        news
+        advanced
     }
 }

@@ -66,7 +66,7 @@ impl Log {
 
     /// See `Mutation::EmptyDiskIsCluster`.
     #[cfg(feature = "mutations")]
-    pub fn found_if_empty(&mut self, id: base::ids::NodeId) {
+    pub fn bootstrap_if_empty(&mut self, id: base::ids::NodeId) {
         if self.last() == Position::ZERO {
             self.configurations = vec![(Index::ZERO, Arc::new(Membership::of_voters([id])))];
         }
@@ -134,7 +134,7 @@ impl Log {
         self.runs.get(index).map(|entry| entry.term)
     }
 
-    pub fn holds(&self, position: Position) -> bool {
+    pub fn contains(&self, position: Position) -> bool {
         self.term_at(position.index) == Some(position.term)
     }
 
@@ -184,7 +184,7 @@ impl Log {
 
     /// Returns our last entry whose index and term are both at most the hint's. No later entry can match a log that
     /// ends at `hint`, so backtracking skips a whole term per round trip (§3.5).
-    pub fn agreement_before(&self, hint: Position) -> Position {
+    pub fn find_conflict_by_term(&self, hint: Position) -> Position {
         self.runs.last_not_after(hint).unwrap_or(self.base)
     }
 

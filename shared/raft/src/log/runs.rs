@@ -95,7 +95,7 @@ impl Runs {
         if let Some((number, offset)) = self.find(first) {
             let run = &mut self.runs[number];
             run.end = run.end_of(offset - 1);
-            run.entries = run.entries.part(0..offset);
+            run.entries = run.entries.slice(0..offset);
         }
     }
 
@@ -106,7 +106,7 @@ impl Runs {
         }
         if let Some((number, offset)) = self.find(last) {
             let run = &mut self.runs[number];
-            run.entries = run.entries.part(offset + 1..run.entries.len());
+            run.entries = run.entries.slice(offset + 1..run.entries.len());
             run.first = last.next();
         }
     }
@@ -119,7 +119,7 @@ impl Runs {
     pub fn from(&self, first: Index) -> impl Iterator<Item = Entries> {
         let (number, offset) = self.find(first).unwrap_or((self.runs.len(), 0));
         self.runs.range(number..).enumerate().map(move |(number, run)| match number {
-            0 => run.entries.part(offset..run.entries.len()),
+            0 => run.entries.slice(offset..run.entries.len()),
             _ => run.entries.clone(),
         })
     }
@@ -132,10 +132,10 @@ impl Runs {
         let start = run.end_of(offset) - run.entries[offset].size() as u64;
         let limit = start.saturating_add(max_bytes);
         let end = offset + fitting(&run.entries[offset..], start, run.end, limit).max(1);
-        let goes_on =
+        let also_fits =
             |next: &&Run| end == run.entries.len() && run.end + next.entries[0].size() as u64 <= limit;
-        if self.runs.get(number + 1).filter(goes_on).is_none() {
-            return run.entries.part(offset..end);
+        if self.runs.get(number + 1).filter(also_fits).is_none() {
+            return run.entries.slice(offset..end);
         }
         let mut taken = run.entries[offset..].to_vec();
         let mut start = run.end;

@@ -94,7 +94,7 @@ fn check(log: &Log, model: &Model) {
     assert_eq!(log.last(), model.entries.last().map(Entry::position).unwrap_or_default());
     assert_eq!(*log.entries_from(Index::new(base as u64 + 1), usize::MAX), *first_kept);
     for entry in first_kept {
-        assert!(log.holds(entry.position()));
+        assert!(log.contains(entry.position()));
     }
     assert_eq!(log.term_at(log.last().index.next()), None);
     let uncommitted: usize = model.entries[model.commit..].iter().map(Entry::size).sum();
@@ -162,6 +162,6 @@ proptest! {
         let hint = Position::new(term, index);
         let naive = model.entries.iter().rev().map(Entry::position);
         let naive = naive.into_iter().find(|entry| entry.index <= hint.index && entry.term <= hint.term);
-        prop_assert_eq!(log.agreement_before(hint), naive.unwrap_or_default());
+        prop_assert_eq!(log.find_conflict_by_term(hint), naive.unwrap_or_default());
     }
 }

@@ -165,7 +165,7 @@ fn members_far_apart_elect_a_leader_that_stays() {
 
 /// The old leader's last messages cross the new leader's first ones.
 #[test]
-fn a_change_of_leaders_makes_nobody_more_patient() {
+fn a_leader_change_does_not_lengthen_the_timeout() {
     for seed in 0..20 {
         let mut cluster = Cluster::new(3).seeded(seed);
         cluster.network.delay = ms(20);
@@ -175,12 +175,12 @@ fn a_change_of_leaders_makes_nobody_more_patient() {
         cluster.with(leader, |raft, now| raft.transfer(now, next)).unwrap();
         cluster.run_until("the other one leads", |cluster| cluster.leader() == Some(next));
         cluster.run_for(ms(1_000));
-        assert!(patience_alone(&mut cluster, leader) <= cluster.config.election_timeout * 2);
+        assert!(timeout_when_isolated(&mut cluster, leader) <= cluster.config.election_timeout * 2);
     }
 }
 
 /// How long an isolated member waits for responses to its first pre-vote.
-fn patience_alone(cluster: &mut Cluster, id: NodeId) -> Duration {
+fn timeout_when_isolated(cluster: &mut Cluster, id: NodeId) -> Duration {
     cluster.network.isolate(id, [1, 2, 3].map(n));
     cluster.run_until("it asks", |cluster| cluster.role(id) == Role::PreCandidate);
     cluster.nodes[&id].raft.as_ref().and_then(Raft::deadline).unwrap() - cluster.now
@@ -197,7 +197,7 @@ fn a_wrong_notice_leaves_no_haste_behind() {
     cluster.network.heal();
     cluster.run_until("its leader is heard", |cluster| cluster.status(misled).leader.is_some());
     cluster.run_for(cluster.config.election_timeout);
-    assert!(patience_alone(&mut cluster, misled) >= cluster.config.election_timeout);
+    assert!(timeout_when_isolated(&mut cluster, misled) >= cluster.config.election_timeout);
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn a_leader_that_was_elected_in_haste_has_none_when_it_leads_no_more() {
     let mut cluster = Cluster::new(3);
     fail_over(&mut cluster);
     let leader = cluster.leader().unwrap();
-    assert!(patience_alone(&mut cluster, leader) >= cluster.config.election_timeout);
+    assert!(timeout_when_isolated(&mut cluster, leader) >= cluster.config.election_timeout);
 }
 
 /// The lowest priority has the longest prompt timeouts. The member gets no responses.
@@ -238,7 +238,7 @@ fn prompt_elections_are_prompt_over_slow_links_too() {
 }
 
 /// How long this member waits to campaign after its last message from `leader`.
-fn patience_after_the_last_word(cluster: &mut Cluster, id: NodeId, leader: NodeId, term: Term) -> Duration {
+fn timeout_after_last_heartbeat(cluster: &mut Cluster, id: NodeId, leader: NodeId, term: Term) -> Duration {
     let heartbeat = Message::Heartbeat { term, commit: Index::ZERO, round: Round(1) };
     cluster.step(id, leader, heartbeat).unwrap();
     assert_eq!(cluster.status(id).leader, Some(leader));
@@ -266,11 +266,11 @@ fn a_notice_counts_against_what_a_leader_said_before_it() {
         cluster.network.isolate(told, [1, 2, 3].map(n));
         cluster.run_until("it stands", |cluster| cluster.role(told) == Role::PreCandidate);
         notice(&mut cluster, leader);
-        let patience = patience_after_the_last_word(&mut cluster, told, leader, term);
+        let patience = timeout_after_last_heartbeat(&mut cluster, told, leader, term);
         assert!(is_haste_right(patience), "the old leader's last word: {patience:?}");
 
         notice(&mut cluster, other);
-        let patience = patience_after_the_last_word(&mut cluster, told, other, term.next());
+        let patience = timeout_after_last_heartbeat(&mut cluster, told, other, term.next());
         assert!(is_haste_right(patience), "a new leader's first word: {patience:?}");
     }
 }

@@ -15,7 +15,7 @@ const LINKS: usize = SIZE * (SIZE - 1);
 /// A bit for each direction of each link.
 type Graph = u32;
 /// A permutation of the vertices.
-type Naming = [usize; SIZE];
+type Permutation = [usize; SIZE];
 
 fn link(from: usize, to: usize) -> Graph {
     1 << (from * (SIZE - 1) + if to < from { to } else { to - 1 })
@@ -25,7 +25,7 @@ fn links() -> impl Iterator<Item = (usize, usize)> {
     (0..SIZE).flat_map(|from| (0..SIZE).filter(move |to| *to != from).map(move |to| (from, to)))
 }
 
-fn namings() -> Vec<Naming> {
+fn namings() -> Vec<Permutation> {
     let mut all: Vec<Vec<usize>> = vec![Vec::new()];
     for _ in 0..SIZE {
         let longer = |naming: &Vec<usize>| {
@@ -64,7 +64,7 @@ fn has_connected_quorum(graph: Graph) -> bool {
     (0..SIZE).any(|a| (a + 1..SIZE).any(|b| (b + 1..SIZE).any(|c| talk(a, b) && talk(b, c) && talk(a, c))))
 }
 
-fn leads_and_serves(graph: Graph, first_leader: Option<usize>, naming: Naming, seed: u64) {
+fn leads_and_serves(graph: Graph, first_leader: Option<usize>, naming: Permutation, seed: u64) {
     let id = |place: usize| n(naming[place] as u8 + 1);
     let mut cluster = Cluster::new(SIZE as u8).seeded(seed);
     if let Some(place) = first_leader {

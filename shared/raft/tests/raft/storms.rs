@@ -172,7 +172,7 @@ impl Storm {
     }
 
     /// These disks keep synced writes, so delayed, duplicated or reordered responses must never look like a loss.
-    fn nobody_is_said_to_have_lost_anything(&self) {
+    fn assert_no_loss_reported(&self) {
         for raft in self.cluster.nodes.values().filter_map(|node| node.raft.as_ref()) {
             let peers = raft.status().peers;
             assert!(peers.values().all(|peer| peer.loss.is_none()), "{peers:?}");
@@ -225,7 +225,7 @@ pub fn storm(seed: u64, config: Config) -> Storm {
     let mut storm = Storm::new(seed, config);
     for _ in 0..150 {
         storm.one_thing_happens();
-        storm.nobody_is_said_to_have_lost_anything();
+        storm.assert_no_loss_reported();
     }
     storm.calm();
     storm

@@ -96,7 +96,7 @@ pub fn a_learner_whose_log_is_the_newest_stands_when_its_vote_is_needed(config: 
 }
 
 /// The driver ticks far more often than any timer expires.
-pub fn looking_at_the_clock_does_not_begin_patience_again(config: Config) {
+pub fn ticks_do_not_restart_the_election_timer(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     for _ in 0..200 {
         cluster.now = cluster.now + ms(10);

@@ -61,7 +61,7 @@ bugs! {
     6 elections::a_leader_that_everybody_hears_and_that_hears_nobody_makes_way without [LeaderNeverDoubts];
     7 stalls::a_leader_whose_disk_hangs_makes_way without [DiskStallIgnored];
     7 stalls::a_disk_that_hangs_is_not_forgiven_for_newer_writes without [DiskStallIgnored];
-    7 stalls::a_frozen_leader_doubts_itself_before_it_takes_anything without [PauseGoesUnnoticed];
+    7 stalls::a_paused_leader_checks_its_quorum_before_any_input without [PauseGoesUnnoticed];
     8 reads::a_late_answer_to_an_earlier_round_confirms_no_later_read without [AnyAnswerConfirmsReads];
     8 reads::reads_after_a_pause_are_refused_not_answered_stale without [ReadWithoutRound];
     9 reads::a_fresh_leader_answers_nothing_before_it_knows_what_is_committed without [ReadBeforeOwnCommit];
@@ -82,7 +82,7 @@ bugs! {
     17 configurations::a_new_leader_tells_whom_the_old_one_could_not_tell without [FarewellForgotten];
     18 stalls::a_dead_target_stops_proposals_for_one_election_timeout_at_most without [TransferNeverEnds];
     19 commits::uncommitted_bytes_are_bounded_and_come_free_again without [UncommittedNeverFreed];
-    20 elections::looking_at_the_clock_does_not_begin_patience_again without [PatienceDrawnAtEveryTick];
+    20 elections::ticks_do_not_restart_the_election_timer without [PatienceDrawnAtEveryTick];
     20 elections::members_in_lockstep_still_elect without [TiesRepeat];
     21 elections::a_wiped_member_is_no_quorum_of_its_own without [EmptyDiskIsCluster];
     24 commits::a_follower_that_has_lost_acknowledged_entries_gets_them_again without [LossGoesUnnoticed];

@@ -31,7 +31,7 @@ pub fn a_disk_that_hangs_is_not_forgiven_for_newer_writes(config: Config) {
 }
 
 /// A paused leader gets no ticks. It must step down on resuming, whichever input comes first.
-pub fn a_frozen_leader_doubts_itself_before_it_takes_anything(config: Config) {
+pub fn a_paused_leader_checks_its_quorum_before_any_input(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
     let frozen = cluster.elect();
     cluster.nodes.get_mut(&frozen).unwrap().is_frozen = true;

@@ -6,10 +6,10 @@ use base::time::{Duration, Time};
 use raft::Message;
 use std::collections::{BTreeMap, BTreeSet};
 
-type Parcel = (NodeId, NodeId, Message);
+type Envelope = (NodeId, NodeId, Message);
 
 pub struct Network {
-    under_way: BTreeMap<(Time, u64), Parcel>,
+    in_flight: BTreeMap<(Time, u64), Envelope>,
     count: u64,
     cut: BTreeSet<(NodeId, NodeId)>,
     rng: Rng,
@@ -18,14 +18,14 @@ pub struct Network {
     pub lost_percent: u64,
     pub doubled_percent: u64,
     /// Everything that was sent, for tests that look at messages.
-    pub sent: Vec<Parcel>,
+    pub sent: Vec<Envelope>,
     pub keeps_sent: bool,
 }
 
 impl Network {
     pub fn new(seed: u64) -> Network {
         Network {
-            under_way: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             count: 0,
             cut: BTreeSet::new(),
             rng: Rng::from_u64(seed),
@@ -52,17 +52,17 @@ impl Network {
             }
             let at = now + self.delay + self.rng.between(Duration::ZERO, self.jitter);
             self.count += 1;
-            self.under_way.insert((at, self.count), (from, to, message.clone()));
+            self.in_flight.insert((at, self.count), (from, to, message.clone()));
         }
     }
 
     pub fn next_arrival(&self) -> Option<Time> {
-        self.under_way.keys().next().map(|(at, _)| *at)
+        self.in_flight.keys().next().map(|(at, _)| *at)
     }
 
     /// The next message that arrives by now over a link that is up.
-    pub fn arrive(&mut self, now: Time) -> Option<Parcel> {
-        while let Some(first) = self.under_way.first_entry().filter(|first| first.key().0 <= now) {
+    pub fn arrive(&mut self, now: Time) -> Option<Envelope> {
+        while let Some(first) = self.in_flight.first_entry().filter(|first| first.key().0 <= now) {
             let (from, to, message) = first.remove();
             if !self.cut.contains(&(from, to)) {
                 return Some((from, to, message));
@@ -72,8 +72,8 @@ impl Network {
     }
 
     /// Removes in-flight messages from the network.
-    pub fn intercept(&mut self) -> Vec<Parcel> {
-        std::mem::take(&mut self.under_way).into_values().collect()
+    pub fn intercept(&mut self) -> Vec<Envelope> {
+        std::mem::take(&mut self.in_flight).into_values().collect()
     }
 
     pub fn cut_one_way(&mut self, from: NodeId, to: NodeId) {

@@ -9,13 +9,13 @@ use raft::*;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-type Parcel = (NodeId, NodeId, Message);
+type Envelope = (NodeId, NodeId, Message);
 
 pub struct Script {
     cluster: Cluster,
     voters: Vec<u8>,
-    under_way: Vec<Parcel>,
-    held: Vec<Parcel>,
+    in_flight: Vec<Envelope>,
+    held: Vec<Envelope>,
     /// The last state printed for each member.
     known: BTreeMap<NodeId, (String, String)>,
     said: Vec<String>,
@@ -26,7 +26,7 @@ impl Default for Script {
         Script {
             cluster: Cluster::from_disks(Config::default(), []),
             voters: Vec::new(),
-            under_way: Vec::new(),
+            in_flight: Vec::new(),
             held: Vec::new(),
             known: BTreeMap::new(),
             said: Vec::new(),
@@ -44,11 +44,11 @@ fn member(word: &str) -> NodeId {
 }
 
 /// `n1->n2`, `n1->*` or `*->n2`. Without a pattern, every message matches.
-fn fits(pattern: Option<&str>, parcel: &Parcel) -> bool {
+fn fits(pattern: Option<&str>, envelope: &Envelope) -> bool {
     let Some((from, to)) = pattern.map(|pattern| pattern.split_once("->").expect("FROM->TO")) else {
         return true;
     };
-    (from == "*" || member(from) == parcel.0) && (to == "*" || member(to) == parcel.1)
+    (from == "*" || member(from) == envelope.0) && (to == "*" || member(to) == envelope.1)
 }
 
 impl Script {
@@ -73,7 +73,7 @@ impl Script {
                 let taken = self.take(pattern.first().copied());
                 self.held.extend(taken);
             }
-            ("release", []) => self.under_way.append(&mut self.held),
+            ("release", []) => self.in_flight.append(&mut self.held),
             ("propose", [name, commands @ ..]) => self.propose(member(name), commands),
             ("change", [name, "voters", members @ ..]) => self.change(member(name), members),
             ("transfer", [name, to]) => {
@@ -147,9 +147,9 @@ impl Script {
         assert_eq!(self.cluster.role(id), Role::Leader);
     }
 
-    fn take(&mut self, pattern: Option<&str>) -> Vec<Parcel> {
-        let (taken, left) = std::mem::take(&mut self.under_way).into_iter().partition(|it| fits(pattern, it));
-        self.under_way = left;
+    fn take(&mut self, pattern: Option<&str>) -> Vec<Envelope> {
+        let (taken, left) = std::mem::take(&mut self.in_flight).into_iter().partition(|it| fits(pattern, it));
+        self.in_flight = left;
         taken
     }
 
@@ -161,10 +161,10 @@ impl Script {
 
     fn deliver_all(&mut self) {
         for _ in 0..1_000 {
-            if self.under_way.is_empty() {
+            if self.in_flight.is_empty() {
                 return;
             }
-            let (from, to, message) = self.under_way.remove(0);
+            let (from, to, message) = self.in_flight.remove(0);
             self.deliver(from, to, message);
             self.collect();
         }
@@ -231,7 +231,7 @@ impl Script {
     }
 
     fn collect(&mut self) {
-        self.under_way.extend(self.cluster.network.intercept());
+        self.in_flight.extend(self.cluster.network.intercept());
     }
 
     fn tell_changes(&mut self) {
