@@ -57,12 +57,9 @@ mod election;
 mod entries;
 #[cfg(feature = "mutations")]
 mod fingerprint;
-mod follower;
-mod heartbeat;
 mod leadership;
 mod lease;
 mod log;
-mod lost_entries;
 mod membership;
 mod message;
 mod mutation;
@@ -83,7 +80,6 @@ mod writes;
 pub use config::{Config, ConfigError, Priority};
 pub use election::{Answer, Campaign};
 pub use entries::Entries;
-pub use lost_entries::Loss;
 pub use membership::{Membership, MembershipChange, MembershipError};
 pub use message::{AppendOutcome, Message, Refusal, Round, SnapshotChunk, StepError};
 #[cfg(feature = "mutations")]
@@ -93,6 +89,7 @@ use mutation::Mutation;
 pub use output::{
     ChangeError, CompactError, NewError, Output, ProposeError, ReadError, ReadOutcome, TransferError,
 };
+pub use replication::Loss;
 pub use status::{Arrival, PeerState, PeerStatus, Role, Status};
 pub use storage::{Snapshot, SnapshotMeta, StorageOp, Stored};
 pub use types::{Entry, HardState, Index, Payload, PersistSequence, Position, ReadToken, Term};
@@ -300,52 +297,6 @@ impl Raft {
             self.count_own_vote();
         }
         self.advance_commit();
-    }
-
-    /// Appends all of `commands` to the leader's log, or none on error, and returns the new entries.
-    ///
-    /// A command is committed when [`Output::committed`] contains its position. A different term at its index means
-    /// that the command was lost.
-    pub fn propose(
-        &mut self,
-        now: Time,
-        commands: impl IntoIterator<Item = Bytes>,
-    ) -> Result<Entries, ProposeError> {
-        self.advance_clock(now);
-        let State::Leader(leadership) = &self.state else {
-            return Err(ProposeError::NotLeader { leader: self.leader });
-        };
-        if leadership.transfer.is_some() {
-            return Err(ProposeError::Transferring);
-        }
-        let term = self.hard_state.term;
-        let before = self.log.last().index;
-        let entry = |(number, command)| {
-            let index = before.plus(number).next();
-            Entry { term, index, payload: Payload::Command(command) }
-        };
-        let entries: Entries = commands.into_iter().enumerate().map(entry).collect();
-        self.check_proposal_size(&entries)?;
-        self.append_run(entries.clone());
-        Ok(entries)
-    }
-
-    fn check_proposal_size(&self, entries: &[Entry]) -> Result<(), ProposeError> {
-        let max = self.config.max_command_bytes;
-        if let Some(size) = entries.iter().map(|entry| entry.payload.size()).find(|size| *size > max) {
-            return Err(ProposeError::TooLarge { size, max });
-        }
-        let waiting = if self.config.broken(Mutation::UncommittedNeverFreed) {
-            self.log.since_snapshot().1
-        } else {
-            self.log.uncommitted_bytes()
-        };
-        let size: usize = entries.iter().map(Entry::size).sum();
-        let is_alone = waiting == 0 && entries.len() == 1;
-        if !is_alone && waiting + size as u64 > self.config.max_uncommitted_bytes as u64 {
-            return Err(ProposeError::Busy);
-        }
-        Ok(())
     }
 
     /// Starts a membership change, using joint consensus if necessary, and returns the position of its first entry.

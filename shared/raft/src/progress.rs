@@ -4,8 +4,8 @@
 //! only after it has found where the logs match, so it wastes little bandwidth on a follower that would reject them.
 
 use super::config::Config;
-use super::lost_entries::{LogCheck, Loss};
 use super::message::Round;
+use super::replication::{LogCheck, Loss};
 use super::status::PeerState;
 use super::storage::Snapshot;
 use super::types::Index;

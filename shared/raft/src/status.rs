@@ -1,9 +1,9 @@
 //! A read-only view of a member's state, for monitoring and for membership decisions.
 
 use super::election::Campaign;
-use super::lost_entries::Loss;
 use super::membership::Membership;
 use super::progress::Progress;
+use super::replication::Loss;
 use super::snapshot::IncomingSnapshot;
 use super::types::{Index, Position, Term};
 use super::{Raft, State};

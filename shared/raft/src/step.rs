@@ -2,9 +2,9 @@
 //! passed the checks that need no log; one that the log contradicts has been heard, and does no more.
 
 use super::election::Campaign;
-use super::follower::check_append;
 use super::message::{AppendOutcome, Message, StepError};
 use super::mutation::Mutation;
+use super::replication::check_append;
 use super::types::{HardState, Index, Position, Term};
 use super::{Raft, State};
 use base::ids::NodeId;
