@@ -73,7 +73,6 @@ mod snapshot;
 mod status;
 mod step;
 mod storage;
-mod transfer;
 mod types;
 mod writes;
 
@@ -317,22 +316,6 @@ impl Raft {
         self.take_read(token);
     }
 
-    /// Transfers leadership to the voter `to` (§3.10). The attempt is aborted after an election timeout.
-    pub fn transfer(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
-        self.advance_clock(now);
-        self.begin_transfer(to)
-    }
-
-    /// Like [`Raft::transfer`], for a leader that may stop at any moment.
-    ///
-    /// Sends `TimeoutNow` right after the entries in flight, without waiting for their acknowledgement. If they are
-    /// lost, the target may lose its election and a regular one follows. Fails if the target is unresponsive or has not
-    /// been sent the whole log.
-    pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
-        self.advance_clock(now);
-        self.hurry_transfer(to)
-    }
-
     /// Reports that the connection to `peer` closed. This is only a hint: a false report is safe.
     ///
     /// A leader pauses replication to the peer. If the peer is the leader, this member starts a *prompt election*: it
@@ -374,11 +357,6 @@ impl Raft {
     /// Returns all entries in the log after `index`, committed or not.
     pub fn entries_after(&self, index: Index) -> Vec<Entry> {
         self.log.runs_from(index.next()).flat_map(|run| run.to_vec()).collect()
-    }
-
-    /// Sets this member's election priority. Takes effect when the election timer is next reset.
-    pub fn set_priority(&mut self, priority: Priority) {
-        self.priority = priority;
     }
 
     /// Returns the effects of all inputs since the previous output.
