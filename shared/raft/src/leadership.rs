@@ -1,11 +1,10 @@
 //! What only a leader keeps. It begins with an election and is thrown away whole when leadership ends.
 
-use super::lease::Lease;
 use super::log::Log;
 use super::membership::Membership;
 use super::message::Round;
 use super::progress::{Progress, RemovedPeer};
-use super::reads::Reads;
+use super::reads::{Lease, Reads};
 use super::types::{Index, Position};
 use base::ids::NodeId;
 use base::time::Time;

@@ -58,7 +58,6 @@ mod entries;
 #[cfg(feature = "mutations")]
 mod fingerprint;
 mod leadership;
-mod lease;
 mod log;
 mod membership;
 mod message;
@@ -308,12 +307,6 @@ impl Raft {
     ) -> Result<Position, ChangeError> {
         self.advance_clock(now);
         self.begin_change(&change)
-    }
-
-    /// Requests a read index for a linearizable read (§6.4). The result arrives in [`Output::reads`].
-    pub fn read(&mut self, now: Time, token: ReadToken) {
-        self.advance_clock(now);
-        self.take_read(token);
     }
 
     /// Reports that the connection to `peer` closed. This is only a hint: a false report is safe.

@@ -14,7 +14,69 @@ use super::output::{Output, ReadError, ReadOutcome};
 use super::types::{Index, ReadToken};
 use super::{Raft, State};
 use base::ids::NodeId;
+use base::time::Time;
 use std::collections::VecDeque;
+
+/// # Linearizable reads
+impl Raft {
+    /// Requests a read index for a linearizable read (§6.4). The result arrives in [`Output::reads`].
+    pub fn read(&mut self, now: Time, token: ReadToken) {
+        self.advance_clock(now);
+        self.take_read(token);
+    }
+
+    pub(super) fn take_read(&mut self, token: ReadToken) {
+        let needs_no_round = self.holds_lease() || self.config.broken(Mutation::ReadWithoutRound);
+        let State::Leader(leadership) = &mut self.state else {
+            let result = Err(ReadError::NotLeader { leader: self.leader });
+            return self.output.reads.push(ReadOutcome { token, result });
+        };
+        if leadership.reads.len() >= self.config.max_pending_reads {
+            self.output.reads.push(ReadOutcome { token, result: Err(ReadError::Busy) });
+        } else if needs_no_round {
+            self.output.reads.push(ReadOutcome { token, result: Ok(self.log.commit()) });
+        } else if leadership.is_ready(&self.log) || self.config.broken(Mutation::ReadBeforeOwnCommit) {
+            leadership.reads.waiting.push((token, self.log.commit()));
+        } else {
+            leadership.reads.postponed.push(token);
+        }
+    }
+
+    /// Completes the reads whose round a quorum has acknowledged.
+    pub(super) fn confirm_reads(&mut self) {
+        let State::Leader(leadership) = &mut self.state else { return };
+        if leadership.reads.in_flight.is_empty() {
+            return;
+        }
+        let confirmed = leadership.confirmed_round(self.id, self.log.membership());
+        leadership.reads.confirm(confirmed, &mut self.output.reads);
+    }
+
+    /// Whether this member is the leader and holds a valid lease.
+    pub(super) fn holds_lease(&self) -> bool {
+        let State::Leader(leadership) = &self.state else { return false };
+        if !self.config.lease_reads || !leadership.is_ready(&self.log) {
+            return false;
+        }
+        let begins = if self.config.broken(Mutation::LeaseFromAnswers) {
+            self.quorum_heard_at()
+        } else {
+            leadership.lease.begins(leadership.confirmed_round(self.id, self.log.membership()))
+        };
+        begins.is_some_and(|at| self.now.since(at) < self.config.election_timeout * 3 / 4)
+    }
+
+    /// Promises not to vote for anyone but the leader for one election timeout.
+    pub(super) fn promise_lease(&mut self) {
+        if self.config.lease_reads {
+            self.promised_until = self.now + self.config.election_timeout;
+        }
+    }
+
+    pub(super) fn lease_blocks_vote_for(&self, candidate: NodeId) -> bool {
+        self.config.lease_reads && self.now < self.promised_until && self.leader != Some(candidate)
+    }
+}
 
 /// The leader's pending reads, in arrival order.
 #[derive(Clone, Debug, Default, Hash)]
@@ -69,31 +131,32 @@ impl Reads {
     }
 }
 
-impl Raft {
-    pub(super) fn take_read(&mut self, token: ReadToken) {
-        let needs_no_round = self.holds_lease() || self.config.broken(Mutation::ReadWithoutRound);
-        let State::Leader(leadership) = &mut self.state else {
-            let result = Err(ReadError::NotLeader { leader: self.leader });
-            return self.output.reads.push(ReadOutcome { token, result });
-        };
-        if leadership.reads.len() >= self.config.max_pending_reads {
-            self.output.reads.push(ReadOutcome { token, result: Err(ReadError::Busy) });
-        } else if needs_no_round {
-            self.output.reads.push(ReadOutcome { token, result: Ok(self.log.commit()) });
-        } else if leadership.is_ready(&self.log) || self.config.broken(Mutation::ReadBeforeOwnCommit) {
-            leadership.reads.waiting.push((token, self.log.commit()));
-        } else {
-            leadership.reads.postponed.push(token);
+/// How many rounds' send times the leader keeps. Dropping the oldest can only shorten a lease.
+const ROUNDS_MAX: usize = 64;
+
+/// The send times of recent heartbeat rounds, from which the lease is measured.
+#[derive(Clone, Debug, Default, Hash)]
+pub(super) struct Lease {
+    sent: VecDeque<(Round, Time)>,
+    /// Set by a leadership transfer. Its target may be elected at any time, so leases are off for the rest of the term.
+    has_ended: bool,
+}
+
+impl Lease {
+    pub fn start_round(&mut self, round: Round, now: Time) {
+        if self.sent.len() == ROUNDS_MAX {
+            self.sent.pop_front();
         }
+        self.sent.push_back((round, now));
     }
 
-    /// Completes the reads whose round a quorum has acknowledged.
-    pub(super) fn confirm_reads(&mut self) {
-        let State::Leader(leadership) = &mut self.state else { return };
-        if leadership.reads.in_flight.is_empty() {
-            return;
-        }
-        let confirmed = leadership.confirmed_round(self.id, self.log.membership());
-        leadership.reads.confirm(confirmed, &mut self.output.reads);
+    pub fn end(&mut self) {
+        self.has_ended = true;
+    }
+
+    /// The start of the lease obtained when a quorum acknowledges `round`.
+    fn begins(&self, round: Round) -> Option<Time> {
+        let sent = self.sent.iter().rev().find(|(sent, _)| *sent <= round).map(|(_, at)| *at);
+        sent.filter(|_| !self.has_ended)
     }
 }
