@@ -66,7 +66,6 @@ mod output;
 mod progress;
 mod quorum;
 mod reads;
-mod reconfiguration;
 mod replication;
 mod snapshot;
 mod status;
@@ -295,18 +294,6 @@ impl Raft {
             self.count_own_vote();
         }
         self.advance_commit();
-    }
-
-    /// Starts a membership change, using joint consensus if necessary, and returns the position of its first entry.
-    ///
-    /// The change is complete when [`Status::is_settled`](crate::Status::is_settled) returns true.
-    pub fn change_membership(
-        &mut self,
-        now: Time,
-        change: MembershipChange,
-    ) -> Result<Position, ChangeError> {
-        self.advance_clock(now);
-        self.begin_change(&change)
     }
 
     /// Reports that the connection to `peer` closed. This is only a hint: a false report is safe.
