@@ -9,10 +9,9 @@
 //! same time, pre-candidates break ties among themselves to avoid split votes.
 
 use super::config::Priority;
-use super::leadership::{Leadership, Transfer};
 use super::message::{Message, Refusal, StepError};
 use super::mutation::Mutation;
-use super::progress::Flow;
+use super::progress::{Flow, Leadership, Transfer};
 use super::quorum::Tally;
 use super::types::{HardState, Payload, Position, Term};
 use super::{Raft, State, TransferError, Votes};

@@ -4,8 +4,7 @@
 //! Timestamps are reduced to whether their timeout has expired. Structs are destructured without `..`, so a new field
 //! fails to compile until it is handled here.
 
-use super::leadership::{Leadership, Transfer};
-use super::progress::{Progress, RemovedPeer};
+use super::progress::{Leadership, Progress, RemovedPeer, Transfer};
 use super::{Raft, State};
 use base::time::Time;
 use std::hash::{Hash, Hasher};

@@ -57,7 +57,6 @@ mod election;
 mod entries;
 #[cfg(feature = "mutations")]
 mod fingerprint;
-mod leadership;
 mod log;
 mod membership;
 mod message;
@@ -95,9 +94,8 @@ use adaptive_timeout::AdaptiveTimeout;
 use base::ids::NodeId;
 use base::rng::Rng;
 use base::time::Time;
-use bytes::Bytes;
-use leadership::Leadership;
 use log::Log;
+use progress::Leadership;
 use snapshot::IncomingSnapshot;
 use std::collections::BTreeMap;
 use writes::Writes;
@@ -324,14 +322,6 @@ impl Raft {
             progress.resume(now);
             leadership.needs_send = true;
         }
-    }
-
-    /// Compacts the log. `data` is the serialized state machine after applying the entry at `applied`.
-    ///
-    /// Call it when [`Output::want_snapshot`](crate::Output::want_snapshot) is set, or at any other time.
-    pub fn compact(&mut self, now: Time, applied: Index, data: Bytes) -> Result<(), CompactError> {
-        self.advance_clock(now);
-        self.take_snapshot(applied, data)
     }
 
     /// Returns all entries in the log after `index`, committed or not.

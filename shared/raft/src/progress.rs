@@ -4,14 +4,104 @@
 //! only after it has found where the logs match, so it wastes little bandwidth on a follower that would reject them.
 
 use super::config::Config;
+use super::log::Log;
+use super::membership::Membership;
 use super::message::Round;
+use super::reads::{Lease, Reads};
 use super::replication::{LogCheck, Loss};
+use super::snapshot::SnapshotTransfer;
 use super::status::PeerState;
-use super::storage::Snapshot;
-use super::types::Index;
-use base::ids::Hash;
-use base::time::{Duration, Time};
-use std::collections::VecDeque;
+use super::types::{Index, Position};
+use base::ids::NodeId;
+use base::time::Time;
+use std::collections::{BTreeMap, VecDeque};
+
+/// The leader's volatile state, created when it wins an election and dropped when it steps down.
+#[derive(Clone, Debug)]
+pub(super) struct Leadership {
+    /// All other members, including recently removed ones.
+    pub peers: BTreeMap<NodeId, Progress>,
+    /// The index of this leader's first entry. Once it commits, the leader's commit index is up to date (§6.4).
+    pub noop: Index,
+    /// The latest heartbeat round.
+    pub round: Round,
+    pub reads: Reads,
+    pub lease: Lease,
+    /// When the next heartbeat is due.
+    pub heartbeat_at: Time,
+    /// When to send the commit index to followers that have not received it with an append.
+    pub announce_commit_at: Option<Time>,
+    pub transfer: Option<Transfer>,
+    /// The number of log checks started, used to give each a unique id.
+    pub log_checks: usize,
+    /// Whether there may be something new to send to followers.
+    pub needs_send: bool,
+}
+
+/// A leadership transfer in progress (§3.10).
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Transfer {
+    pub to: NodeId,
+    pub until: Time,
+}
+
+impl Leadership {
+    /// `last` is the end of the log before the leader's no-op entry. Members removed by the latest change are tracked
+    /// until `removal_notice_until`, since the previous leader may not have notified them.
+    pub fn new(me: NodeId, log: &Log, last: Position, now: Time, removal_notice_until: Time) -> Leadership {
+        let next = last.index.next();
+        let members = log.last_change().flat_map(Membership::members).filter(|id| *id != me);
+        let mut leadership = Leadership {
+            peers: members.map(|id| (id, Progress::new(next, now))).collect(),
+            noop: next,
+            round: Round::default(),
+            reads: Reads::default(),
+            lease: Lease::default(),
+            heartbeat_at: now,
+            announce_commit_at: None,
+            transfer: None,
+            log_checks: 0,
+            needs_send: true,
+        };
+        leadership.sync_peers(me, log, next, now, removal_notice_until);
+        leadership
+    }
+
+    /// Updates `peers` to match the current configuration. New members are probed from `next`; removed ones are kept
+    /// until `removal_notice_until` so that they learn of their removal.
+    pub fn sync_peers(&mut self, me: NodeId, log: &Log, next: Index, now: Time, removal_notice_until: Time) {
+        let members = log.membership().members();
+        for (id, progress) in &mut self.peers {
+            if members.contains(id) {
+                progress.removed = None;
+            } else if progress.removed.is_none() {
+                progress.removed = Some(RemovedPeer {
+                    index: log.membership_index(),
+                    notified_in: None,
+                    until: removal_notice_until,
+                });
+            }
+        }
+        for id in members.into_iter().filter(|id| *id != me) {
+            self.peers.entry(id).or_insert_with(|| Progress::new(next, now));
+        }
+    }
+
+    /// The latest heartbeat round acknowledged by a quorum.
+    pub fn confirmed_round(&self, me: NodeId, membership: &Membership) -> Round {
+        let answered = |id| match self.peers.get(&id) {
+            _ if id == me => self.round,
+            Some(progress) if progress.loss.is_none() => progress.round,
+            _ => Round::default(),
+        };
+        membership.reached(answered).unwrap_or_default()
+    }
+
+    /// Whether the leader has committed an entry of its own term.
+    pub fn is_ready(&self, log: &Log) -> bool {
+        log.commit() >= self.noop
+    }
+}
 
 /// The leader's view of one follower.
 #[derive(Clone, Debug)]
@@ -99,10 +189,7 @@ impl Progress {
     pub fn resume(&mut self, now: Time) {
         self.log_check = None;
         match &mut self.flow {
-            Flow::Snapshot(transfer) => {
-                (transfer.slowest, transfer.retransmissions) = (Duration::ZERO, 0);
-                transfer.rewind(now);
-            }
+            Flow::Snapshot(transfer) => transfer.resume(now),
             Flow::Probe { .. } | Flow::Replicate(_) => self.probe(),
         }
     }
@@ -145,165 +232,5 @@ impl Window {
             self.bytes -= bytes;
             self.messages.pop_front();
         }
-    }
-}
-
-/// How many times a chunk's retransmission timeout may double.
-const RETRANSMIT_DOUBLINGS_MAX: u32 = 6;
-
-/// Caps the measured response time. A longer one means that the follower was suspended, not that the link is slow.
-const RESPONSE_TIME_MAX: Duration = Duration::from_secs(30);
-
-/// The leader's side of a snapshot transfer. It keeps its snapshot even if a newer one is taken; otherwise, a transfer
-/// slower than the snapshot interval would never finish.
-#[derive(Clone, Debug, Hash)]
-pub(super) struct SnapshotTransfer {
-    pub snapshot: Snapshot,
-    pub digest: Hash,
-    /// The number of bytes acknowledged.
-    acked: u64,
-    /// The offset of the next chunk, or `None` if all have been sent.
-    next: Option<u64>,
-    /// When the transfer last advanced or was rewound.
-    moved_at: Time,
-    /// Set after a rewind: only one chunk is in flight, and its response sets the offset, even to a lower one.
-    probing: bool,
-    /// The longest response time so far, excluding retransmitted chunks.
-    slowest: Duration,
-    /// The number of retransmissions since the last response time was measured.
-    retransmissions: u32,
-}
-
-impl SnapshotTransfer {
-    pub fn new(snapshot: Snapshot, digest: Hash, now: Time) -> SnapshotTransfer {
-        SnapshotTransfer {
-            snapshot,
-            digest,
-            acked: 0,
-            next: Some(0),
-            moved_at: now,
-            probing: false,
-            slowest: Duration::ZERO,
-            retransmissions: 0,
-        }
-    }
-
-    pub fn total(&self) -> u64 {
-        self.snapshot.data.len() as u64
-    }
-
-    /// Returns the byte range of the next chunk, unless the window is full.
-    pub fn next_chunk(&mut self, config: &Config) -> Option<std::ops::Range<usize>> {
-        let start = self.next?;
-        let chunk = config.snapshot_chunk_bytes as u64;
-        let window = if self.probing { 1 } else { config.snapshot_window_chunks as u64 };
-        if start >= self.acked.saturating_add(window.saturating_mul(chunk)) {
-            return None;
-        }
-        let end = start.saturating_add(chunk).min(self.total());
-        self.next = Some(end).filter(|end| *end < self.total());
-        Some(start as usize..end as usize)
-    }
-
-    /// Records that the follower has the first `received` bytes.
-    pub fn acknowledge(&mut self, received: u64, now: Time) {
-        if received > self.total() || (received <= self.acked && !self.probing) {
-            return;
-        }
-        if self.probing {
-            self.next = Some(received);
-        } else {
-            self.slowest = now.since(self.moved_at).max(self.slowest).min(RESPONSE_TIME_MAX);
-            self.retransmissions = 0;
-        }
-        self.probing = false;
-        self.acked = received;
-        self.next = self.next.map(|next| next.max(received));
-        self.moved_at = now;
-    }
-
-    /// Rewinds to the oldest unacknowledged chunk.
-    pub fn rewind(&mut self, now: Time) {
-        self.next = Some(self.acked);
-        self.probing = true;
-        self.moved_at = now;
-    }
-
-    /// Whether the retransmission timeout has expired. It adapts to the slowest response and backs off exponentially,
-    /// so that retransmissions do not saturate a slow link.
-    pub fn has_timed_out(&self, timeout: Duration, now: Time) -> bool {
-        let timeout = timeout.max(self.slowest.saturating_mul(3));
-        now.since(self.moved_at)
-            >= timeout.saturating_mul(1 << self.retransmissions.min(RETRANSMIT_DOUBLINGS_MAX))
-    }
-
-    pub fn retransmit(&mut self, now: Time) {
-        self.retransmissions += 1;
-        self.rewind(now);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use bytes::Bytes;
-
-    const CHUNK: u64 = 256 << 10;
-
-    /// Simulates a transfer over a link that carries `per_second` bytes per second and drops the chunks selected by
-    /// `is_lost`. The leader checks for timeouts every 60 ms. Returns the duration and the bytes sent.
-    fn transfer(total: u64, per_second: u64, is_lost: impl Fn(u64) -> bool) -> (Duration, u64) {
-        let snapshot = Snapshot { data: Bytes::from(vec![0; total as usize]), ..Snapshot::default() };
-        let mut transfer = SnapshotTransfer::new(snapshot, Hash::of(&[]), Time::ZERO);
-        let config = Config::default();
-        let (mut now, mut received, mut sent, mut chunks) = (Time::ZERO, 0, 0, 0);
-        let mut in_flight: VecDeque<(Time, u64, u64)> = VecDeque::new();
-        let mut free_at = Time::ZERO;
-        let mut heartbeat_at = Time::from_millis(60);
-        while received < total {
-            while let Some(range) = transfer.next_chunk(&config) {
-                let (offset, bytes) = (range.start as u64, range.len() as u64);
-                sent += bytes;
-                chunks += 1;
-                free_at = free_at.max(now) + Duration::from_micros(bytes * 1_000_000 / per_second);
-                if !is_lost(chunks) {
-                    in_flight.push_back((free_at, offset, bytes));
-                }
-            }
-            match in_flight.front().copied() {
-                Some((at, offset, bytes)) if at <= heartbeat_at => {
-                    in_flight.pop_front();
-                    now = at;
-                    received += if offset == received { bytes } else { 0 };
-                    transfer.acknowledge(received, now);
-                }
-                _ => {
-                    now = heartbeat_at;
-                    heartbeat_at = now + config.heartbeat_interval;
-                    if transfer.has_timed_out(config.heartbeat_interval * 2, now) {
-                        transfer.retransmit(now);
-                    }
-                }
-            }
-            assert!(now < Time::from_millis(3_600_000), "{received} of {total} bytes in an hour");
-        }
-        (now.since(Time::ZERO), sent)
-    }
-
-    #[test]
-    fn retransmissions_do_not_saturate_a_slow_link() {
-        for per_second in [50_000, 250_000, 1_000_000, 5_000_000] {
-            let total = 64 * CHUNK;
-            let (took, sent) = transfer(total, per_second, |_| false);
-            let least = Duration::from_micros(total * 1_000_000 / per_second);
-            assert!(sent * 2 < total * 3 && took * 2 < least * 3, "{per_second} B/s: {sent} bytes, {took:?}");
-        }
-    }
-
-    #[test]
-    fn a_fast_lossy_link_retransmits_quickly() {
-        let total = 64 * CHUNK;
-        let (took, _) = transfer(total, 100_000_000, |chunk| chunk % 4 == 0);
-        assert!(took < Duration::from_secs(10), "{took:?}");
     }
 }

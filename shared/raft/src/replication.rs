@@ -12,12 +12,12 @@
 
 use super::config::Config;
 use super::entries::Entries;
-use super::leadership::Leadership;
 use super::log::Log;
 use super::message::{AppendOutcome, Message, Round, StepError};
 use super::mutation::Mutation;
 use super::output::ProposeError;
-use super::progress::{Flow, Progress, SnapshotTransfer};
+use super::progress::{Flow, Leadership, Progress};
+use super::snapshot::SnapshotTransfer;
 use super::types::{Entry, Index, Payload, Position, Term};
 use super::{Raft, State};
 use base::ids::NodeId;

@@ -6,58 +6,24 @@
 use super::config::Config;
 use super::message::{Message, SnapshotChunk, StepError};
 use super::mutation::Mutation;
-use super::progress::{Flow, SnapshotTransfer};
+use super::progress::Flow;
 use super::status::Arrival;
 use super::storage::{Snapshot, SnapshotMeta};
 use super::types::{Index, Position, Term};
 use super::{CompactError, Raft, State};
 use base::ids::{Hash, NodeId};
+use base::time::{Duration, Time};
 use bytes::Bytes;
 use std::ops::Range;
 
-/// The follower's side of a snapshot transfer.
-#[derive(Clone, Debug, Hash)]
-pub(super) struct IncomingSnapshot {
-    meta: SnapshotMeta,
-    digest: Hash,
-    total: u64,
-    data: Vec<u8>,
-}
-
-impl IncomingSnapshot {
-    fn is_of(&self, chunk: &SnapshotChunk) -> bool {
-        self.digest == chunk.digest && self.total == chunk.total && self.meta == chunk.meta
-    }
-
-    fn received(&self) -> u64 {
-        self.data.len() as u64
-    }
-
-    pub(super) fn progress(&self) -> Arrival {
-        Arrival { last: self.meta.last.index, bytes: self.received(), bytes_total: self.total }
-    }
-}
-
-impl SnapshotTransfer {
-    pub(super) fn message(&self, term: Term, range: Range<usize>) -> Message {
-        let chunk = SnapshotChunk {
-            meta: self.snapshot.meta.clone(),
-            digest: self.digest,
-            total: self.total(),
-            offset: range.start as u64,
-            data: self.snapshot.data.slice(range),
-        };
-        Message::Snapshot { term, chunk: Box::new(chunk) }
-    }
-}
-
+/// # Snapshots
 impl Raft {
-    /// Whether the log has grown enough since the last snapshot to request another.
-    pub(super) fn wants_snapshot(&self) -> bool {
-        let (entries, bytes) = self.log.since_snapshot();
-        entries > 0
-            && self.log.delivered() >= self.snapshot_not_before
-            && (entries >= self.config.compact_after_entries || bytes >= self.config.compact_after_bytes)
+    /// Compacts the log. `data` is the serialized state machine after applying the entry at `applied`.
+    ///
+    /// Call it when [`Output::want_snapshot`](crate::Output::want_snapshot) is set, or at any other time.
+    pub fn compact(&mut self, now: Time, applied: Index, data: Bytes) -> Result<(), CompactError> {
+        self.advance_clock(now);
+        self.take_snapshot(applied, data)
     }
 
     pub(super) fn take_snapshot(&mut self, applied: Index, data: Bytes) -> Result<(), CompactError> {
@@ -80,6 +46,14 @@ impl Raft {
             self.writes.compacted(snapshot, first_kept);
         }
         Ok(())
+    }
+
+    /// Whether the log has grown enough since the last snapshot to request another.
+    pub(super) fn wants_snapshot(&self) -> bool {
+        let (entries, bytes) = self.log.since_snapshot();
+        entries > 0
+            && self.log.delivered() >= self.snapshot_not_before
+            && (entries >= self.config.compact_after_entries || bytes >= self.config.compact_after_bytes)
     }
 
     pub(super) fn check_chunk(&self, term: Term, chunk: &SnapshotChunk) -> Result<(), StepError> {
@@ -141,12 +115,6 @@ impl Raft {
         incoming.received()
     }
 
-    /// Discards a partial snapshot once the commit index has caught up with it.
-    pub(super) fn drop_obsolete_snapshot(&mut self) {
-        let commit = self.log.commit();
-        self.incoming.take_if(|incoming| incoming.meta.last.index <= commit);
-    }
-
     fn install(&mut self, snapshot: Snapshot, digest: Hash) {
         let membership = if self.config.broken(Mutation::SnapshotKeepsMembership) {
             (**self.log.membership()).clone()
@@ -157,6 +125,12 @@ impl Raft {
         self.writes.installed(snapshot.clone());
         self.output.install = Some(snapshot);
         self.output.state_changed = true;
+    }
+
+    /// Discards a partial snapshot once the commit index has caught up with it.
+    pub(super) fn drop_obsolete_snapshot(&mut self) {
+        let commit = self.log.commit();
+        self.incoming.take_if(|incoming| incoming.meta.last.index <= commit);
     }
 
     pub(super) fn handle_snapshot_response(
@@ -192,5 +166,205 @@ impl Raft {
                 leadership.needs_send = true;
             }
         }
+    }
+}
+
+/// The follower's side of a snapshot transfer.
+#[derive(Clone, Debug, Hash)]
+pub(super) struct IncomingSnapshot {
+    meta: SnapshotMeta,
+    digest: Hash,
+    total: u64,
+    data: Vec<u8>,
+}
+
+impl IncomingSnapshot {
+    fn is_of(&self, chunk: &SnapshotChunk) -> bool {
+        self.digest == chunk.digest && self.total == chunk.total && self.meta == chunk.meta
+    }
+
+    fn received(&self) -> u64 {
+        self.data.len() as u64
+    }
+
+    pub(super) fn progress(&self) -> Arrival {
+        Arrival { last: self.meta.last.index, bytes: self.received(), bytes_total: self.total }
+    }
+}
+
+/// How many times a chunk's retransmission timeout may double.
+const RETRANSMIT_DOUBLINGS_MAX: u32 = 6;
+
+/// Caps the measured response time. A longer one means that the follower was suspended, not that the link is slow.
+const RESPONSE_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// The leader's side of a snapshot transfer. It keeps its snapshot even if a newer one is taken; otherwise, a transfer
+/// slower than the snapshot interval would never finish.
+#[derive(Clone, Debug, Hash)]
+pub(super) struct SnapshotTransfer {
+    pub snapshot: Snapshot,
+    pub digest: Hash,
+    /// The number of bytes acknowledged.
+    acked: u64,
+    /// The offset of the next chunk, or `None` if all have been sent.
+    next: Option<u64>,
+    /// When the transfer last advanced or was rewound.
+    moved_at: Time,
+    /// Set after a rewind: only one chunk is in flight, and its response sets the offset, even to a lower one.
+    probing: bool,
+    /// The longest response time so far, excluding retransmitted chunks.
+    slowest: Duration,
+    /// The number of retransmissions since the last response time was measured.
+    retransmissions: u32,
+}
+
+impl SnapshotTransfer {
+    pub fn new(snapshot: Snapshot, digest: Hash, now: Time) -> SnapshotTransfer {
+        SnapshotTransfer {
+            snapshot,
+            digest,
+            acked: 0,
+            next: Some(0),
+            moved_at: now,
+            probing: false,
+            slowest: Duration::ZERO,
+            retransmissions: 0,
+        }
+    }
+
+    pub fn total(&self) -> u64 {
+        self.snapshot.data.len() as u64
+    }
+
+    /// Returns the byte range of the next chunk, unless the window is full.
+    pub fn next_chunk(&mut self, config: &Config) -> Option<Range<usize>> {
+        let start = self.next?;
+        let chunk = config.snapshot_chunk_bytes as u64;
+        let window = if self.probing { 1 } else { config.snapshot_window_chunks as u64 };
+        if start >= self.acked.saturating_add(window.saturating_mul(chunk)) {
+            return None;
+        }
+        let end = start.saturating_add(chunk).min(self.total());
+        self.next = Some(end).filter(|end| *end < self.total());
+        Some(start as usize..end as usize)
+    }
+
+    /// Records that the follower has the first `received` bytes.
+    pub fn acknowledge(&mut self, received: u64, now: Time) {
+        if received > self.total() || (received <= self.acked && !self.probing) {
+            return;
+        }
+        if self.probing {
+            self.next = Some(received);
+        } else {
+            self.slowest = now.since(self.moved_at).max(self.slowest).min(RESPONSE_TIME_MAX);
+            self.retransmissions = 0;
+        }
+        self.probing = false;
+        self.acked = received;
+        self.next = self.next.map(|next| next.max(received));
+        self.moved_at = now;
+    }
+
+    /// Rewinds to the oldest unacknowledged chunk.
+    fn rewind(&mut self, now: Time) {
+        self.next = Some(self.acked);
+        self.probing = true;
+        self.moved_at = now;
+    }
+
+    /// Whether the retransmission timeout has expired. It adapts to the slowest response and backs off exponentially,
+    /// so that retransmissions do not saturate a slow link.
+    pub fn has_timed_out(&self, timeout: Duration, now: Time) -> bool {
+        let timeout = timeout.max(self.slowest.saturating_mul(3));
+        now.since(self.moved_at)
+            >= timeout.saturating_mul(1 << self.retransmissions.min(RETRANSMIT_DOUBLINGS_MAX))
+    }
+
+    pub fn retransmit(&mut self, now: Time) {
+        self.retransmissions += 1;
+        self.rewind(now);
+    }
+
+    /// Resumes after a reconnect, discarding the old connection's timing.
+    pub fn resume(&mut self, now: Time) {
+        (self.slowest, self.retransmissions) = (Duration::ZERO, 0);
+        self.rewind(now);
+    }
+
+    pub fn message(&self, term: Term, range: Range<usize>) -> Message {
+        let chunk = SnapshotChunk {
+            meta: self.snapshot.meta.clone(),
+            digest: self.digest,
+            total: self.total(),
+            offset: range.start as u64,
+            data: self.snapshot.data.slice(range),
+        };
+        Message::Snapshot { term, chunk: Box::new(chunk) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::VecDeque;
+
+    const CHUNK: u64 = 256 << 10;
+
+    /// Simulates a transfer over a link that carries `per_second` bytes per second and drops the chunks selected by
+    /// `is_lost`. The leader checks for timeouts every 60 ms. Returns the duration and the bytes sent.
+    fn transfer(total: u64, per_second: u64, is_lost: impl Fn(u64) -> bool) -> (Duration, u64) {
+        let snapshot = Snapshot { data: Bytes::from(vec![0; total as usize]), ..Snapshot::default() };
+        let mut transfer = SnapshotTransfer::new(snapshot, Hash::of(&[]), Time::ZERO);
+        let config = Config::default();
+        let (mut now, mut received, mut sent, mut chunks) = (Time::ZERO, 0, 0, 0);
+        let mut in_flight: VecDeque<(Time, u64, u64)> = VecDeque::new();
+        let mut free_at = Time::ZERO;
+        let mut heartbeat_at = Time::from_millis(60);
+        while received < total {
+            while let Some(range) = transfer.next_chunk(&config) {
+                let (offset, bytes) = (range.start as u64, range.len() as u64);
+                sent += bytes;
+                chunks += 1;
+                free_at = free_at.max(now) + Duration::from_micros(bytes * 1_000_000 / per_second);
+                if !is_lost(chunks) {
+                    in_flight.push_back((free_at, offset, bytes));
+                }
+            }
+            match in_flight.front().copied() {
+                Some((at, offset, bytes)) if at <= heartbeat_at => {
+                    in_flight.pop_front();
+                    now = at;
+                    received += if offset == received { bytes } else { 0 };
+                    transfer.acknowledge(received, now);
+                }
+                _ => {
+                    now = heartbeat_at;
+                    heartbeat_at = now + config.heartbeat_interval;
+                    if transfer.has_timed_out(config.heartbeat_interval * 2, now) {
+                        transfer.retransmit(now);
+                    }
+                }
+            }
+            assert!(now < Time::from_millis(3_600_000), "{received} of {total} bytes in an hour");
+        }
+        (now.since(Time::ZERO), sent)
+    }
+
+    #[test]
+    fn retransmissions_do_not_saturate_a_slow_link() {
+        for per_second in [50_000, 250_000, 1_000_000, 5_000_000] {
+            let total = 64 * CHUNK;
+            let (took, sent) = transfer(total, per_second, |_| false);
+            let least = Duration::from_micros(total * 1_000_000 / per_second);
+            assert!(sent * 2 < total * 3 && took * 2 < least * 3, "{per_second} B/s: {sent} bytes, {took:?}");
+        }
+    }
+
+    #[test]
+    fn a_fast_lossy_link_retransmits_quickly() {
+        let total = 64 * CHUNK;
+        let (took, _) = transfer(total, 100_000_000, |chunk| chunk % 4 == 0);
+        assert!(took < Duration::from_secs(10), "{took:?}");
     }
 }
