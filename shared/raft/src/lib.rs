@@ -54,7 +54,6 @@
 mod adaptive_timeout;
 mod config;
 mod election;
-mod entries;
 #[cfg(feature = "mutations")]
 mod fingerprint;
 mod log;
@@ -71,11 +70,9 @@ mod status;
 mod step;
 mod storage;
 mod types;
-mod writes;
 
 pub use config::{Config, ConfigError, Priority};
 pub use election::{Answer, Campaign};
-pub use entries::Entries;
 pub use membership::{Membership, MembershipChange, MembershipError};
 pub use message::{AppendOutcome, Message, Refusal, Round, SnapshotChunk, StepError};
 #[cfg(feature = "mutations")]
@@ -88,6 +85,7 @@ pub use output::{
 pub use replication::Loss;
 pub use status::{Arrival, PeerState, PeerStatus, Role, Status};
 pub use storage::{Snapshot, SnapshotMeta, StorageOp, Stored};
+pub use types::Entries;
 pub use types::{Entry, HardState, Index, Payload, PersistSequence, Position, ReadToken, Term};
 
 use adaptive_timeout::AdaptiveTimeout;
@@ -98,7 +96,7 @@ use log::Log;
 use progress::Leadership;
 use snapshot::IncomingSnapshot;
 use std::collections::BTreeMap;
-use writes::Writes;
+use storage::Writes;
 
 /// The highest snapshot index accepted from a peer or from disk. No real log reaches it.
 const INDEX_MAX: Index = Index::new(u64::MAX / 2);

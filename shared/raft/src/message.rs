@@ -1,8 +1,7 @@
 //! Raft's RPCs as one-way messages, which may be lost, duplicated or reordered.
 
-use super::entries::Entries;
 use super::storage::SnapshotMeta;
-use super::types::{Index, Position, Term};
+use super::types::{Entries, Index, Position, Term};
 use base::ids::{Hash, NodeId};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

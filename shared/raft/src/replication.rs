@@ -11,14 +11,13 @@
 //! last section detects followers that have lost acknowledged entries.
 
 use super::config::Config;
-use super::entries::Entries;
 use super::log::Log;
 use super::message::{AppendOutcome, Message, Round, StepError};
 use super::mutation::Mutation;
 use super::output::ProposeError;
 use super::progress::{Flow, Leadership, Progress};
 use super::snapshot::SnapshotTransfer;
-use super::types::{Entry, Index, Payload, Position, Term};
+use super::types::{Entries, Entry, Index, Payload, Position, Term};
 use super::{Raft, State};
 use base::ids::NodeId;
 use base::time::Time;

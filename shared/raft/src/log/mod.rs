@@ -4,11 +4,10 @@
 
 mod runs;
 
-use super::entries::Entries;
 use super::membership::Membership;
 use super::output::NewError;
 use super::storage::{Snapshot, SnapshotMeta};
-use super::types::{Entry, Index, Payload, Position, Term};
+use super::types::{Entries, Entry, Index, Payload, Position, Term};
 use base::ids::{Hash, NodeId};
 use bytes::Bytes;
 use runs::Runs;

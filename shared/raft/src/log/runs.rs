@@ -1,8 +1,7 @@
 //! Stores log entries as *runs*: the batches in which they were appended. A run can be passed on to storage and to
 //! followers without copying.
 
-use super::super::entries::Entries;
-use super::super::types::{Entry, Index, Position};
+use super::super::types::{Entries, Entry, Index, Position};
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
