@@ -2,11 +2,8 @@
 
 use super::election::Campaign;
 use super::membership::Membership;
-use super::progress::Progress;
 use super::replication::Loss;
-use super::snapshot::IncomingSnapshot;
 use super::types::{Index, Position, Term};
-use super::{Raft, State};
 use base::ids::NodeId;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
@@ -118,57 +115,4 @@ pub enum PeerState {
     Replicate,
     /// Sending a snapshot.
     Snapshot,
-}
-
-impl Raft {
-    /// Returns this member's current state and, on a leader, the progress of its followers.
-    pub fn status(&self) -> Status {
-        let log = &self.log;
-        let leadership = match &self.state {
-            State::Leader(leadership) => Some(&**leadership),
-            _ => None,
-        };
-        let peers = leadership.map(|leadership| &leadership.peers).into_iter().flatten();
-        Status {
-            id: self.id,
-            term: self.hard_state.term,
-            role: self.role(),
-            leader: self.leader,
-            commit: log.commit(),
-            delivered: log.delivered(),
-            last: log.last(),
-            first: log.base().index.next(),
-            snapshot: log.snapshot_index(),
-            membership: log.membership().clone(),
-            membership_index: log.membership_index(),
-            ready: leadership.is_some_and(|leadership| leadership.is_ready(log)),
-            campaign: self.campaign.clone(),
-            arriving: self.incoming.as_ref().map(IncomingSnapshot::progress),
-            writing_since: self.writes.waiting_since(),
-            transferring: leadership.and_then(|leadership| leadership.transfer).map(|transfer| transfer.to),
-            peers: peers.map(|(id, progress)| (*id, self.peer_status(progress))).collect(),
-        }
-    }
-
-    /// Returns this member's role. Cheaper than [`Raft::status`].
-    pub fn role(&self) -> Role {
-        match &self.state {
-            State::Follower if !self.log.membership().is_voter(self.id) => Role::Learner,
-            State::Follower => Role::Follower,
-            State::PreCandidate(_) => Role::PreCandidate,
-            State::Candidate(_) => Role::Candidate,
-            State::Leader(_) => Role::Leader,
-        }
-    }
-
-    fn peer_status(&self, progress: &Progress) -> PeerStatus {
-        PeerStatus {
-            matched: progress.matched,
-            next: progress.next,
-            state: progress.state(),
-            heard_at: progress.heard_at,
-            active: self.now.since(progress.heard_at) < self.config.election_timeout,
-            loss: progress.loss,
-        }
-    }
 }
