@@ -108,7 +108,7 @@ impl Raft {
     }
 
     /// Starts an election. The requests are sent, and this member's own vote counts, once that vote is durable.
-    pub(super) fn start_election(&mut self, transfer: bool) {
+    fn start_election(&mut self, transfer: bool) {
         let term = self.hard_state.term.next();
         self.set_hard_state(HardState { term, vote: Some(self.id) });
         self.set_role(State::Candidate(Votes::new()), None);
@@ -405,11 +405,7 @@ impl Raft {
     /// been sent the whole log.
     pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
         self.advance_clock(now);
-        self.hurry_transfer(to)
-    }
-
-    /// There is no time to retry, so the target must be responsive and have been sent the whole log.
-    pub(super) fn hurry_transfer(&mut self, to: NodeId) -> Result<(), TransferError> {
+        // There is no time to retry, so the target must be responsive and have been sent the whole log.
         self.check_transfer(to)?;
         self.send_appends();
         if !self.may_win(to) {
@@ -425,7 +421,7 @@ impl Raft {
         Ok(())
     }
 
-    pub(super) fn begin_transfer(&mut self, to: NodeId) -> Result<(), TransferError> {
+    fn begin_transfer(&mut self, to: NodeId) -> Result<(), TransferError> {
         self.check_transfer(to)?;
         let State::Leader(leadership) = &mut self.state else { return Ok(()) };
         let timeouts = if self.config.broken(Mutation::TransferNeverEnds) { 1_000 } else { 1 };

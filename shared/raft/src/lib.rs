@@ -356,10 +356,6 @@ impl Raft {
     /// Processes a message from a peer. An invalid message returns an error; it never panics or changes the log.
     pub fn step(&mut self, now: Time, from: NodeId, message: Message) -> Result<(), StepError> {
         self.advance_clock(now);
-        self.dispatch(from, message)
-    }
-
-    fn dispatch(&mut self, from: NodeId, message: Message) -> Result<(), StepError> {
         if from == self.id {
             return Err(StepError::FromSelf);
         }

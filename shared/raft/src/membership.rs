@@ -193,18 +193,14 @@ impl Raft {
         change: MembershipChange,
     ) -> Result<Position, ChangeError> {
         self.advance_clock(now);
-        self.begin_change(&change)
-    }
-
-    /// Only one change may be in progress, and the leader must first commit an entry of its own term. Otherwise, two
-    /// leaders could create configurations with disjoint majorities.
-    pub(super) fn begin_change(&mut self, change: &MembershipChange) -> Result<Position, ChangeError> {
         let State::Leader(leadership) = &self.state else {
             return Err(ChangeError::NotLeader { leader: self.leader });
         };
         if leadership.transfer.is_some() {
             return Err(ChangeError::Transferring);
         }
+        // Only one change may be in progress, and the leader must first commit an entry of its own term. Otherwise, two
+        // leaders could create configurations with disjoint majorities.
         let unsafe_anyway = self.config.broken(Mutation::ChangeBeforeOwnCommit);
         if !leadership.is_ready(&self.log) && !unsafe_anyway {
             return Err(ChangeError::NotReady);
@@ -214,7 +210,7 @@ impl Raft {
         if !is_settled && !unsafe_anyway {
             return Err(ChangeError::Pending);
         }
-        let entered = membership.enter(change)?;
+        let entered = membership.enter(&change)?;
         Ok(self.append_membership(entered))
     }
 

@@ -22,10 +22,6 @@ impl Raft {
     /// Requests a read index for a linearizable read (§6.4). The result arrives in [`Output::reads`].
     pub fn read(&mut self, now: Time, token: ReadToken) {
         self.advance_clock(now);
-        self.take_read(token);
-    }
-
-    pub(super) fn take_read(&mut self, token: ReadToken) {
         let needs_no_round = self.holds_lease() || self.config.broken(Mutation::ReadWithoutRound);
         let State::Leader(leadership) = &mut self.state else {
             let result = Err(ReadError::NotLeader { leader: self.leader });
@@ -53,7 +49,7 @@ impl Raft {
     }
 
     /// Whether this member is the leader and holds a valid lease.
-    pub(super) fn holds_lease(&self) -> bool {
+    fn holds_lease(&self) -> bool {
         let State::Leader(leadership) = &self.state else { return false };
         if !self.config.lease_reads || !leadership.is_ready(&self.log) {
             return false;

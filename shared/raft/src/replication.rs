@@ -80,13 +80,13 @@ impl Raft {
     }
 
     /// Appends entries to the leader's log. The next output persists and replicates them in parallel.
-    pub(super) fn append_run(&mut self, entries: Entries) {
+    fn append_run(&mut self, entries: Entries) {
         self.writes.appended(self.log.last().index.next());
         self.log.extend(entries);
         self.wake_replication();
     }
 
-    pub(super) fn wake_replication(&mut self) {
+    fn wake_replication(&mut self) {
         if let State::Leader(leadership) = &mut self.state {
             leadership.needs_send = true;
         }
@@ -122,7 +122,7 @@ impl Raft {
     }
 
     /// Probes the follower's log with an empty append, which may be sent even if the window is full.
-    pub(super) fn send_empty_append(&mut self, to: NodeId) {
+    fn send_empty_append(&mut self, to: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get(&to) else { return };
         let index = progress.next.previous();
@@ -408,7 +408,7 @@ impl Raft {
     }
 
     /// The highest index at which a follower's log could match ours, given the `hint` in its rejection.
-    pub(super) fn possible_match(&self, hint: Position) -> Index {
+    fn possible_match(&self, hint: Position) -> Index {
         // A hint in the compacted prefix is used as it is, which triggers a snapshot.
         let is_known = hint.index >= self.log.base().index;
         if is_known { self.log.find_conflict_by_term(hint).index } else { hint.index }
@@ -625,7 +625,7 @@ pub struct Loss {
 /// # Detecting lost entries
 impl Raft {
     /// Starts a [`LogCheck`] for `peer`, unless one is pending.
-    pub(super) fn start_log_check(&mut self, peer: NodeId) {
+    fn start_log_check(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&peer) else { return };
         let index = progress.matched;
@@ -651,7 +651,7 @@ impl Raft {
     }
 
     /// Resends pending checks, in case a request or response was lost.
-    pub(super) fn resend_log_checks(&mut self) {
+    fn resend_log_checks(&mut self) {
         let State::Leader(leadership) = &self.state else { return };
         let pending = leadership.peers.iter().filter(|(_, progress)| progress.log_check.is_some());
         let pending: Vec<NodeId> = pending.map(|(peer, _)| *peer).collect();
@@ -659,12 +659,7 @@ impl Raft {
     }
 
     /// Handles a rejection that responds to a log check. Returns false for an ordinary rejection.
-    pub(super) fn handle_log_check_response(
-        &mut self,
-        from: NodeId,
-        previous: Index,
-        hint: Position,
-    ) -> bool {
+    fn handle_log_check_response(&mut self, from: NodeId, previous: Index, hint: Position) -> bool {
         if previous < LOG_CHECK_ID_MIN {
             return false;
         }
@@ -728,7 +723,7 @@ impl Raft {
 
     /// Starts another check once a follower appears to have recovered its lost entries. Its acknowledgement alone is no
     /// proof, since it may predate the loss.
-    pub(super) fn maybe_confirm_recovery(&mut self, peer: NodeId) {
+    fn maybe_confirm_recovery(&mut self, peer: NodeId) {
         let State::Leader(leadership) = &self.state else { return };
         let progress = leadership.peers.get(&peer);
         if progress

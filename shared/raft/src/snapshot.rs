@@ -23,10 +23,6 @@ impl Raft {
     /// Call it when [`Output::want_snapshot`](crate::Output::want_snapshot) is set, or at any other time.
     pub fn compact(&mut self, now: Time, applied: Index, data: Bytes) -> Result<(), CompactError> {
         self.advance_clock(now);
-        self.take_snapshot(applied, data)
-    }
-
-    pub(super) fn take_snapshot(&mut self, applied: Index, data: Bytes) -> Result<(), CompactError> {
         let (delivered, last) = (self.log.delivered(), self.log.snapshot_index());
         if applied > delivered {
             return Err(CompactError::NotDelivered { applied, delivered });
