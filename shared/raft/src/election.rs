@@ -31,12 +31,12 @@ pub struct Campaign {
     /// The number of pre-votes this member has started since then.
     pub rounds: u32,
     /// Each voter's latest pre-vote response.
-    pub answers: BTreeMap<NodeId, Answer>,
+    pub answers: BTreeMap<NodeId, PreVoteResult>,
 }
 
 /// A voter's response to a pre-vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct PreVoteResult {
     /// When the response arrived.
     pub at: Time,
     /// Why the pre-vote was refused, or `None` if it was granted.
@@ -91,7 +91,7 @@ impl Raft {
         refusal: Option<Refusal>,
     ) -> Result<(), StepError> {
         if let Some(campaign) = &mut self.campaign {
-            campaign.answers.insert(from, Answer { at: self.now, refusal });
+            campaign.answers.insert(from, PreVoteResult { at: self.now, refusal });
         }
         let granted = refusal.is_none();
         if !granted && term > self.hard_state.term && !self.config.broken(Mutation::RefusalTeachesNothing) {
@@ -403,7 +403,7 @@ impl Raft {
     /// Sends `TimeoutNow` right after the entries in flight, without waiting for their acknowledgement. If they are
     /// lost, the target may lose its election and a regular one follows. Fails if the target is unresponsive or has not
     /// been sent the whole log.
-    pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
+    pub fn transfer_immediately(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
         self.advance_clock(now);
         // There is no time to retry, so the target must be responsive and have been sent the whole log.
         self.check_transfer(to)?;

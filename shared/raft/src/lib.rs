@@ -51,6 +51,8 @@
 //! Read every `config.broken(Mutation::…)` as `false`. These branches inject known bugs to check that the tests catch
 //! them, and are compiled out of normal builds.
 
+#![warn(missing_docs)]
+
 mod adaptive_timeout;
 mod config;
 mod election;
@@ -71,7 +73,7 @@ mod storage;
 mod types;
 
 pub use config::{Config, ConfigError, Priority};
-pub use election::{Answer, Campaign};
+pub use election::{Campaign, PreVoteResult};
 pub use membership::{Membership, MembershipChange, MembershipError};
 pub use message::{AppendOutcome, Message, Refusal, Round, SnapshotChunk, StepError};
 #[cfg(feature = "mutations")]
@@ -82,7 +84,7 @@ pub use output::{
     ChangeError, CompactError, NewError, Output, ProposeError, ReadError, ReadOutcome, TransferError,
 };
 pub use replication::Loss;
-pub use status::{Arrival, PeerState, PeerStatus, Role, Status};
+pub use status::{PeerState, PeerStatus, Role, SnapshotProgress, Status};
 pub use storage::{Snapshot, SnapshotMeta, StorageOp, Stored};
 pub use types::{Entries, Entry, HardState, Index, Payload, PersistSequence, Position, ReadToken, Term};
 
@@ -606,5 +608,27 @@ impl Raft {
     /// Returns all entries in the log after `index`, committed or not.
     pub fn entries_after(&self, index: Index) -> Vec<Entry> {
         self.log.runs_from(index.next()).flat_map(|run| run.to_vec()).collect()
+    }
+}
+
+#[doc(hidden)] // renamed to SnapshotProgress
+pub type Arrival = SnapshotProgress;
+#[doc(hidden)] // renamed to PreVoteResult
+pub type Answer = PreVoteResult;
+
+impl Raft {
+    #[doc(hidden)] // renamed to announce_commit
+    pub fn tell_commit(&mut self, to: NodeId) {
+        self.announce_commit(to);
+    }
+
+    #[doc(hidden)] // renamed to set_required_learner
+    pub fn set_second_disk(&mut self, learner: Option<NodeId>) {
+        self.set_required_learner(learner);
+    }
+
+    #[doc(hidden)] // renamed to transfer_immediately
+    pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
+        self.transfer_immediately(now, to)
     }
 }

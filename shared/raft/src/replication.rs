@@ -104,7 +104,7 @@ impl Raft {
         for (peer, progress) in &mut leadership.peers {
             outbox.replicate_to(*peer, progress);
             if announce_commit_at <= outbox.now || progress.sent_commit < progress.requested_commit {
-                outbox.tell_commit(*peer, progress);
+                outbox.announce_commit(*peer, progress);
             }
             all_announced &= outbox.unannounced_commit(progress).is_none();
         }
@@ -113,11 +113,11 @@ impl Raft {
 
     /// Sends the current commit index to `to` without waiting for [`Config::commit_delay`]: immediately, or as soon as
     /// it has acknowledged those entries. Does nothing unless this member is the leader.
-    pub fn tell_commit(&mut self, to: NodeId) {
+    pub fn announce_commit(&mut self, to: NodeId) {
         let Some((leadership, mut outbox)) = self.outbox() else { return };
         if let Some(progress) = leadership.peers.get_mut(&to) {
             progress.requested_commit = outbox.log.commit();
-            outbox.tell_commit(to, progress);
+            outbox.announce_commit(to, progress);
         }
     }
 
@@ -221,7 +221,7 @@ impl Outbox<'_> {
     }
 
     /// Announces the commit index in a heartbeat that needs no response, unless an append already carried it.
-    fn tell_commit(&mut self, peer: NodeId, progress: &mut Progress) {
+    fn announce_commit(&mut self, peer: NodeId, progress: &mut Progress) {
         let Some(commit) = self.unannounced_commit(progress) else { return };
         progress.sent_commit = commit;
         let round = Round::default();
@@ -463,7 +463,7 @@ impl Raft {
 
     /// Makes commits also wait for `learner` while this member is the leader and only voter, so that committed entries
     /// are on two disks. Commits stall if the learner does, so the caller must then replace or clear it.
-    pub fn set_second_disk(&mut self, learner: Option<NodeId>) {
+    pub fn set_required_learner(&mut self, learner: Option<NodeId>) {
         if std::mem::replace(&mut self.required_learner, learner) != learner {
             self.advance_commit();
         }

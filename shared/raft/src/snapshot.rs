@@ -7,7 +7,7 @@ use super::config::Config;
 use super::message::{Message, SnapshotChunk, StepError};
 use super::mutation::Mutation;
 use super::progress::Flow;
-use super::status::Arrival;
+use super::status::SnapshotProgress;
 use super::storage::{Snapshot, SnapshotMeta};
 use super::types::{Index, Position, Term};
 use super::{CompactError, Raft, State};
@@ -183,8 +183,8 @@ impl IncomingSnapshot {
         self.data.len() as u64
     }
 
-    pub(super) fn progress(&self) -> Arrival {
-        Arrival { last: self.meta.last.index, bytes: self.received(), bytes_total: self.total }
+    pub(super) fn progress(&self) -> SnapshotProgress {
+        SnapshotProgress { last: self.meta.last.index, bytes: self.received(), bytes_total: self.total }
     }
 }
 

@@ -56,7 +56,7 @@ pub struct Status {
     /// Election diagnostics, while no leader is known.
     pub campaign: Option<Campaign>,
     /// The progress of the snapshot being received, if any.
-    pub arriving: Option<Arrival>,
+    pub arriving: Option<SnapshotProgress>,
     /// When the oldest pending write batch was handed to the driver.
     pub writing_since: Option<Time>,
     /// The target of the leadership transfer in progress, if any.
@@ -96,7 +96,7 @@ pub struct PeerStatus {
 
 /// The progress of an incoming snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Arrival {
+pub struct SnapshotProgress {
     /// The last index that the snapshot covers.
     pub last: Index,
     /// The number of bytes received.

@@ -88,7 +88,7 @@ fn followers_hear_of_a_commit_with_the_next_append_or_after_the_delay() {
     assert!(cluster.has_applied(one, "first") && !cluster.has_applied(one, "second"));
     assert_eq!(cluster.network.sent.len(), 8, "{:#?}", cluster.network.sent);
 
-    cluster.with(leader, |raft, _| raft.tell_commit(one));
+    cluster.with(leader, |raft, _| raft.announce_commit(one));
     cluster.settle();
     assert!(cluster.has_applied(one, "second") && !cluster.has_applied(other, "second"));
     cluster.run_for(ms(20));

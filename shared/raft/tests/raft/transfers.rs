@@ -68,7 +68,7 @@ fn a_leader_in_haste_is_followed_by_a_target_that_has_not_acknowledged_everythin
     }
     let began = cluster.now;
     assert!(cluster.status(leader).peers[&target].matched < cluster.status(leader).last.index);
-    cluster.with(leader, |raft, now| raft.transfer_in_haste(now, target)).unwrap();
+    cluster.with(leader, |raft, now| raft.transfer_immediately(now, target)).unwrap();
     cluster.crash(leader);
     cluster.run_until("the target leads", |cluster| cluster.status(target).ready);
     assert!(cluster.now - began < ms(30), "{:?}", cluster.now - began);
@@ -91,7 +91,7 @@ fn a_leader_in_haste_hands_over_to_nobody_that_cannot_win() {
         cluster.settle();
     }
     let in_haste =
-        |cluster: &mut Cluster, to| cluster.with(leader, |raft, now| raft.transfer_in_haste(now, to));
+        |cluster: &mut Cluster, to| cluster.with(leader, |raft, now| raft.transfer_immediately(now, to));
     for to in [lost, full] {
         assert_eq!(in_haste(&mut cluster, to), Err(TransferError::CannotWin(to)));
     }
@@ -110,6 +110,6 @@ fn a_leader_in_haste_hands_over_to_nobody_that_is_silent() {
     cluster.network.isolate(silent, [1, 2, 3].map(n));
     cluster.run_for(cluster.config.election_timeout + ms(100));
     assert_eq!(cluster.leader(), Some(leader));
-    let refused = cluster.with(leader, |raft, now| raft.transfer_in_haste(now, silent));
+    let refused = cluster.with(leader, |raft, now| raft.transfer_immediately(now, silent));
     assert_eq!(refused, Err(TransferError::CannotWin(silent)));
 }
