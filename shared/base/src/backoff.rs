@@ -1,9 +1,10 @@
-//! How long to wait before the next attempt: twice as long every time, and never all nodes at once.
+//! Exponential backoff for reconnecting, with jitter so that nodes do not all retry at once.
 
 use crate::limits;
 use crate::rng::Rng;
 use crate::time::Duration;
 
+/// A delay that doubles from [`limits::RECONNECT_PAUSE_MIN`] up to [`limits::RECONNECT_PAUSE_MAX`].
 #[derive(Debug)]
 pub struct Backoff {
     rng: Rng,
@@ -11,16 +12,17 @@ pub struct Backoff {
 }
 
 impl Backoff {
+    /// Starts at the minimum delay. `rng` supplies the jitter.
     pub fn new(rng: Rng) -> Backoff {
         Backoff { rng, pause: limits::RECONNECT_PAUSE_MIN }
     }
 
-    /// After a success.
+    /// Resets the delay to the minimum. Call it after a successful attempt.
     pub fn restart(&mut self) {
         self.pause = limits::RECONNECT_PAUSE_MIN;
     }
 
-    /// Between half the present pause and the whole of it.
+    /// Returns how long to wait, between 50% and 100% of the current delay, and doubles the delay.
     pub fn pause(&mut self) -> Duration {
         let pause = self.rng.between(self.pause / 2, self.pause);
         self.pause = (self.pause * 2).min(limits::RECONNECT_PAUSE_MAX);
@@ -33,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_to_their_limit_and_begin_anew_after_a_success() {
+    fn delays_grow_to_the_limit_and_reset_after_a_success() {
         let mut backoff = Backoff::new(Rng::new([1; 32]));
         let pauses: Vec<Duration> = (0..12).map(|_| backoff.pause()).collect();
         assert!(pauses[0] >= limits::RECONNECT_PAUSE_MIN / 2 && pauses[0] <= limits::RECONNECT_PAUSE_MIN);

@@ -1,15 +1,14 @@
-//! How often something took how long.
+//! A latency histogram with fixed buckets, for Prometheus metrics.
 
 use crate::time::Duration;
 
-/// Upper bounds of the classes, in microseconds. Those that people are warned at are among them, so what is beyond one of
-/// them is counted and not guessed.
+/// Upper bounds of the buckets, in microseconds. They include the alert thresholds, so alerts need no interpolation.
 const BOUNDS: [u64; 17] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 150_000, 250_000, 500_000,
     1_000_000, 2_500_000, 5_000_000, 10_000_000,
 ];
 
-/// Only grows.
+/// A histogram of durations, with buckets from 100 µs to 10 s. Counts never decrease.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Histogram {
     within: [u64; BOUNDS.len()],
@@ -18,16 +17,17 @@ pub struct Histogram {
 }
 
 impl Histogram {
+    /// Records one observation.
     pub fn record(&mut self, took: Duration) {
-        let class = BOUNDS.partition_point(|bound| Duration::from_micros(*bound) < took);
-        if let Some(within) = self.within.get_mut(class) {
+        let bucket = BOUNDS.partition_point(|bound| Duration::from_micros(*bound) < took);
+        if let Some(within) = self.within.get_mut(bucket) {
             *within += 1;
         }
         self.count += 1;
         self.sum = self.sum.saturating_add(took);
     }
 
-    /// Each bound, and how many took no longer.
+    /// Returns each bucket's inclusive upper bound and cumulative count.
     pub fn up_to(&self) -> impl Iterator<Item = (Duration, u64)> + '_ {
         let counts = self.within.iter().scan(0, |sum, within| {
             *sum += within;
@@ -36,10 +36,12 @@ impl Histogram {
         BOUNDS.into_iter().map(Duration::from_micros).zip(counts)
     }
 
+    /// Returns the number of observations, including those above the highest bound.
     pub fn count(&self) -> u64 {
         self.count
     }
 
+    /// Returns the sum of all observations.
     pub fn sum(&self) -> Duration {
         self.sum
     }

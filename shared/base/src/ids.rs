@@ -1,4 +1,4 @@
-//! Names of things: newtypes, so that a term is never taken for an index, nor a job for a document.
+//! Identifiers. Each is a separate type, so that a job id cannot be passed where a document id is expected.
 
 use data_encoding::{Encoding, HEXLOWER, Specification};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -6,7 +6,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::LazyLock;
 
-/// Lower-case RFC 4648 base 32 without padding: short, safe in URLs and file names, and reads the same in any case.
+/// Lower-case RFC 4648 base 32 without padding: short, safe in URLs and file names, and case-insensitive.
 static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
     let mut specification = Specification::new();
     specification.symbols.push_str("abcdefghijklmnopqrstuvwxyz234567");
@@ -15,16 +15,19 @@ static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
     specification.encoding().expect("32 distinct symbols are a valid specification")
 });
 
-/// A text that is no identifier of the wanted kind.
+/// The error returned when a string is not a valid identifier.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("\"{text}\" is not a {kind}: expected {expected}")]
 pub struct ParseIdError {
+    /// The input, truncated if it is long.
     pub text: String,
+    /// The kind of identifier, such as "node id".
     pub kind: &'static str,
+    /// A description of the valid format.
     pub expected: &'static str,
 }
 
-/// Text in formats that people read (JSON), bytes in those they do not (postcard).
+/// Serializes a type as a string in human-readable formats (JSON), and as bytes in binary ones (postcard).
 macro_rules! text_in_json {
     ($name:ident, $bytes:ty) => {
         impl Serialize for $name {
@@ -59,14 +62,17 @@ macro_rules! short_id {
         pub struct $name([u8; 10]);
 
         impl $name {
+            /// Creates an id from its raw bytes.
             pub const fn from_bytes(bytes: [u8; 10]) -> Self {
                 Self(bytes)
             }
 
+            /// Returns the raw bytes.
             pub const fn as_bytes(&self) -> &[u8; 10] {
                 &self.0
             }
 
+            /// Generates a random id.
             pub fn random(rng: &mut crate::rng::Rng) -> Self {
                 Self(rng.bytes())
             }
@@ -106,41 +112,44 @@ macro_rules! short_id {
 }
 
 short_id! {
-    /// A member: the first 10 bytes of the BLAKE3 hash of its Ed25519 public key (`wire::identity`).
+    /// Identifies a member: the first 10 bytes of the BLAKE3 hash of its Ed25519 public key.
     NodeId, "node id"
 }
 short_id! {
-    /// The cluster that lives in a room, drawn by the node that founded it. A store belongs to one cluster for ever.
+    /// Identifies a cluster. Chosen at random by the founding node. A store belongs to one cluster permanently.
     ClusterId, "cluster id"
 }
 short_id! {
-    /// A stored text.
+    /// Identifies a stored text.
     DocumentId, "document id"
 }
 short_id! {
-    /// A count that somebody asked for.
+    /// Identifies a counting job.
     JobId, "job id"
 }
 short_id! {
-    /// A text that is on its way in.
+    /// Identifies an upload in progress.
     UploadId, "upload id"
 }
 
-/// The BLAKE3 hash that names a block of bytes, or the inputs of a task.
+/// A BLAKE3 hash that identifies a block or the inputs of a task.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Hash([u8; 32]);
 
 text_in_json!(Hash, [u8; 32]);
 
 impl Hash {
+    /// Hashes `bytes`.
     pub fn of(bytes: &[u8]) -> Hash {
         Hash(*blake3::hash(bytes).as_bytes())
     }
 
+    /// Wraps an existing digest.
     pub const fn from_bytes(bytes: [u8; 32]) -> Hash {
         Hash(bytes)
     }
 
+    /// Returns the raw digest.
     pub const fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
@@ -172,11 +181,12 @@ impl FromStr for Hash {
     }
 }
 
-/// A name of a room as it stands in links: 1 to 64 of `a-z 0-9 -`.
+/// A room name as it appears in links: 1 to 64 characters from `a-z`, `0-9` and `-`. The default is `lobby`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct RoomName(String);
 
 impl RoomName {
+    /// Returns the name as a string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -222,7 +232,9 @@ impl<'de> Deserialize<'de> for RoomName {
 #[serde(rename_all = "lowercase")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub enum Kind {
+    /// A browser tab.
     Tab,
+    /// A native process.
     Server,
 }
 

@@ -1,5 +1,5 @@
-//! What every part of wordraft is made of: names, times, seeded randomness, pauses, limits, histograms and the encoding of
-//! values.
+#![doc = include_str!("../README.md")]
+#![warn(missing_docs)]
 
 pub mod backoff;
 pub mod codec;

@@ -4,7 +4,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng as _, SeedableRng as _};
 use std::time::Duration;
 
-/// A seed that a driver takes from the operating system or the browser, and the simulator from its seed.
+/// A seed for [`Rng`]. Drivers get it from the operating system or browser; the simulator derives it from its own seed.
 pub type Seed = [u8; 32];
 
 /// A deterministic random generator (ChaCha8).
@@ -12,14 +12,17 @@ pub type Seed = [u8; 32];
 pub struct Rng(ChaCha8Rng);
 
 impl Rng {
+    /// Creates a generator from a full seed.
     pub fn new(seed: Seed) -> Rng {
         Rng(ChaCha8Rng::from_seed(seed))
     }
 
+    /// Creates a generator from a short seed, for tests and simulations.
     pub fn from_u64(seed: u64) -> Rng {
         Rng(ChaCha8Rng::seed_from_u64(seed))
     }
 
+    /// Returns a uniformly distributed `u64`.
     pub fn next_u64(&mut self) -> u64 {
         self.0.next_u64()
     }
@@ -35,13 +38,14 @@ impl Rng {
         low + Duration::from_micros(self.below(span))
     }
 
+    /// Returns `N` random bytes.
     pub fn bytes<const N: usize>(&mut self) -> [u8; N] {
         let mut bytes = [0; N];
         self.0.fill_bytes(&mut bytes);
         bytes
     }
 
-    /// An independent generator that continues from here.
+    /// Returns an independent generator, seeded from this one.
     pub fn fork(&mut self) -> Rng {
         Rng::new(self.bytes())
     }

@@ -1,33 +1,38 @@
-//! Supplied time. The core never asks what time it is; every input says so.
+//! Timestamps. The core never reads a clock: the driver passes the time with every input, which makes runs repeatable.
 
 use serde::{Deserialize, Serialize};
 use std::ops::{Add, Sub};
 pub use std::time::Duration;
 
-/// Microseconds since the UNIX epoch, as the driver sees them.
+/// A timestamp in microseconds since the Unix epoch.
 ///
-/// A driver reads the wall clock once when it starts and adds what a monotonic clock says since then, so the value
-/// never goes backwards on one node. Two nodes' clocks may differ: nothing but display and expiry compares
-/// times of different nodes, and expiry does so only through times that a leader put into the log.
+/// A node reads the wall clock at startup and adds the time elapsed on a monotonic clock, so its timestamps never
+/// decrease. Clocks may differ between nodes. Their timestamps are compared only for display and expiry, and expiry
+/// uses only timestamps that a leader wrote to the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Time(u64);
 
 impl Time {
+    /// The Unix epoch.
     pub const ZERO: Time = Time(0);
 
+    /// Creates a timestamp from microseconds since the epoch.
     pub const fn from_micros(micros: u64) -> Time {
         Time(micros)
     }
 
+    /// Creates a timestamp from milliseconds since the epoch, saturating on overflow.
     pub const fn from_millis(millis: u64) -> Time {
         Time(millis.saturating_mul(1000))
     }
 
+    /// Returns the microseconds since the epoch.
     pub const fn as_micros(self) -> u64 {
         self.0
     }
 
+    /// Returns the whole milliseconds since the epoch.
     pub const fn as_millis(self) -> u64 {
         self.0 / 1000
     }

@@ -1,6 +1,6 @@
-//! Bytes that are decoded in place: a part of the message that they came in, not a copy of it.
+//! Zero-copy decoding of [`Bytes`] fields as slices of the message that contains them.
 //!
-//! Serde has no way to hand the message to the decoder of one field, so the thread remembers it meanwhile.
+//! Serde cannot pass context to a field's deserializer, so the message is kept in a thread-local while it is decoded.
 
 use bytes::Bytes;
 use serde::Deserialize;
@@ -12,7 +12,7 @@ thread_local! {
     static SOURCE: RefCell<Bytes> = const { RefCell::new(Bytes::new()) };
 }
 
-/// Decodes; what [`deserialize`] finds in `source` meanwhile shares its memory. Not to be called within itself.
+/// Runs `decode` on `source`. Fields that use [`deserialize`] share the memory of `source`. Nested calls panic.
 pub fn decode<T>(source: Bytes, decode: impl FnOnce(&[u8]) -> T) -> T {
     SOURCE.set(source);
     let decoded = SOURCE.with_borrow(|source| decode(source));
@@ -20,7 +20,7 @@ pub fn decode<T>(source: Bytes, decode: impl FnOnce(&[u8]) -> T) -> T {
     decoded
 }
 
-/// For `#[serde(deserialize_with)]`.
+/// Deserializes a field without copying inside [`decode`], and by copying elsewhere. For `#[serde(deserialize_with)]`.
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
     if deserializer.is_human_readable() {
         return Bytes::deserialize(deserializer);

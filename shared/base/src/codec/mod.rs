@@ -1,6 +1,6 @@
-//! How values become bytes: one byte, the version of their format, and the value in [postcard]'s format.
+//! Binary encoding: a version byte followed by the value in [postcard] format.
 //!
-//! A decoder refuses other versions, leftover bytes and anything over its limit with a typed error, and never panics.
+//! Input is untrusted. Decoding rejects other versions, trailing bytes and oversized frames, and never panics.
 
 pub mod in_place;
 
@@ -9,35 +9,49 @@ use postcard::ser_flavors::Flavor;
 use postcard::serialize_with_flavor;
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Bytes that are not a frame of ours.
+/// Why a frame could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
+    /// The frame has no bytes.
     #[error("the frame is empty")]
     Empty,
+    /// The frame has a different protocol version.
     #[error(
         "the frame speaks protocol version {theirs}, this program version {ours}: update the older of the two"
     )]
-    Version { ours: u8, theirs: u8 },
+    Version {
+        /// The expected version.
+        ours: u8,
+        /// The frame's version.
+        theirs: u8,
+    },
+    /// The frame exceeds the size limit.
     #[error("the frame has {bytes} bytes, more than the limit of {bytes_max}")]
-    TooLarge { bytes: usize, bytes_max: usize },
+    TooLarge {
+        /// The frame's size.
+        bytes: usize,
+        /// The limit.
+        bytes_max: usize,
+    },
+    /// The value is invalid, truncated or followed by extra bytes.
     #[error("the frame is malformed")]
     Malformed,
 }
 
-/// Encodes a value behind its protocol's version byte.
+/// Encodes `value`, prefixed with the `version` byte.
 pub fn encode<T: Serialize>(version: u8, value: &T) -> Vec<u8> {
-    // Measured first: growing would allocate, and copy, several times.
+    // Measure first to avoid reallocations.
     let mut bytes = Vec::with_capacity(1 + encoded_bytes(value));
     bytes.push(version);
     serialize_with_flavor(value, Append(bytes)).expect("postcard writes every type of this protocol to a Vec")
 }
 
-/// What a value takes when it is encoded, without the version.
+/// Returns the encoded size of `value`, excluding the version byte.
 pub fn encoded_bytes<T: Serialize>(value: &T) -> usize {
     postcard::experimental::serialized_size(value).expect("every type of this protocol has a size")
 }
 
-/// Writes slices at once, where postcard's own flavor for any collection writes byte after byte.
+/// Appends whole slices to a `Vec`. Postcard's generic flavor appends one byte at a time.
 struct Append(Vec<u8>);
 
 impl Flavor for Append {
@@ -73,7 +87,7 @@ pub fn decode<T: DeserializeOwned>(version: u8, bytes: &[u8], bytes_max: usize) 
     }
 }
 
-/// The same; commands in it stay where they are, in memory that they share with `bytes`.
+/// Like [`decode`], but fields that use [`in_place::deserialize`] share the memory of `bytes`.
 pub fn decode_in_place<T: DeserializeOwned>(
     version: u8,
     bytes: Bytes,
