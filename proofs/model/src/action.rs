@@ -1,54 +1,54 @@
-//! What can happen next.
+//! The transitions of the model.
 
-use crate::world::Letter;
+use crate::world::Envelope;
 use std::fmt;
 use std::sync::Arc;
 
-/// Members are named by their place, from zero.
+/// One event in the cluster. Members are identified by their zero-based index.
 #[derive(Clone, PartialEq)]
 pub enum Action {
-    /// A member's patience with its leader, or with an election, ends.
+    /// A member's election timer expires.
     ElectionTimeout(usize),
-    /// A follower is told that its leader's connection closed, and the short patience after that ends.
+    /// A follower learns that its leader disconnected, and its prompt delay expires.
     Notice(usize),
     Heartbeat(usize),
-    /// A leader hears nobody for an election timeout.
+    /// A leader receives nothing for an election timeout.
     Silence(usize),
     Propose(usize),
     Change(usize),
     Read(usize),
-    /// `late`: an election timeout after the receiver last heard its leader.
+    /// A message arrives. If `late`, the receiver's clock first advances by an election timeout.
     Deliver {
-        letter: Arc<Letter>,
+        letter: Arc<Envelope>,
         late: bool,
     },
-    /// Writes pile up from now on.
+    /// The member's writes now stay pending until a `Sync`.
     SlowDisk(usize),
-    /// The oldest write that is under way becomes durable.
+    /// The oldest pending write becomes durable.
     Sync(usize),
-    /// Writes that are under way are lost; the member starts again.
+    /// The member loses its pending writes and restarts.
     Crash(usize),
 }
 
-/// As a transcript shows it, with members counted from one.
+/// Formats a step of a counterexample, numbering members from one.
 impl fmt::Debug for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Action::ElectionTimeout(place) => write!(f, "n{}: election timeout", place + 1),
-            Action::Notice(place) => write!(f, "n{}: told that its leader is gone", place + 1),
-            Action::Heartbeat(place) => write!(f, "n{}: heartbeat", place + 1),
-            Action::Silence(place) => write!(f, "n{}: leads and hears nobody", place + 1),
-            Action::Propose(place) => write!(f, "n{}: command", place + 1),
-            Action::Change(place) => write!(f, "n{}: change of membership", place + 1),
-            Action::Read(place) => write!(f, "n{}: read", place + 1),
+            Action::ElectionTimeout(index) => write!(f, "n{}: election timeout", index + 1),
+            Action::Notice(index) => write!(f, "n{}: told that its leader is gone", index + 1),
+            Action::Heartbeat(index) => write!(f, "n{}: heartbeat", index + 1),
+            Action::Silence(index) => write!(f, "n{}: leads and hears nobody", index + 1),
+            Action::Propose(index) => write!(f, "n{}: command", index + 1),
+            Action::Change(index) => write!(f, "n{}: change of membership", index + 1),
+            Action::Read(index) => write!(f, "n{}: read", index + 1),
             Action::Deliver { letter, late } => {
-                let Letter { from, to, message, .. } = &**letter;
+                let Envelope { from, to, message, .. } = &**letter;
                 let late = if *late { " (late)" } else { "" };
                 write!(f, "n{} -> n{}{late}: {message:?}", from + 1, to + 1)
             }
-            Action::SlowDisk(place) => write!(f, "n{}: disk turns slow", place + 1),
-            Action::Sync(place) => write!(f, "n{}: write becomes durable", place + 1),
-            Action::Crash(place) => write!(f, "n{}: crash and restart", place + 1),
+            Action::SlowDisk(index) => write!(f, "n{}: disk turns slow", index + 1),
+            Action::Sync(index) => write!(f, "n{}: write becomes durable", index + 1),
+            Action::Crash(index) => write!(f, "n{}: crash and restart", index + 1),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The scenarios that are explored: each turns some things on and keeps the others small.
+//! The scenarios to explore. Each enables only a few kinds of event, to keep its state space small.
 
 use crate::scenario::{Budget, Scenario, disk};
 
@@ -17,12 +17,12 @@ fn three() -> Scenario {
     Scenario::new(3, &[1, 2, 3])
 }
 
-/// Two stand at once, every pre-vote and every refusal is a message of its own.
+/// Two candidates compete, with pre-votes and refusals delivered as separate events.
 pub fn elections() -> Scenario {
     Scenario { pre_votes_travel: true, denials_travel: true, ..three().stand(&[1, 2]) }
 }
 
-/// Two stand in one term, and the third crashes, perhaps with a vote that is not on disk yet.
+/// Two candidates compete in one term, and the third member crashes, possibly before its vote is durable.
 pub fn votes_and_a_crash() -> Scenario {
     three().stand(&[1, 2]).trouble(&[3]).budget(Budget { crashes: 1, slow_disks: 1, ..NOTHING })
 }
@@ -32,17 +32,17 @@ pub fn replication() -> Scenario {
     three().stand(&[1]).stand(&[2, 3]).budget(Budget { commands: 1, crashes: 1, ..NOTHING })
 }
 
-/// Three leaders in a row, so that entries are replaced that replaced others.
+/// Three successive leaders, so that an entry can be overwritten twice.
 pub fn three_leaders() -> Scenario {
     three().stand(&[1]).stand(&[2]).stand(&[1, 3])
 }
 
-/// The disk of the first leader turns slow, it may crash with writes under way, and another one follows.
+/// The first leader has a slow disk and may crash with writes pending. A second leader follows.
 pub fn slow_leader() -> Scenario {
     three().stand(&[1]).stand(&[2]).trouble(&[1]).budget(Budget { crashes: 1, slow_disks: 1, ..NOTHING })
 }
 
-/// The same with the disk of a follower.
+/// Like [`slow_leader`], but a follower has the slow disk.
 pub fn slow_follower() -> Scenario {
     three().stand(&[1]).stand(&[2]).trouble(&[3]).budget(Budget { crashes: 1, slow_disks: 1, ..NOTHING })
 }
@@ -52,19 +52,19 @@ pub fn joint_change() -> Scenario {
     three().stand(&[1]).stand(&[2]).budget(Budget { crashes: 1, ..NOTHING }).change_to(&[1])
 }
 
-/// Two voters, of whom one gives its place to a third member.
+/// One of two voters is replaced by a third member.
 pub fn replacement() -> Scenario {
     let two = Scenario::new(3, &[1, 2]).stand(&[1, 2]).stand(&[2, 3]);
     two.budget(Budget { crashes: 1, ..NOTHING }).change_to(&[1, 3])
 }
 
-/// Two changes of one voter each, by whoever leads.
+/// Two single-voter changes, proposed by either leader.
 pub fn two_changes() -> Scenario {
     let scenario = three().stand(&[1]).stand(&[2]).change_to(&[1, 2]).change_to(&[1]);
     scenario.budget(Budget { crashes: 1, ..NOTHING })
 }
 
-/// Figure 3.7 of the dissertation ("Figure 8" of the short paper), from its third picture on, entry by entry.
+/// Figure 3.7 of the dissertation (Figure 8 of the Raft paper), starting at (c), with one entry per append.
 pub fn figure_8() -> Scenario {
     let voters = [1, 2, 3];
     let disks = vec![disk(&voters, &[1, 2], 3), disk(&voters, &[1], 3), disk(&voters, &[1, 3], 3)];
@@ -73,19 +73,19 @@ pub fn figure_8() -> Scenario {
     scenario
 }
 
-/// A read of either of two leaders, with the heartbeats that confirm it.
+/// A read on either of two leaders, with the heartbeats that confirm it.
 pub fn reads() -> Scenario {
     let scenario = Scenario { heartbeats_travel: true, ..three().stand(&[1]).stand(&[2]) };
     scenario.budget(Budget { reads: 1, ..NOTHING })
 }
 
-/// Leaders that doubt themselves, notices that may be wrong, votes that come late.
+/// Leaders that lose their quorum, possibly false disconnect reports, and delayed vote requests.
 pub fn doubts() -> Scenario {
     let scenario = three().stand(&[1, 2]).stand(&[2, 3]);
     scenario.budget(Budget { silences: 1, notices: 1, late_votes: 1, ..NOTHING })
 }
 
-/// What every run of the tests explores, by name.
+/// The named scenarios that every test run explores.
 pub fn all() -> Vec<(&'static str, Scenario)> {
     vec![
         ("elections", elections()),
@@ -103,7 +103,7 @@ pub fn all() -> Vec<(&'static str, Scenario)> {
     ]
 }
 
-/// What takes minutes or hours, and some gigabytes.
+/// Scenarios that take minutes to hours, and gigabytes of memory.
 pub fn large() -> Vec<(&'static str, Scenario)> {
     let refusals = |scenario: Scenario| Scenario { denials_travel: true, ..scenario };
     let longer = three_leaders().budget(Budget { commands: 1, crashes: 1, ..NOTHING });

@@ -1,19 +1,19 @@
-//! What was once true, and must not be contradicted.
+//! History variables: past leaders, commits and reads, which later states must not contradict.
 
 use shared::ids::NodeId;
 use shared::raft::{Entry, Payload, ReadOutcome, Term};
 use std::collections::BTreeMap;
 
-/// Properties of which a single state does not show that they were broken.
+/// Properties whose violation cannot be seen in a single state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Rule {
     /// At most one leader per term.
     ElectionSafety,
-    /// Nobody ever applies two things at one index.
+    /// No two members apply different entries at the same index.
     StateMachineSafety,
-    /// A read sees everything that was committed when it was asked.
+    /// A read sees everything that was committed when it started.
     NoStaleRead,
-    /// Nobody who follows the rules looks to others as if not.
+    /// No message from a correct member is rejected as a protocol violation.
     HonestMembersObey,
     NoPanic,
 }
@@ -21,9 +21,9 @@ pub enum Rule {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct History {
     leaders: BTreeMap<Term, NodeId>,
-    /// In the order of the log, each with the term of the leader that committed it.
+    /// Committed entries in log order, each with the term of the leader that committed it.
     committed: Vec<(Entry, Term)>,
-    /// How much was committed when a read was asked that waits for its answer.
+    /// The number of committed entries when the pending read started.
     read: Option<usize>,
     broken: Option<Rule>,
 }
@@ -42,7 +42,7 @@ impl History {
         self.committed.iter().filter(is_command).count()
     }
 
-    /// A second configuration was committed, and is no halfway house.
+    /// Whether a non-joint configuration other than the initial one has been committed.
     pub fn has_changed_membership(&self) -> bool {
         self.committed.iter().skip(1).any(|(entry, _)| match &entry.payload {
             Payload::Membership(membership) => !membership.is_joint(),

@@ -1,34 +1,32 @@
-//! Model checking of the consensus core: [`Raft`](shared::raft::Raft) as it is shipped, driven through every order of
-//! events that small bounds allow, with the safety properties of Figure 3.2 of the dissertation checked in each state.
+//! Bounded model checking of the production [`Raft`](shared::raft::Raft) code. It explores every order of events in a
+//! small cluster, and checks the safety properties of Figure 3.2 of Ongaro's dissertation in each state.
 //!
-//! Nothing of Raft is written here a second time. A [`World`] holds the members themselves, their disks, the messages
-//! and what was once true; an [`Action`] is one thing that can happen next. `stateright` walks the graph.
+//! There is no separate specification that could drift from the code. A [`World`] holds real members, their disks, the
+//! network and the [`History`]; an [`Action`] is a transition; a [`Scenario`] sets the bounds. `stateright` searches
+//! the state graph.
 //!
-//! # What can happen
+//! # Faults
 //!
-//! Every message may arrive at any time, in any order, again and again, or never: a message that was sent stays
-//! there to be delivered. A disk may turn slow: then messages come in and go out while writes are under way. A member may
-//! crash, which loses the writes that are under way, and starts again at once from its disk; that it stays away for a
-//! while looks to all others as if it were slow. Bounds are a [`Scenario`].
+//! A sent message stays in the network, so it may arrive at any time, in any order, repeatedly or never. A disk may
+//! become slow, so that messages are processed while writes are pending. A member may crash, losing its pending writes.
+//! It restarts immediately, since its peers cannot distinguish downtime from delay.
 //!
-//! # What time is
+//! # Time
 //!
-//! Each member has a clock of its own, and no clock knows another. A clock stands still but for three leaps: to the
-//! next heartbeat (a microsecond, here), past the prompt patience after a notice (microseconds), and past an election
-//! timeout (hours). So a moment is either just now or long ago, and the core's fingerprint keeps only that.
-//! An election timeout of a follower, the doubts of a leader and votes that come after the leader was last heard
-//! (`late`) are leaps, taken at any moment.
+//! Each member has an independent clock that advances only in jumps: to the next heartbeat (one microsecond), past the
+//! prompt delay (microseconds), or past an election timeout (hours). Every timestamp is therefore either recent or
+//! expired, which is all that the fingerprint records. Election timeouts, failed quorum checks and `late` vote requests
+//! are such jumps, and can occur at any point.
 //!
-//! # What is left out
+//! # Not modelled
 //!
-//! - Snapshots and log compaction, leadership transfer on request, priorities, pauses of single peers. The fault
-//!   simulator has them.
-//! - The random draw of patience: any patience may end next.
-//! - A driver that forgets a `persist` or sends early: the drivers' own tests are about that.
-//! - Answers of a term that the receiver's disk has left behind are dropped: the core refuses them and stays as it is.
+//! - Snapshots, log compaction, requested leadership transfers, priorities and pausing individual peers. The simulator
+//!   covers these.
+//! - Randomized timeouts. Instead, any timer may fire next.
+//! - Drivers that skip a `persist` or send too early. The drivers have their own tests.
+//! - Responses from a term older than the receiver's durable term. Raft rejects them without changing state.
 //!
-//! States are told apart by the core's own fingerprint, which takes every structure apart field by field, and by disks,
-//! writes under way, messages, what was committed, who led, and what is left of the bounds.
+//! States are deduplicated by Raft's fingerprint, disks, pending writes, messages, history and remaining budget.
 
 mod action;
 pub mod catalogue;
@@ -78,7 +76,7 @@ impl Model for Scenario {
                 world.keeps(Rule::HonestMembersObey)
             }),
             Property::<Scenario>::always("no panic", |_, world| world.keeps(Rule::NoPanic)),
-            // What must be reached, or the rest means little.
+            // Reachability checks, so that the safety properties do not hold vacuously.
             Property::<Scenario>::sometimes("leaders follow each other", |scenario, world| {
                 world.history().leaders() >= scenario.stands.len()
             }),

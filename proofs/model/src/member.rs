@@ -1,9 +1,9 @@
-//! One member with its clock and its disk, and what an action does to it.
+//! The model's driver: a member with its clock and disk, and the effect of each action on it.
 
 use crate::action::Action;
 use crate::history::Rule;
 use crate::scenario::{ELECTION_TIMEOUT, Scenario, n};
-use crate::world::{Letter, World};
+use crate::world::{Envelope, World};
 use bytes::Bytes;
 use shared::ids::NodeId;
 use shared::raft::{
@@ -20,7 +20,7 @@ pub(crate) struct Member {
     raft: Raft,
     now: Time,
     pub disk: Stored,
-    /// The disk as it will be when everything is written: what the member holds in memory.
+    /// The disk's contents once all pending writes complete, which mirrors the member's state in memory.
     written: Stored,
     writes: VecDeque<Write>,
     pub disk_is_slow: bool,
@@ -28,7 +28,7 @@ pub(crate) struct Member {
     pub term: Term,
     pub leader: Option<NodeId>,
     pub may_stand: bool,
-    /// Stands for all of the above.
+    /// A hash of the member's state, for deduplication.
     pub key: u64,
 }
 
@@ -40,10 +40,10 @@ struct Write {
 }
 
 impl Member {
-    pub fn start(scenario: &Scenario, place: usize, disk: Stored) -> Member {
+    pub fn start(scenario: &Scenario, index: usize, disk: Stored) -> Member {
         let now = Time::from_millis(1);
         let rng = Rng::from_u64(0);
-        let mut raft = Raft::new(id(place), scenario.config.clone(), disk.clone(), rng, now)
+        let mut raft = Raft::new(id(index), scenario.config.clone(), disk.clone(), rng, now)
             .expect("a disk that the core wrote is one that it can read");
         raft.take_output();
         let mut member = Member {
@@ -67,7 +67,7 @@ impl Member {
         &self.written.entries
     }
 
-    pub fn writes_under_way(&self) -> usize {
+    pub fn pending_writes(&self) -> usize {
         self.writes.len()
     }
 
@@ -93,84 +93,85 @@ impl Member {
     }
 }
 
-fn id(place: usize) -> NodeId {
-    n(place as u8 + 1)
+fn id(index: usize) -> NodeId {
+    n(index as u8 + 1)
 }
 
-fn place(id: NodeId) -> usize {
+fn index_of(id: NodeId) -> usize {
     usize::from(id.as_bytes()[0]) - 1
 }
 
 impl World {
-    /// False when the action cannot happen after all.
+    /// Applies an action. Returns false if Raft rejects it.
     pub(crate) fn act(&mut self, scenario: &Scenario, action: &Action) -> bool {
         match action {
-            Action::ElectionTimeout(place) => self.input(scenario, *place, |member| member.wait_and_tick()),
-            Action::Notice(place) => {
+            Action::ElectionTimeout(index) => self.input(scenario, *index, |member| member.wait_and_tick()),
+            Action::Notice(index) => {
                 self.left.notices -= 1;
-                self.input(scenario, *place, |member| {
+                self.input(scenario, *index, |member| {
                     if let Some(leader) = member.leader {
                         member.raft.peer_lost(member.now, leader);
                     }
                     member.wait_and_tick();
                 })
             }
-            Action::Heartbeat(place) => {
+            Action::Heartbeat(index) => {
                 self.left.heartbeats -= 1;
-                self.input(scenario, *place, |member| member.wait_and_tick())
+                self.input(scenario, *index, |member| member.wait_and_tick())
             }
-            Action::Silence(place) => {
+            Action::Silence(index) => {
                 self.left.silences -= 1;
-                self.input(scenario, *place, |member| {
+                self.input(scenario, *index, |member| {
                     member.now = member.now + ELECTION_TIMEOUT;
                     member.raft.tick(member.now);
                 })
             }
-            Action::Propose(place) => {
+            Action::Propose(index) => {
                 self.left.commands -= 1;
                 let command = Bytes::from(vec![self.left.commands]);
-                self.input(scenario, *place, |member| member.raft.propose(member.now, vec![command]).is_ok())
+                self.input(scenario, *index, |member| member.raft.propose(member.now, vec![command]).is_ok())
             }
-            Action::Change(place) => {
+            Action::Change(index) => {
                 let change = scenario.changes[scenario.changes.len() - self.changes_left].clone();
                 self.changes_left -= 1;
-                self.input(scenario, *place, |member| {
+                self.input(scenario, *index, |member| {
                     member.raft.change_membership(member.now, change).is_ok()
                 })
             }
-            Action::Read(place) => {
+            Action::Read(index) => {
                 self.left.reads -= 1;
                 Arc::make_mut(&mut self.history).asked();
-                self.input(scenario, *place, |member| member.raft.read(member.now, ReadToken(0)))
+                self.input(scenario, *index, |member| member.raft.read(member.now, ReadToken(0)))
             }
             Action::Deliver { letter, late } => {
                 self.left.late_votes -= u8::from(*late);
                 self.deliver(scenario, letter, *late)
             }
-            Action::SlowDisk(place) => {
+            Action::SlowDisk(index) => {
                 self.left.slow_disks -= 1;
-                self.input(scenario, *place, |member| member.disk_is_slow = true)
+                self.input(scenario, *index, |member| member.disk_is_slow = true)
             }
-            Action::Sync(place) => self.sync(scenario, *place),
-            Action::Crash(place) => {
+            Action::Sync(index) => self.sync(scenario, *index),
+            Action::Crash(index) => {
                 self.left.crashes -= 1;
-                let disk = self.members[*place].disk.clone();
-                self.members[*place] = Arc::new(Member::start(scenario, *place, disk));
+                let disk = self.members[*index].disk.clone();
+                self.members[*index] = Arc::new(Member::start(scenario, *index, disk));
                 true
             }
         }
     }
 
-    /// Leaders get no pre-votes so: one that is asked late has stepped down before.
-    pub(crate) fn arrives_at_once(&mut self, scenario: &Scenario, letter: Letter) {
+    /// Delivers a pre-vote or its response within the current step. Pre-votes count as late, so leaders are skipped:
+    /// they would have stepped down by then.
+    pub(crate) fn deliver_immediately(&mut self, scenario: &Scenario, letter: Envelope) {
         let asks = matches!(letter.message, Message::PreVote { .. });
         if !asks || self.members[letter.to].role != Role::Leader {
             self.deliver(scenario, &letter, asks);
         }
     }
 
-    fn deliver(&mut self, scenario: &Scenario, letter: &Letter, late: bool) -> bool {
-        let Letter { from, to, message } = letter;
+    fn deliver(&mut self, scenario: &Scenario, letter: &Envelope, late: bool) -> bool {
+        let Envelope { from, to, message } = letter;
         let mut obeys = true;
         self.input(scenario, *to, |member| {
             if late {
@@ -188,40 +189,40 @@ impl World {
     fn input<T: Happened>(
         &mut self,
         scenario: &Scenario,
-        place: usize,
+        index: usize,
         input: impl FnOnce(&mut Member) -> T,
     ) -> bool {
-        let mut member = Member::clone(&self.members[place]);
+        let mut member = Member::clone(&self.members[index]);
         let happened = input(&mut member).happened();
         if happened {
-            self.drain(scenario, place, &mut member);
-            while !member.disk_is_slow && self.finish_write(scenario, place, &mut member) {}
-            self.keep(scenario, place, member);
+            self.drain(scenario, index, &mut member);
+            while !member.disk_is_slow && self.finish_write(scenario, index, &mut member) {}
+            self.keep(scenario, index, member);
         }
         happened
     }
 
-    /// A disk that has caught up is slow no more.
-    fn sync(&mut self, scenario: &Scenario, place: usize) -> bool {
-        let mut member = Member::clone(&self.members[place]);
-        self.finish_write(scenario, place, &mut member);
-        member.disk_is_slow = member.writes_under_way() > 0;
-        self.keep(scenario, place, member);
+    /// Completes the oldest write. The disk stops being slow once it has caught up.
+    fn sync(&mut self, scenario: &Scenario, index: usize) -> bool {
+        let mut member = Member::clone(&self.members[index]);
+        self.finish_write(scenario, index, &mut member);
+        member.disk_is_slow = member.pending_writes() > 0;
+        self.keep(scenario, index, member);
         true
     }
 
-    fn keep(&mut self, scenario: &Scenario, place: usize, mut member: Member) {
+    fn keep(&mut self, scenario: &Scenario, index: usize, mut member: Member) {
         member.summarise();
-        self.members[place] = Arc::new(member);
-        self.drop_stale_mail(scenario, place);
+        self.members[index] = Arc::new(member);
+        self.drop_stale_messages(scenario, index);
     }
 
-    fn finish_write(&mut self, scenario: &Scenario, place: usize, member: &mut Member) -> bool {
+    fn finish_write(&mut self, scenario: &Scenario, index: usize, member: &mut Member) -> bool {
         let Some(Write { sequence, ops, then_send }) = member.writes.pop_front() else { return false };
         ops.into_iter().for_each(|op| member.disk.apply(op));
-        self.send(scenario, place, then_send);
+        self.send(scenario, index, then_send);
         member.raft.persisted(member.now, sequence);
-        self.drain(scenario, place, member);
+        self.drain(scenario, index, member);
         true
     }
 
@@ -256,7 +257,7 @@ impl World {
 
     fn send(&mut self, scenario: &Scenario, from: usize, messages: Vec<(NodeId, Message)>) {
         for (to, message) in messages {
-            self.post(scenario, Letter { from, to: place(to), message });
+            self.post(scenario, Envelope { from, to: index_of(to), message });
         }
     }
 }
@@ -268,7 +269,7 @@ impl Member {
     }
 }
 
-/// Some inputs are refused, and then nothing happened.
+/// Whether an input took effect. A rejected input produces no transition.
 trait Happened {
     fn happened(self) -> bool;
 }

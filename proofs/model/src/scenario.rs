@@ -1,4 +1,4 @@
-//! Where a cluster begins, and how much may happen to it.
+//! A cluster's initial state and the bounds on its exploration.
 
 use bytes::Bytes;
 use shared::ids::NodeId;
@@ -9,24 +9,24 @@ use shared::raft::{
 use shared::time::Duration;
 use std::sync::Arc;
 
-/// Long beside everything else: see "What time is".
+/// Much longer than all other delays; see "Time" in the crate documentation.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_secs(3600);
 
-/// Writes of one member that may be under way: messages that arrive again and again make barriers without end.
+/// Maximum pending writes per member. Without a bound, duplicated messages would create unlimited write barriers.
 pub const WRITES_MAX: usize = 2;
 
-/// How often each thing may happen.
+/// How many times each kind of event may occur.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Budget {
     pub commands: u8,
     pub crashes: u8,
     /// Disks that turn slow.
     pub slow_disks: u8,
-    /// Notices that a leader's connection closed, right or wrong.
+    /// Reports, true or false, that the leader disconnected.
     pub notices: u8,
-    /// Leaders that hear nobody for an election timeout.
+    /// Times that a leader receives nothing for an election timeout.
     pub silences: u8,
-    /// Votes that are asked for after a leader was last heard.
+    /// Vote requests that arrive after leader stickiness has expired.
     pub late_votes: u8,
     pub heartbeats: u8,
     pub reads: u8,
@@ -34,29 +34,29 @@ pub struct Budget {
 
 #[derive(Clone, Debug)]
 pub struct Scenario {
-    /// Of members 1, 2 and so on.
+    /// The initial disk of each member, in order.
     pub disks: Vec<Stored>,
     pub config: Config,
-    /// Who may stand for election, in terms one after the other from the disks' term on; after the last nobody does.
+    /// The members that may campaign in each successive term after `term`. There are no elections beyond these.
     pub stands: Vec<Vec<usize>>,
-    /// The term of the disks.
+    /// The highest initial term.
     pub term: u64,
-    /// Pre-votes and their answers are messages like others. Otherwise they arrive at once, at all that do not lead and
-    /// have not heard a leader for an election timeout.
+    /// Whether pre-votes and their responses go through the network. If not, they reach all non-leaders immediately,
+    /// with stickiness expired.
     pub pre_votes_travel: bool,
-    /// Heartbeats and their answers may arrive. Otherwise all are lost but those that tell what is committed.
+    /// Whether heartbeats and their responses are delivered. If not, only commit announcements are.
     pub heartbeats_travel: bool,
-    /// Answers that only say no, or that a term is over, may arrive. Otherwise all are lost.
+    /// Whether vote refusals and stale-term rejections are delivered.
     pub denials_travel: bool,
     /// Members that may crash, and whose disks may turn slow.
     pub troubled: Vec<usize>,
     pub budget: Budget,
-    /// Proposed by whoever leads, in this order.
+    /// Membership changes for the current leader to propose, in order.
     pub changes: Vec<MembershipChange>,
 }
 
 impl Scenario {
-    /// All members are new, and know that `voters` vote.
+    /// A new cluster whose initial configuration consists of `voters`.
     pub fn new(members: u8, voters: &[u8]) -> Scenario {
         Scenario::from_disks((1..=members).map(|_| disk(voters, &[1], 1)).collect())
     }
@@ -84,25 +84,25 @@ impl Scenario {
         }
     }
 
-    /// In one more term, these members may stand for election.
+    /// Adds a term in which these members may campaign.
     pub fn stand(mut self, members: &[u8]) -> Scenario {
-        self.stands.push(places(members));
+        self.stands.push(indexes(members));
         self
     }
 
     /// Only these members may crash or have slow disks.
     pub fn trouble(self, members: &[u8]) -> Scenario {
-        Scenario { troubled: places(members), ..self }
+        Scenario { troubled: indexes(members), ..self }
     }
 
     pub fn term_max(&self) -> u64 {
         self.term + self.stands.len() as u64
     }
 
-    /// Whether this member may stand for election in the term after `term`.
-    pub fn may_stand(&self, place: usize, term: u64) -> bool {
+    /// Whether this member may campaign in the term after `term`.
+    pub fn may_stand(&self, index: usize, term: u64) -> bool {
         let stands = term.checked_sub(self.term).and_then(|since| self.stands.get(since as usize));
-        stands.is_some_and(|stands| stands.contains(&place))
+        stands.is_some_and(|stands| stands.contains(&index))
     }
 
     pub fn is_lost(&self, message: &Message) -> bool {
@@ -136,11 +136,11 @@ impl Scenario {
     }
 }
 
-fn places(members: &[u8]) -> Vec<usize> {
+fn indexes(members: &[u8]) -> Vec<usize> {
     members.iter().map(|number| usize::from(*number) - 1).collect()
 }
 
-/// Member number `number`.
+/// The id of the member with this number, counting from one.
 pub fn n(number: u8) -> NodeId {
     NodeId::from_bytes([number; 10])
 }

@@ -1,4 +1,4 @@
-//! One state of a whole cluster, and what may come next.
+//! The global state of the model, its enabled actions and its invariants.
 
 use crate::action::Action;
 use crate::history::{History, Rule};
@@ -9,9 +9,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-/// A message that was sent, and may arrive at any time. Members are named by their place, from zero.
+/// A sent message, which may arrive at any time. Members are identified by their zero-based index.
 #[derive(Clone, Debug, PartialEq, Hash)]
-pub struct Letter {
+pub struct Envelope {
     pub from: usize,
     pub to: usize,
     pub message: Message,
@@ -20,10 +20,10 @@ pub struct Letter {
 #[derive(Clone, Debug)]
 pub struct World {
     pub(crate) members: Vec<Arc<Member>>,
-    /// In the order of their keys, each once.
-    mail: Arc<Vec<(u64, Arc<Letter>)>>,
-    /// What arrives before anything else happens.
-    express: Vec<Letter>,
+    /// The set of sent messages, sorted by hash.
+    network: Arc<Vec<(u64, Arc<Envelope>)>>,
+    /// Messages to deliver within the current step.
+    immediate: Vec<Envelope>,
     pub(crate) history: Arc<History>,
     pub(crate) left: Budget,
     pub(crate) changes_left: usize,
@@ -32,7 +32,7 @@ pub struct World {
 impl Hash for World {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.members.iter().for_each(|member| member.key.hash(hasher));
-        self.mail.iter().for_each(|(key, _)| key.hash(hasher));
+        self.network.iter().for_each(|(key, _)| key.hash(hasher));
         (&self.history, self.left, self.changes_left).hash(hasher);
     }
 }
@@ -40,9 +40,9 @@ impl Hash for World {
 impl PartialEq for World {
     fn eq(&self, other: &World) -> bool {
         let same_members = self.members.iter().zip(&other.members).all(|(one, other)| one.key == other.key);
-        let keys = |world: &World| world.mail.iter().map(|(key, _)| *key).collect::<Vec<_>>();
+        let keys = |world: &World| world.network.iter().map(|(key, _)| *key).collect::<Vec<_>>();
         same_members
-            && (Arc::ptr_eq(&self.mail, &other.mail) || keys(self) == keys(other))
+            && (Arc::ptr_eq(&self.network, &other.network) || keys(self) == keys(other))
             && (Arc::ptr_eq(&self.history, &other.history) || self.history == other.history)
             && (self.left, self.changes_left) == (other.left, other.changes_left)
     }
@@ -53,10 +53,10 @@ impl World {
         let disks = scenario.disks.iter().enumerate();
         World {
             members: disks
-                .map(|(place, disk)| Arc::new(Member::start(scenario, place, disk.clone())))
+                .map(|(index, disk)| Arc::new(Member::start(scenario, index, disk.clone())))
                 .collect(),
-            mail: Arc::default(),
-            express: Vec::new(),
+            network: Arc::default(),
+            immediate: Vec::new(),
             history: Arc::default(),
             left: scenario.budget,
             changes_left: scenario.changes.len(),
@@ -74,40 +74,40 @@ impl World {
     pub fn is_within(&self, scenario: &Scenario) -> bool {
         self.members
             .iter()
-            .all(|member| member.term.get() <= scenario.term_max() && member.writes_under_way() <= WRITES_MAX)
+            .all(|member| member.term.get() <= scenario.term_max() && member.pending_writes() <= WRITES_MAX)
     }
 
-    /// All that may happen now. What turns out to change nothing is no step.
+    /// Lists the enabled actions. Those that leave the state unchanged are filtered out later.
     pub fn actions(&self, scenario: &Scenario, actions: &mut Vec<Action>) {
         let left = self.left;
-        for (place, member) in self.members.iter().enumerate() {
+        for (index, member) in self.members.iter().enumerate() {
             if member.role == Role::Leader {
                 let may = [
-                    (left.heartbeats > 0, Action::Heartbeat(place)),
-                    (left.silences > 0, Action::Silence(place)),
-                    (left.commands > 0, Action::Propose(place)),
-                    (self.changes_left > 0, Action::Change(place)),
-                    (left.reads > 0 && !self.history.is_read_under_way(), Action::Read(place)),
+                    (left.heartbeats > 0, Action::Heartbeat(index)),
+                    (left.silences > 0, Action::Silence(index)),
+                    (left.commands > 0, Action::Propose(index)),
+                    (self.changes_left > 0, Action::Change(index)),
+                    (left.reads > 0 && !self.history.is_read_under_way(), Action::Read(index)),
                 ];
                 actions.extend(may.into_iter().filter(|(may, _)| *may).map(|(_, action)| action));
-            } else if member.may_stand && scenario.may_stand(place, member.term.get()) {
-                actions.push(Action::ElectionTimeout(place));
+            } else if member.may_stand && scenario.may_stand(index, member.term.get()) {
+                actions.push(Action::ElectionTimeout(index));
                 if left.notices > 0 && member.leader.is_some() {
-                    actions.push(Action::Notice(place));
+                    actions.push(Action::Notice(index));
                 }
             }
-            let is_troubled = scenario.troubled.contains(&place);
+            let is_troubled = scenario.troubled.contains(&index);
             if is_troubled && left.slow_disks > 0 && !member.disk_is_slow {
-                actions.push(Action::SlowDisk(place));
+                actions.push(Action::SlowDisk(index));
             }
-            if member.writes_under_way() > 0 {
-                actions.push(Action::Sync(place));
+            if member.pending_writes() > 0 {
+                actions.push(Action::Sync(index));
             }
             if is_troubled && left.crashes > 0 {
-                actions.push(Action::Crash(place));
+                actions.push(Action::Crash(index));
             }
         }
-        for (_, letter) in self.mail.iter() {
+        for (_, letter) in self.network.iter() {
             actions.push(Action::Deliver { letter: letter.clone(), late: false });
             let asks = matches!(letter.message, Message::Vote { .. } | Message::PreVote { .. });
             let receiver = &self.members[letter.to];
@@ -117,13 +117,13 @@ impl World {
         }
     }
 
-    /// A panic of the core is an outcome like others.
+    /// Returns the successor state. A panic in Raft is recorded as a violation.
     pub fn after(&self, scenario: &Scenario, action: &Action) -> Option<World> {
         let next = catch_unwind(AssertUnwindSafe(|| {
             let mut next = self.clone();
             let happened = next.act(scenario, action);
-            while let Some(letter) = next.express.pop() {
-                next.arrives_at_once(scenario, letter);
+            while let Some(letter) = next.immediate.pop() {
+                next.deliver_immediately(scenario, letter);
             }
             happened.then_some(next)
         }));
@@ -134,25 +134,26 @@ impl World {
         })
     }
 
-    pub(crate) fn post(&mut self, scenario: &Scenario, letter: Letter) {
+    pub(crate) fn post(&mut self, scenario: &Scenario, letter: Envelope) {
         if scenario.is_lost(&letter.message) {
             return;
         }
         if scenario.arrives_at_once(&letter.message) {
-            return self.express.push(letter);
+            return self.immediate.push(letter);
         }
         let mut hasher = DefaultHasher::new();
         letter.hash(&mut hasher);
         let key = hasher.finish();
-        if let Err(at) = self.mail.binary_search_by_key(&key, |(key, _)| *key) {
-            Arc::make_mut(&mut self.mail).insert(at, (key, Arc::new(letter)));
+        if let Err(at) = self.network.binary_search_by_key(&key, |(key, _)| *key) {
+            Arc::make_mut(&mut self.network).insert(at, (key, Arc::new(letter)));
         }
     }
 
-    /// What the receiver's disk has left behind can have no effect any more, but for a denial.
-    pub(crate) fn drop_stale_mail(&mut self, scenario: &Scenario, to: usize) {
+    /// Shrinks the state space by dropping messages older than the receiver's durable term, unless they could trigger a
+    /// rejection that the scenario delivers.
+    pub(crate) fn drop_stale_messages(&mut self, scenario: &Scenario, to: usize) {
         let term = self.members[to].disk.hard_state.term;
-        let is_stale = |letter: &Letter| {
+        let is_stale = |letter: &Envelope| {
             letter.to == to
                 && letter.message.term() < term
                 && match letter.message {
@@ -164,8 +165,8 @@ impl World {
                     _ => true,
                 }
         };
-        if self.mail.iter().any(|(_, letter)| is_stale(letter)) {
-            Arc::make_mut(&mut self.mail).retain(|(_, letter)| !is_stale(letter));
+        if self.network.iter().any(|(_, letter)| is_stale(letter)) {
+            Arc::make_mut(&mut self.network).retain(|(_, letter)| !is_stale(letter));
         }
     }
 }
@@ -193,7 +194,7 @@ impl World {
         })
     }
 
-    /// What a member believes is what its disk says, once all is written.
+    /// Each member's term and last entry match what its disk will hold once all writes complete.
     pub fn disks_agree(&self) -> bool {
         self.members.iter().all(|member| member.agrees_with_disk())
     }

@@ -1,4 +1,4 @@
-//! Every order of events within the bounds keeps the rules, and each rule of the core that is switched off is noticed.
+//! Checks that all properties hold within the bounds, and that the checker catches injected bugs.
 //!
 //! `BOUNDS=large cargo test --release -p model -- --nocapture` explores more, for minutes or hours.
 
@@ -13,22 +13,22 @@ fn checker(scenario: Scenario) -> CheckerBuilder<Scenario> {
     scenario.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures)
 }
 
-fn shown<S, A: std::fmt::Debug>(path: Path<S, A>) -> String {
-    path.into_actions().iter().fold(String::new(), |mut shown, action| {
-        let _ = writeln!(shown, "  {action:?}");
-        shown
+fn trace<S, A: std::fmt::Debug>(path: Path<S, A>) -> String {
+    path.into_actions().iter().fold(String::new(), |mut trace, action| {
+        let _ = writeln!(trace, "  {action:?}");
+        trace
     })
 }
 
-/// Explores all of it. Gives back how many states there are.
-fn keeps_the_rules(name: &str, scenario: Scenario) -> usize {
+/// Explores a scenario exhaustively and returns the number of states.
+fn check_properties(name: &str, scenario: Scenario) -> usize {
     let begin = Instant::now();
     let checker = checker(scenario.clone()).spawn_bfs().join();
     let discoveries = checker.discoveries();
     for property in scenario.properties() {
         let found = discoveries.get(property.name).cloned();
         match (property.expectation.discovery_is_failure(), found) {
-            (true, Some(path)) => panic!("{name}: {} is broken:\n{}", property.name, shown(path)),
+            (true, Some(path)) => panic!("{name}: {} is broken:\n{}", property.name, trace(path)),
             (false, None) => panic!("{name}: never seen: {}", property.name),
             _ => {}
         }
@@ -45,9 +45,9 @@ fn no_order_of_events_breaks_a_rule() {
         scenarios.extend(catalogue::large());
     }
     let states = scenarios.into_iter().map(|(name, mut scenario)| {
-        // Disks keep what they have here. A leader that asks whether they do numbers its questions, so there would be no end of states.
+        // Disable log checks: their unique ids would make the state space infinite, and these disks lose nothing.
         scenario.config.mutation = Some(Mutation::LossGoesUnnoticed);
-        keeps_the_rules(name, scenario)
+        check_properties(name, scenario)
     });
     let states: usize = states.sum();
     eprintln!("{states} states in all");
@@ -80,7 +80,7 @@ fn rules_that_are_switched_off_are_noticed() {
         match found {
             Some((rule, path)) => {
                 let states = checker.unique_state_count();
-                eprintln!("{mutation:?} breaks {rule}, seen after {states} states:\n{}", shown(path));
+                eprintln!("{mutation:?} breaks {rule}, seen after {states} states:\n{}", trace(path));
             }
             None => missed.push(mutation),
         }
