@@ -356,6 +356,8 @@ impl Raft {
 /// # Receiving messages
 impl Raft {
     /// Processes a message from a peer. An invalid message returns an error; it never panics or changes the log.
+    ///
+    /// Checks that do not need the log run before any state changes; see [`StepError`].
     pub fn step(&mut self, now: Time, from: NodeId, message: Message) -> Result<(), StepError> {
         self.advance_clock(now);
         if from == self.id {

@@ -132,7 +132,7 @@ pub(super) struct Progress {
 pub(super) struct RemovedPeer {
     /// The index of the configuration that removed it.
     pub index: Index,
-    /// The first heartbeat round that told it that `index` is committed.
+    /// The first heartbeat round that notified it that `index` is committed.
     pub notified_in: Option<Round>,
     pub until: Time,
 }

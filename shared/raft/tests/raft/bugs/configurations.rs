@@ -62,7 +62,7 @@ pub fn a_new_leader_leaves_the_joint_configuration_of_the_old_one(config: Config
     cluster.add(n(5), Stored::default());
     let leader = cluster.elect_among(&[1, 2, 3]);
     wanted(&mut cluster, leader, change(&[1, 2, 3, 4, 5], &[])).unwrap();
-    // The joint configuration reaches everybody, but no acknowledgement comes back.
+    // The joint configuration reaches every member, but no acknowledgement comes back.
     for (from, to, message) in cluster.network.intercept() {
         cluster.deliver(from, to, message);
     }

@@ -314,7 +314,7 @@ impl Cluster {
         self.settle();
     }
 
-    /// Stops as soon as this member is elected, leaving its first messages as leader in flight.
+    /// Like `campaign`, but stops once the member is elected, leaving its first messages as leader in flight.
     pub fn stand(&mut self, id: NodeId) {
         self.now = self.now + ms(2_000);
         self.with(id, |raft, now| raft.tick(now));
@@ -346,7 +346,7 @@ impl Cluster {
         leader
     }
 
-    /// A leader of a configuration with only these voters.
+    /// Runs until one of these voters is a ready leader.
     pub fn elect_among(&mut self, voters: &[u8]) -> NodeId {
         self.run_until("a leader that is ready", |cluster| {
             voters.iter().any(|number| cluster.status(n(*number)).ready)
