@@ -6,8 +6,8 @@ use js_sys::{Array, Uint8Array};
 use node::state_machine::{Job, JobState, Origin};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
-use tables::Form;
-use texts::{About, By, Encoding, Kind, Note, Options, Refusal, Texts};
+use tables::Format;
+use texts::{Encoding, Evidence, Kind, Metadata, Note, Options, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -21,7 +21,7 @@ pub enum ToFiles {
         encoding: Option<String>,
     },
     /// The whole table of a job that is done comes with this message, as CSV. Answered by [`FromFiles::Table`].
-    Write { form: Form, job: Box<Job>, texts: TextsOfJob },
+    Write { form: Format, job: Box<Job>, texts: TextsOfJob },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -109,7 +109,7 @@ fn read(target: &JsValue, name: &str, encoding: Option<&str>, blob: Blob) -> Res
     post(target, &FromFiles::Done)
 }
 
-fn write(form: Form, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<Blob> {
+fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<Blob> {
     let JobState::Done(result) = &job.state else { return Err(io::ErrorKind::InvalidInput.into()) };
     let ids: Vec<String> = job.documents.iter().map(ToString::to_string).collect();
     let per_document = (ids.iter().zip(texts.names).zip(&result.documents))
@@ -121,7 +121,7 @@ fn write(form: Form, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<Bl
         total_by_space: texts.words_by_space,
         seconds: result.micros as f64 / 1e6,
         per_document,
-        ..CountReport::new(job.options.mode, ids, &result.summary, None).of_sequences(job.kind.sequence())
+        ..CountReport::new(job.options.mode, ids, &result.summary, None).of_ngrams(job.kind.sequence())
     };
     let mut rows = Vec::new();
     BlobFile::new(table).read_to_end(&mut rows)?;
@@ -145,7 +145,7 @@ struct Text {
     foreign: Vec<String>,
 }
 
-impl Texts for Teller<'_> {
+impl TextSink for Teller<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
         let (name, parts) = (name.to_owned(), Array::new());
         self.text = Some(Text { name, kind, parts, waiting: Vec::new(), foreign: Vec::new() });
@@ -161,7 +161,7 @@ impl Texts for Teller<'_> {
         if text.waiting.len() >= PART_BYTES { text.hand_over() } else { Ok(()) }
     }
 
-    fn end(&mut self, about: About) -> io::Result<()> {
+    fn end(&mut self, about: Metadata) -> io::Result<()> {
         let Some(mut text) = self.text.take() else { return Ok(()) };
         text.hand_over()?;
         let blob = blob_of(&text.parts)?;
@@ -171,7 +171,7 @@ impl Texts for Teller<'_> {
         let origin = Origin {
             kind: text.kind.to_string(),
             encoding: about.encoding.map(|found| found.encoding.name().to_owned()),
-            is_guess: about.encoding.is_some_and(|found| found.by == By::Guess),
+            is_guess: about.encoding.is_some_and(|found| found.by == Evidence::Guess),
             reader: texts::VERSION,
             words_by_space: None,
         };

@@ -1,7 +1,7 @@
 //! History variables: past leaders, commits and reads, which later states must not contradict.
 
-use shared::ids::NodeId;
-use shared::raft::{Entry, Payload, ReadOutcome, Term};
+use base::ids::NodeId;
+use raft::{Entry, Payload, ReadOutcome, Term};
 use std::collections::BTreeMap;
 
 /// Properties whose violation cannot be seen in a single state.

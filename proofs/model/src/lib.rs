@@ -1,4 +1,4 @@
-//! Bounded model checking of the production [`Raft`](shared::raft::Raft) code. It explores every order of events in a
+//! Bounded model checking of the production [`Raft`](raft::Raft) code. It explores every order of events in a
 //! small cluster, and checks the safety properties of Figure 3.2 of Ongaro's dissertation in each state.
 //!
 //! There is no separate specification that could drift from the code. A [`World`] holds real members, their disks, the

@@ -4,13 +4,13 @@ use crate::action::Action;
 use crate::history::Rule;
 use crate::scenario::{ELECTION_TIMEOUT, Scenario, n};
 use crate::world::{Envelope, World};
+use base::ids::NodeId;
+use base::rng::Rng;
+use base::time::Time;
 use bytes::Bytes;
-use shared::ids::NodeId;
-use shared::raft::{
+use raft::{
     Entry, Message, Output, PersistSequence, Raft, ReadToken, Role, StepError, StorageOp, Stored, Term,
 };
-use shared::rng::Rng;
-use shared::time::Time;
 use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;

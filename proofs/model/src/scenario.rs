@@ -1,12 +1,12 @@
 //! A cluster's initial state and the bounds on its exploration.
 
+use base::ids::NodeId;
+use base::time::Duration;
 use bytes::Bytes;
-use shared::ids::NodeId;
-use shared::raft::{
+use raft::{
     AppendOutcome, Config, Entry, HardState, Index, Membership, MembershipChange, Message, Payload, Round,
     Stored, Term,
 };
-use shared::time::Duration;
 use std::sync::Arc;
 
 /// Much longer than all other delays; see "Time" in the crate documentation.

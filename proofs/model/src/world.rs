@@ -4,7 +4,7 @@ use crate::action::Action;
 use crate::history::{History, Rule};
 use crate::member::Member;
 use crate::scenario::{Budget, Scenario, WRITES_MAX};
-use shared::raft::{Entry, Message, Role};
+use raft::{Entry, Message, Role};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;

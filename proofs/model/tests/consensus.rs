@@ -3,7 +3,7 @@
 //! `BOUNDS=large cargo test --release -p model -- --nocapture` explores more, for minutes or hours.
 
 use model::{Scenario, catalogue};
-use shared::raft::Mutation;
+use raft::Mutation;
 use stateright::{Checker, CheckerBuilder, HasDiscoveries, Model, Path};
 use std::fmt::Write;
 use std::time::Instant;

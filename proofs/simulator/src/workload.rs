@@ -12,7 +12,7 @@ use node::state_machine::{
 use node::{Input, RequestId};
 use std::collections::{BTreeMap, BTreeSet};
 use words::sample::{Sample, SampleOptions};
-use words::{Mode, Partial, Sequences, Summary, Table, safe_cut};
+use words::{Mode, NgramCounter, Partial, Summary, Table, safe_cut};
 
 /// Texts are small here, so that a document has a dozen chunks all the same.
 const CHUNK_BYTES: usize = 400;
@@ -317,7 +317,7 @@ fn reference(kind: JobKind, mode: Mode, text: &[u8]) -> Table {
     match kind {
         JobKind::Words => Partial::of(mode, text).expect(FITS).close(),
         JobKind::Sequences(length) => {
-            let mut sequences = Sequences::new(mode, length, usize::MAX);
+            let mut sequences = NgramCounter::new(mode, length, usize::MAX);
             sequences.count(text).expect(FITS);
             sequences.close().expect(FITS)
         }

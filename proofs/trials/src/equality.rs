@@ -3,7 +3,7 @@
 use crate::{mode_of, texts};
 use base::ids::Hash;
 use base::rng::Rng;
-use words::{Ability, Mode, Partial, Table, count_by, load_dictionaries, reference};
+use words::{InstructionSet, Mode, Partial, Table, count_by, load_dictionaries, reference};
 
 /// What the tables of the first texts come to, in every build. They change with the rules for words, which have to show then
 /// (`Mode::recipe` and the byte of the mode), and the test says what to write here.
@@ -49,7 +49,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
 /// The table of the text, which is the same by every ability of this machine.
 fn check(mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
     let expected = reference::table(mode, text);
-    for ability in Ability::all() {
+    for ability in InstructionSet::all() {
         let whole = count_by(ability, mode, text);
         assert_eq!(whole, expected, "{mode} by {ability:?}: {:?}", String::from_utf8_lossy(text));
         let joined = count_in_parts(ability, mode, text, rng);
@@ -59,7 +59,7 @@ fn check(mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
 }
 
 /// Cuts the text anywhere, and joins neighbours in any order.
-fn count_in_parts(ability: Ability, mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
+fn count_in_parts(ability: InstructionSet, mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
     let mut below = |bound: usize| rng.below(bound as u64) as usize;
     let mut cuts: Vec<usize> = (0..below(8)).map(|_| below(text.len() + 1)).chain([0, text.len()]).collect();
     cuts.sort_unstable();

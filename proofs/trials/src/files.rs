@@ -2,7 +2,7 @@
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
-use texts::{About, Kind, Options, Refusal, Texts};
+use texts::{Kind, Metadata, Options, Refusal, TextSink};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -13,7 +13,7 @@ struct Listener {
     bytes: u64,
 }
 
-impl Texts for Listener {
+impl TextSink for Listener {
     fn begin(&mut self, _: &str, _: Kind) -> io::Result<()> {
         // One that was refused does not end.
         self.is_open = true;
@@ -26,7 +26,7 @@ impl Texts for Listener {
         Ok(())
     }
 
-    fn end(&mut self, _: About) -> io::Result<()> {
+    fn end(&mut self, _: Metadata) -> io::Result<()> {
         assert!(std::mem::take(&mut self.is_open));
         Ok(())
     }

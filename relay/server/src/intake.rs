@@ -5,12 +5,12 @@ use bytes::Bytes;
 use node::state_machine::Origin;
 use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
-use texts::Texts;
+use texts::TextSink;
 use tokio::sync::mpsc;
 
 pub use texts::{
-    About, By, Encoding, HEAD_BYTES, Kind, Note, Options, Refusal, TextColumn, WINDOW_BYTES, is_plain,
-    notes_on, rows,
+    Encoding, Evidence, HEAD_BYTES, Kind, Metadata, Note, Options, Refusal, TextColumn, WINDOW_BYTES,
+    is_plain, notes_on, rows,
 };
 
 /// For whoever names an encoding that there is not.
@@ -27,7 +27,7 @@ pub enum Told {
         kind: Kind,
     },
     Text(Bytes),
-    End(About),
+    End(Metadata),
     /// One of several.
     Refused {
         name: String,
@@ -76,7 +76,7 @@ struct First {
     refused: Option<Refusal>,
 }
 
-impl Texts for First {
+impl TextSink for First {
     fn begin(&mut self, _: &str, _: Kind) -> io::Result<()> {
         // Nothing more is read.
         if self.is_whole { Err(io::ErrorKind::BrokenPipe.into()) } else { Ok(()) }
@@ -87,7 +87,7 @@ impl Texts for First {
         Ok(())
     }
 
-    fn end(&mut self, _: About) -> io::Result<()> {
+    fn end(&mut self, _: Metadata) -> io::Result<()> {
         self.is_whole = true;
         Ok(())
     }
@@ -99,11 +99,11 @@ impl Texts for First {
 }
 
 /// What is stored with a text of a file.
-pub fn origin(kind: Kind, about: &About) -> Origin {
+pub fn origin(kind: Kind, about: &Metadata) -> Origin {
     Origin {
         kind: kind.to_string(),
         encoding: about.encoding.map(|found| found.encoding.name().to_owned()),
-        is_guess: about.encoding.is_some_and(|found| found.by == By::Guess),
+        is_guess: about.encoding.is_some_and(|found| found.by == Evidence::Guess),
         reader: texts::VERSION,
         words_by_space: None,
     }
@@ -117,7 +117,7 @@ impl Teller {
     }
 }
 
-impl Texts for Teller {
+impl TextSink for Teller {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
         self.tell(Told::Begin { name: name.to_owned(), kind })
     }
@@ -126,7 +126,7 @@ impl Texts for Teller {
         self.tell(Told::Text(Bytes::copy_from_slice(piece)))
     }
 
-    fn end(&mut self, about: About) -> io::Result<()> {
+    fn end(&mut self, about: Metadata) -> io::Result<()> {
         self.tell(Told::End(about))
     }
 

@@ -135,7 +135,7 @@ async fn serve(
         Err(_) => End::Refused(protocol("no Hello in time")),
     };
     // A reader that is too slow does not get it.
-    let _ = timeout(limits::FAREWELL_TIME_MAX, say_farewell(&room, from, &mut sink, end)).await;
+    let _ = timeout(limits::CLOSE_TIME_MAX, say_farewell(&room, from, &mut sink, end)).await;
 }
 
 /// Sends the last frames of a connection: why it is refused, or the answer to a Close frame.
@@ -249,7 +249,7 @@ fn arrived(joiner: &mut Joiner, message: Bytes) -> Result<Option<ClientFrame>, R
 
 async fn write(attachment: &Attachment, sink: &mut Sink) -> End {
     let mut cutter = Cutter::new(sink.version);
-    let mut alive = interval(limits::SIGN_OF_LIFE_INTERVAL);
+    let mut alive = interval(limits::KEEP_ALIVE_INTERVAL);
     alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         let sent = tokio::select! {

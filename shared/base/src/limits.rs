@@ -73,7 +73,7 @@ pub const BULK_QUEUE_BYTES_MAX: usize = 32 << 20;
 
 /// Frames that a relay buffers for links with injected latency.
 pub const DELAYED_KIBIBYTES_MAX: usize = 64 << 10;
-#[doc(hidden)] // renamed to DELAYED_KIBIBYTES_MAX
+#[doc(hidden)] // The released name.
 pub const LATE_KIBIBYTES_MAX: usize = DELAYED_KIBIBYTES_MAX;
 
 /// Connections that have not sent a valid `Hello` yet. They are unauthenticated, but can send full-size messages.
@@ -87,7 +87,7 @@ pub const HANDSHAKE_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// How often a relay pings a connection, and an idle node resends its profile.
 pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
-#[doc(hidden)] // renamed to KEEP_ALIVE_INTERVAL
+#[doc(hidden)] // The released name.
 pub const SIGN_OF_LIFE_INTERVAL: Duration = KEEP_ALIVE_INTERVAL;
 
 /// Both ends close a connection after receiving nothing, not even a pong, for this long.
@@ -96,7 +96,7 @@ pub const SILENCE_MAX: Duration = Duration::from_secs(4);
 /// A node that did not run for this long assumes that it was suspended and restarts its timers. Normal delays are
 /// shorter.
 pub const SUSPENSION_MIN: Duration = Duration::from_secs(2);
-#[doc(hidden)] // renamed to SUSPENSION_MIN
+#[doc(hidden)] // The released name.
 pub const STANDSTILL_MIN: Duration = SUSPENSION_MIN;
 
 /// A tab that is silent for this long while its browser still answers pings is considered frozen, and shown as hidden.
@@ -104,12 +104,12 @@ pub const FROZEN_AFTER: Duration = Duration::from_secs(3);
 
 /// The leader reassigns a connected member's work after not hearing from it for this long.
 pub const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(3);
-#[doc(hidden)] // renamed to UNRESPONSIVE_AFTER
+#[doc(hidden)] // The released name.
 pub const MUTE_AFTER: Duration = UNRESPONSIVE_AFTER;
 
 /// Time allowed for delivering the close reason before a connection is dropped.
 pub const CLOSE_TIME_MAX: Duration = Duration::from_secs(1);
-#[doc(hidden)] // renamed to CLOSE_TIME_MAX
+#[doc(hidden)] // The released name.
 pub const FAREWELL_TIME_MAX: Duration = CLOSE_TIME_MAX;
 
 /// The initial delay before a node reconnects to its relay. Doubles with every failure.
@@ -229,7 +229,7 @@ pub const KEYS_MAX: usize = 1_000_000;
 /// Key versions skipped when a new cluster continues from another's state. More than the old one could assign in hours
 /// at full speed, yet versions remain exact in JavaScript after millions of such recoveries.
 pub const VERSIONS_SKIPPED: u64 = 1_000_000_000;
-#[doc(hidden)] // renamed to VERSIONS_SKIPPED
+#[doc(hidden)] // The released name.
 pub const VERSIONS_LEFT_OUT: u64 = VERSIONS_SKIPPED;
 
 /// Expired keys deleted by one command.
@@ -398,7 +398,7 @@ pub const TASK_BYTES: u64 = 48 << 20;
 /// Input of one n-gram task. Each word starts an entry of up to five words, which [may triple in size](WORD_BYTES_MAX),
 /// and the result must fit in [`PARTIAL_BYTES_MAX`].
 pub const NGRAM_TASK_BYTES: u64 = 6 << 20;
-#[doc(hidden)] // renamed to NGRAM_TASK_BYTES
+#[doc(hidden)] // The released name.
 pub const SEQUENCE_TASK_BYTES: u64 = NGRAM_TASK_BYTES;
 
 /// Inputs of one task: the partials of the largest job, or all chunks of a document.

@@ -22,16 +22,13 @@ pub use report::{ComparedTexts, ComparedWord, ComparisonReport, ExplainedWord, T
 pub use spectrum::Spectrum;
 pub use variety::{Variety, Window};
 
-#[doc(hidden)] // renamed to Distribution
+#[doc(hidden)] // The released name.
 pub type Spread = Distribution;
-
-#[doc(hidden)] // renamed to DispersionAccumulator
+#[doc(hidden)] // The released name.
 pub type Gathered = DispersionAccumulator;
-
-#[doc(hidden)] // renamed to Keywords
+#[doc(hidden)] // The released name.
 pub type Typical<W> = Keywords<W>;
-
-#[doc(hidden)] // renamed to Keyword
+#[doc(hidden)] // The released name.
 pub type KeyWord<W> = Keyword<W>;
 
 #[cfg(doctest)]

@@ -136,7 +136,7 @@ impl Node {
             self.proposals.judged(requester.node, requester.ticket, verdict, self.env.now);
         } else {
             // It is about to be woken anyway, and may be asked next for what it wrote.
-            self.consensus.raft.tell_commit(requester.node);
+            self.consensus.raft.announce_commit(requester.node);
             self.env.forwarding.answer(requester, verdict);
         }
     }

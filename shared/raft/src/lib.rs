@@ -613,23 +613,23 @@ impl Raft {
     }
 }
 
-#[doc(hidden)] // renamed to SnapshotProgress
+#[doc(hidden)] // The released name.
 pub type Arrival = SnapshotProgress;
-#[doc(hidden)] // renamed to PreVoteResult
+#[doc(hidden)] // The released name.
 pub type Answer = PreVoteResult;
 
 impl Raft {
-    #[doc(hidden)] // renamed to announce_commit
+    #[doc(hidden)] // The released name.
     pub fn tell_commit(&mut self, to: NodeId) {
         self.announce_commit(to);
     }
 
-    #[doc(hidden)] // renamed to set_required_learner
+    #[doc(hidden)] // The released name.
     pub fn set_second_disk(&mut self, learner: Option<NodeId>) {
         self.set_required_learner(learner);
     }
 
-    #[doc(hidden)] // renamed to transfer_immediately
+    #[doc(hidden)] // The released name.
     pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
         self.transfer_immediately(now, to)
     }

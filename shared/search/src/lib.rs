@@ -55,28 +55,21 @@ pub use query::{Query, QueryError};
 pub use reader::Reader;
 pub use segment::{Segment, Segmenter, Span};
 
-#[doc(hidden)] // renamed to Segment
+#[doc(hidden)] // The released name.
 pub type Stretch = Segment;
-
-#[doc(hidden)] // renamed to Segmenter
+#[doc(hidden)] // The released name.
 pub type Stretches = Segmenter;
-
-#[doc(hidden)] // renamed to Span
+#[doc(hidden)] // The released name.
 pub type Reach = Span;
-
-#[doc(hidden)] // renamed to Concordance
+#[doc(hidden)] // The released name.
 pub type Lines = Concordance;
-
-#[doc(hidden)] // renamed to ConcordanceLine
+#[doc(hidden)] // The released name.
 pub type Line = ConcordanceLine;
-
-#[doc(hidden)] // renamed to SortKey
+#[doc(hidden)] // The released name.
 pub type Place = SortKey;
-
-#[doc(hidden)] // renamed to ConcordanceRequest
+#[doc(hidden)] // The released name.
 pub type Wanted = ConcordanceRequest;
-
-#[doc(hidden)] // renamed to HitPositions
+#[doc(hidden)] // The released name.
 pub type Marks = HitPositions;
 
 #[cfg(test)]

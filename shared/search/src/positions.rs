@@ -47,7 +47,7 @@ impl HitPositions {
         positions.into_iter().map(|position| position as f64 / POSITIONS as f64).collect()
     }
 
-    #[doc(hidden)] // renamed to positions
+    #[doc(hidden)] // The released name.
     pub fn places(&self, bytes: u64) -> Vec<f64> {
         self.positions(bytes)
     }

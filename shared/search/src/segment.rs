@@ -89,7 +89,7 @@ impl Segmenter {
         }
     }
 
-    #[doc(hidden)] // renamed to from_position
+    #[doc(hidden)] // The released name.
     pub fn from_place(query: &Query, span: Span, position: u64) -> Segmenter {
         Segmenter::from_position(query, span, position)
     }

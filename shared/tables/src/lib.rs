@@ -18,10 +18,9 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::io;
 use words::{CountReport, ReportWord};
-
-#[doc(hidden)] // renamed to Format
+#[doc(hidden)] // The released name.
 pub type Form = Format;
-#[doc(hidden)] // renamed to escape_formulas
+#[doc(hidden)] // The released name.
 pub use escape_formulas as marked;
 
 /// An export file format.
@@ -56,12 +55,12 @@ impl Format {
         Format::ALL.into_iter().find(|format| format.extension().eq_ignore_ascii_case(extension))
     }
 
-    #[doc(hidden)] // renamed to extension
+    #[doc(hidden)] // The released name.
     pub const fn ending(self) -> &'static str {
         self.extension()
     }
 
-    #[doc(hidden)] // renamed to from_extension
+    #[doc(hidden)] // The released name.
     pub fn of_ending(extension: &str) -> Option<Format> {
         Format::from_extension(extension)
     }

@@ -114,58 +114,41 @@ pub use top::{ByCount, CountedWord, Top};
 pub use unicode::lowercase_of;
 pub use unspaced::{lacks_dictionaries, load_dictionaries};
 
-#[doc(hidden)] // renamed to InstructionSet
+#[doc(hidden)] // The released name.
 pub type Ability = InstructionSet;
-
-#[doc(hidden)] // renamed to ThreadCounter
+#[doc(hidden)] // The released name.
 pub type Lane = ThreadCounter;
-
-#[doc(hidden)] // renamed to EdgeMerger
+#[doc(hidden)] // The released name.
 pub type Seam = EdgeMerger;
-
-#[doc(hidden)] // renamed to SINGLE_THREAD
+#[doc(hidden)] // The released name.
 pub const ALONE: Pool<'static> = SINGLE_THREAD;
-
-#[doc(hidden)] // renamed to NgramCounter
+#[doc(hidden)] // The released name.
 pub type Sequences = NgramCounter;
-
-#[doc(hidden)] // renamed to NgramLength
+#[doc(hidden)] // The released name.
 pub type SequenceLength = NgramLength;
-
-#[doc(hidden)] // renamed to NgramEdges
+#[doc(hidden)] // The released name.
 pub type SequenceEdges = NgramEdges;
-
-#[doc(hidden)] // renamed to NgramThreadCounter
+#[doc(hidden)] // The released name.
 pub type SequenceLane = NgramThreadCounter;
-
-#[doc(hidden)] // renamed to NgramEdgeMerger
+#[doc(hidden)] // The released name.
 pub type SequenceSeam = NgramEdgeMerger;
-
-#[doc(hidden)] // renamed to NgramPartitions
+#[doc(hidden)] // The released name.
 pub type FoundSequences = NgramPartitions;
-
-#[doc(hidden)] // renamed to NgramStats
+#[doc(hidden)] // The released name.
 pub type SeenSequences = NgramStats;
-
-#[doc(hidden)] // renamed to WordMap
+#[doc(hidden)] // The released name.
 pub type Words = WordMap;
-
-#[doc(hidden)] // renamed to WordCounts
+#[doc(hidden)] // The released name.
 pub type Found = WordCounts;
-
-#[doc(hidden)] // renamed to Tokenizer
+#[doc(hidden)] // The released name.
 pub type InOrder = Tokenizer;
-
-#[doc(hidden)] // renamed to for_each_token
+#[doc(hidden)] // The released name.
 pub use for_each_token as for_each_place;
-
-#[doc(hidden)] // renamed to PLACEHOLDERS
+#[doc(hidden)] // The released name.
 pub const STAND_INS: std::ops::RangeInclusive<char> = PLACEHOLDERS;
-
-#[doc(hidden)] // renamed to HyphenatedWords
+#[doc(hidden)] // The released name.
 pub type CutWords = HyphenatedWords;
-
-#[doc(hidden)] // renamed to hyphenated_words
+#[doc(hidden)] // The released name.
 pub use hyphenated_words as cut_words;
 
 #[cfg(test)]

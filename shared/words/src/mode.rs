@@ -83,7 +83,7 @@ impl Mode {
         self.recipe().replace("cut words joined if they stand elsewhere", "cut words in two parts")
     }
 
-    #[doc(hidden)] // renamed to ngram_recipe
+    #[doc(hidden)] // The released name.
     pub fn recipe_in_a_row(self) -> String {
         self.ngram_recipe()
     }

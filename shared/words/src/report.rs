@@ -100,7 +100,7 @@ impl CountReport {
         CountReport { sequence: words, recipe, ..self }
     }
 
-    #[doc(hidden)] // renamed to of_ngrams
+    #[doc(hidden)] // The released name.
     pub fn of_sequences(self, words: Option<u8>) -> CountReport {
         self.of_ngrams(words)
     }

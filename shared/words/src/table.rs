@@ -323,7 +323,7 @@ impl Table {
         }
     }
 
-    #[doc(hidden)] // renamed to for_each_with
+    #[doc(hidden)] // The released name.
     pub fn beside(&self, other: &Table, each: impl FnMut(&[u8], [u64; 2])) {
         self.for_each_with(other, each)
     }

@@ -16,7 +16,7 @@ use node::state_machine::{Job, JobKind, JobOptions, MemberPolicy, TextFields};
 use std::cell::{Cell, RefCell, RefMut};
 use std::pin::pin;
 use std::rc::Rc;
-use tables::Form;
+use tables::Format;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, HtmlAnchorElement, Url, window};
 use words::Mode;
@@ -265,11 +265,11 @@ impl Controller {
     }
 
     /// Reads the complete table of a job from the cluster and hands it to the person as a file.
-    pub fn download(&self, form: Form, title: String, job: Rc<Job>, texts: TextsOfJob) {
+    pub fn download(&self, form: Format, title: String, job: Rc<Job>, texts: TextsOfJob) {
         let controller = self.clone();
         spawn_local(async move {
             match table::file(&controller, form, &job, texts).await {
-                Ok(file) => save(&format!("{title}.{}", form.ending()), &file),
+                Ok(file) => save(&format!("{title}.{}", form.extension()), &file),
                 Err(error) => controller.complain(&error),
             }
         });

@@ -10,7 +10,7 @@ use crate::files::TextsOfJob;
 use base::ids::JobId;
 use node::state_machine::{Job, JobResult};
 use std::rc::Rc;
-use tables::Form;
+use tables::Format;
 use words::Totals;
 use yew::prelude::*;
 
@@ -29,7 +29,7 @@ pub struct Props {
 pub fn ResultView(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let summary = &props.result.summary;
-    let download = |form: Form, id: &'static str, label: &'static str| {
+    let download = |form: Format, id: &'static str, label: &'static str| {
         let (controller, name, job) = (controller.clone(), props.name.clone(), props.job.clone());
         let texts = props.texts.clone();
         let on_click =
@@ -81,9 +81,9 @@ pub fn ResultView(props: &Props) -> Html {
             if !is_hidden {
                 <p class="choices left">
                     { "All words as" }
-                    { download(Form::Workbook, "download-xlsx", "Excel") }
-                    { download(Form::Csv, "download-csv", "CSV") }
-                    { download(Form::Json, "download-json", "JSON") }
+                    { download(Format::Workbook, "download-xlsx", "Excel") }
+                    { download(Format::Csv, "download-csv", "CSV") }
+                    { download(Format::Json, "download-json", "JSON") }
                 </p>
             }
         </div>

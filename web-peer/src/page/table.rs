@@ -8,7 +8,7 @@ use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Job, JobResult, JobState};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use tables::Form;
+use tables::Format;
 use web_sys::{Blob, BlobPropertyBag};
 use words::{CSV_HEADER, Entry, put_csv_line};
 
@@ -43,7 +43,7 @@ async fn for_each(
 /// The whole table of a job that is done, as a file of this form.
 pub async fn file(
     controller: &Controller,
-    form: Form,
+    form: Format,
     job: &Job,
     texts: TextsOfJob,
 ) -> Result<Blob, RequestError> {

@@ -37,11 +37,11 @@ impl Clock {
         // Some browsers' monotonic clocks stop with the machine.
         let slept = (wall - self.looked.0) - (monotonic - self.looked.1);
         self.looked = (wall, monotonic);
-        let standstill_millis = limits::STANDSTILL_MIN.as_millis() as f64;
+        let standstill_millis = limits::SUSPENSION_MIN.as_millis() as f64;
         if slept >= standstill_millis {
             self.origin_millis += slept;
         }
-        slept >= standstill_millis || due.is_some_and(|due| self.now().since(due) >= limits::STANDSTILL_MIN)
+        slept >= standstill_millis || due.is_some_and(|due| self.now().since(due) >= limits::SUSPENSION_MIN)
     }
 
     pub fn now(&self) -> Time {

@@ -65,7 +65,7 @@ pub enum LinkOutcome {
 
 /// A relay that this node has shown so many signs of life, without one from there, is gone.
 const SILENT_SIGNS_MAX: u32 =
-    (limits::SILENCE_MAX.as_millis() / limits::SIGN_OF_LIFE_INTERVAL.as_millis()) as u32;
+    (limits::SILENCE_MAX.as_millis() / limits::KEEP_ALIVE_INTERVAL.as_millis()) as u32;
 
 pub struct Link {
     credentials: Credentials,
@@ -255,7 +255,7 @@ impl Link {
     }
 
     fn admitted(&mut self, welcome: RelayFrame) -> LinkOutcome {
-        let timer = self.timer(limits::SIGN_OF_LIFE_INTERVAL, LinkEvent::SignOfLife);
+        let timer = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::SignOfLife);
         if let State::Shaking(socket, _) = std::mem::replace(&mut self.state, State::Ended) {
             self.state = State::Up(socket, timer);
         }
@@ -286,7 +286,7 @@ impl Link {
     }
 
     fn arm_sign_of_life(&mut self) {
-        let next = self.timer(limits::SIGN_OF_LIFE_INTERVAL, LinkEvent::SignOfLife);
+        let next = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::SignOfLife);
         if let State::Up(_, timer) = &mut self.state {
             *timer = next;
         }

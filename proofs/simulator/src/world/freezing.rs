@@ -70,7 +70,7 @@ impl World {
         }
         // Drivers notice most standstills. Nothing may depend on it: one in four is told nobody.
         let is_noticed = !slept.as_micros().is_multiple_of(4);
-        if slept >= limits::STANDSTILL_MIN && is_noticed {
+        if slept >= limits::SUSPENSION_MIN && is_noticed {
             self.handle(node, Input::Woke)?;
         }
         sleep.missed.into_iter().try_for_each(|due| self.happen(due))

@@ -90,7 +90,7 @@ impl Hub {
         let mut broker = Broker::new(records.all(), in_memory);
         broker.remember_unused(records.take_unused());
         let broker = Mutex::new(broker);
-        let late = Arc::new(Semaphore::new(limits::LATE_KIBIBYTES_MAX));
+        let late = Arc::new(Semaphore::new(limits::DELAYED_KIBIBYTES_MAX));
         let records = Mutex::new(records);
         let (founded, reserves_from) = (Notify::new(), Instant::now() + wait);
         let (doubts, claims) = (Doubts::default(), Claims::default());

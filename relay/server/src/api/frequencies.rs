@@ -1,7 +1,7 @@
 //! How often words come, in how many texts, and how evenly.
 
 use crate::service::Frequencies;
-use measures::{Gathered, per_million};
+use measures::{DispersionAccumulator, per_million};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use words::{Mode, ReportWord};
@@ -38,7 +38,7 @@ impl FrequencyList {
     /// When every text has been looked at.
     pub fn new(words: Frequencies, cursor: Option<String>) -> FrequencyList {
         let Frequencies { mode, total, texts, shown, .. } = words;
-        let view = |(word, found): (Vec<u8>, Gathered)| {
+        let view = |(word, found): (Vec<u8>, DispersionAccumulator)| {
             let ReportWord { word, hex, count, .. } = ReportWord::new(&word, found.all().hits);
             let dp = Some(found.dp()).filter(|_| texts > 1);
             FrequencyView {

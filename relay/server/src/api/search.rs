@@ -1,9 +1,9 @@
 //! What is found in texts, and what stands beside it.
 
 use super::trends::{GroupView, groups};
-use measures::{Association, Collocation, Dispersion, Part, Spread, per_million};
+use measures::{Association, Collocation, Dispersion, Distribution, Part, per_million};
 use node::state_machine::TextFields;
-use search::{Line, Reach};
+use search::{ConcordanceLine, Span};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use words::{Mode, ReportWord};
@@ -37,8 +37,8 @@ pub struct LineView {
 }
 
 impl LineView {
-    pub fn new(document: String, name: String, at: u64, line: Line) -> LineView {
-        let Line { left, hit, right } = line;
+    pub fn new(document: String, name: String, at: u64, line: ConcordanceLine) -> LineView {
+        let ConcordanceLine { left, hit, right } = line;
         LineView { document, name, at, left, hit, right, fields: TextFields::new() }
     }
 }
@@ -79,7 +79,13 @@ pub struct SpreadView {
 }
 
 impl SpreadView {
-    pub fn new(document: String, name: String, bytes: u64, total: u64, marks: &search::Marks) -> SpreadView {
+    pub fn new(
+        document: String,
+        name: String,
+        bytes: u64,
+        total: u64,
+        marks: &search::HitPositions,
+    ) -> SpreadView {
         let per_million = per_million(marks.hits, total);
         SpreadView {
             document,
@@ -88,14 +94,14 @@ impl SpreadView {
             total,
             hits: marks.hits,
             per_million,
-            places: marks.places(bytes),
+            places: marks.positions(bytes),
         }
     }
 }
 
 impl SpreadList {
     pub fn new(phrase: String, mode: Mode, texts: Vec<SpreadView>) -> SpreadList {
-        let spread = Spread::over(texts.iter().map(|text| Part { words: text.total, hits: text.hits }));
+        let spread = Distribution::over(texts.iter().map(|text| Part { words: text.total, hits: text.hits }));
         let measures = [Dispersion::Dp, Dispersion::DpNorm, Dispersion::JuillandD];
         let [dp, dp_norm, juilland_d] = measures.map(|measure| spread.measure(measure));
         let formulas = measures.iter().filter_map(|measure| spread.explain(*measure)).collect();
@@ -159,7 +165,7 @@ pub enum CollocateSort {
 impl CollocateList {
     /// `found`: what stands beside the hits, each word with how often it stands to the left and right, and how often it comes at all.
     pub fn new(
-        (word, mode, window): (String, Mode, Reach),
+        (word, mode, window): (String, Mode, Span),
         beside: &crate::service::Beside,
         sort: CollocateSort,
         limit: usize,

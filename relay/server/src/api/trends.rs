@@ -48,7 +48,7 @@ mod tests {
 
     fn grouped(values: &[Option<&str>]) -> Vec<(Option<String>, u64, u64)> {
         let text = |hits: u64| {
-            SpreadView::new(String::new(), String::new(), 0, 100 * hits, &search::Marks::default())
+            SpreadView::new(String::new(), String::new(), 0, 100 * hits, &search::HitPositions::default())
         };
         let texts: Vec<SpreadView> =
             (1..=values.len() as u64).map(|hits| SpreadView { hits, ..text(hits) }).collect();

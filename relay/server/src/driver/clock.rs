@@ -47,11 +47,11 @@ impl Clock {
         self.looked = look;
         // Monotonic clocks stop with the machine on most systems.
         let slept = with_sleep.saturating_sub(monotonic);
-        let has_slept = slept >= limits::STANDSTILL_MIN;
+        let has_slept = slept >= limits::SUSPENSION_MIN;
         if has_slept {
             self.started_at = self.started_at + slept;
         }
-        has_slept || self.now().since(due) >= limits::STANDSTILL_MIN
+        has_slept || self.now().since(due) >= limits::SUSPENSION_MIN
     }
 }
 

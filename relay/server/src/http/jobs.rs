@@ -18,7 +18,7 @@ use node::state_machine::{Job, JobKind, JobOptions, JobState};
 use node::wire::invitation::Permission;
 use serde::Deserialize;
 use utoipa::IntoParams;
-use words::SequenceLength;
+use words::NgramLength;
 
 impl Options {
     pub fn check(&self) -> ApiResult<(JobOptions, JobKind)> {
@@ -30,7 +30,7 @@ impl Options {
         }
         check_top(top)?;
         let kind = JobKind::of_sequence(sequence).ok_or_else(|| {
-            let max = SequenceLength::MAX;
+            let max = NgramLength::MAX;
             ApiError::bad_request(format!("sequence={sequence}: 1 to {max} words in a row can be counted"))
                 .hint("leave sequence out, and words are counted by themselves")
         })?;

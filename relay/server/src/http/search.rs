@@ -14,7 +14,7 @@ use base::ids::DocumentId;
 use base::limits;
 use data_encoding::HEXLOWER;
 use node::state_machine::Document;
-use search::{Place, QueryError, Reach, Sort, Wanted};
+use search::{ConcordanceRequest, QueryError, Sort, SortKey, Span};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use utoipa::{IntoParams, ToSchema};
@@ -110,13 +110,13 @@ pub async fn find(
     };
     let after = cursor.map(|cursor| place(&cursor, &texts, sort)).transpose()?;
     // One more than the page holds tells whether there is another.
-    let wanted = Wanted { sort, width, limit: limit as usize + 1, after };
+    let wanted = ConcordanceRequest { sort, width, limit: limit as usize + 1, after };
     Ok(answer(async move {
         let FoundLines { hits, mut lines } = access.node.find_lines(&texts, query, wanted).await?;
         let has_more = lines.len() as u64 > limit;
         lines.truncate(limit as usize);
         let cursor = lines.last().filter(|_| has_more).map(|(place, _)| shown(place, &texts, sort));
-        let view = |(place, line): (Place, _)| {
+        let view = |(place, line): (SortKey, _)| {
             let text = &texts[place.text];
             let fields = said.get(&text.id).cloned().unwrap_or_default();
             LineView { fields, ..LineView::new(text.id.to_string(), text.name.clone(), place.at, line) }
@@ -188,7 +188,7 @@ pub async fn collocates(
     let limit = limit.unwrap_or(limits::LINES_PAGE_DEFAULT);
     check_limit(limit, limits::WORDS_PAGE_MAX)?;
     let texts = access.node.choose_texts(&documents).await?;
-    let (window, hidden) = (Reach { left, right }, hiding.read(mode)?);
+    let (window, hidden) = (Span { left, right }, hiding.read(mode)?);
     Ok(answer(async move {
         let mut beside = access.node.beside(&texts, query, window, min).await?;
         let explained = explain.map(|word| as_counted(mode, &word));
@@ -300,11 +300,11 @@ fn order(sort: Sort) -> &'static str {
     }
 }
 
-fn shown(place: &Place, texts: &[Document], sort: Sort) -> String {
+fn shown(place: &SortKey, texts: &[Document], sort: Sort) -> String {
     format!("{}-{}-{}{}", texts[place.text].id, place.at, order(sort), HEXLOWER.encode(&place.words))
 }
 
-fn place(cursor: &str, texts: &[Document], sort: Sort) -> ApiResult<Place> {
+fn place(cursor: &str, texts: &[Document], sort: Sort) -> ApiResult<SortKey> {
     let mut parts = cursor.splitn(3, '-');
     let mut next = || parts.next().unwrap_or_default();
     let (id, at, words) = (next().parse::<DocumentId>(), next().parse(), next());
@@ -322,5 +322,5 @@ fn place(cursor: &str, texts: &[Document], sort: Sort) -> ApiResult<Place> {
         ApiError::not_found("the text at which the page before ended is not among these any more")
             .hint("begin anew, without the cursor")
     })?;
-    Ok(Place { words, text, at })
+    Ok(SortKey { words, text, at })
 }

@@ -145,7 +145,7 @@ async fn write_csv(
         let batch = left.min(BATCH_WORDS);
         let found = node.find_words(result_of(job)?, &selection, batch as usize).await?;
         for Found { word, place } in &found {
-            let word = if is_for_people { tables::marked(word.into()) } else { word.into() };
+            let word = if is_for_people { tables::escape_formulas(word.into()) } else { word.into() };
             put_csv_line(&mut piece, &word, place.count);
             if piece.len() >= PIECE_BYTES && pieces.send(Ok(std::mem::take(&mut piece).into())).await.is_err()
             {

@@ -7,7 +7,7 @@ use super::words::result_of;
 use super::{Hidden, ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use futures_util::future::{try_join, try_join_all};
-use measures::{ComparedTexts, Comparison, ComparisonReport, ExplainedWord, KeyWord, Typical};
+use measures::{ComparedTexts, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::JobResult;
 use std::ops::ControlFlow;
@@ -30,7 +30,7 @@ impl NodeHandle {
             let (node, jobs, hidden) = (self.clone(), pair.jobs.clone(), hidden.clone());
             // Reading many words takes a thread of its own.
             spawn_blocking(move || -> ServiceResult<_> {
-                let mut typical = Typical::new(words, min, top);
+                let mut typical = Keywords::new(words, min, top);
                 let results = [result_of(&jobs[0])?, result_of(&jobs[1])?];
                 beside(&node, results, &range, |word, counts| {
                     if !hidden.hides(word) {
@@ -40,9 +40,9 @@ impl NodeHandle {
                 Ok(typical.finish())
             })
         });
-        let mut typical = Typical::new(words, min, top);
+        let mut typical = Keywords::new(words, min, top);
         for found in try_join_all(parts).await.map_err(|_| unexpected_reply())? {
-            for KeyWord { word, comparison } in found?.into_iter().flatten() {
+            for Keyword { word, comparison } in found?.into_iter().flatten() {
                 typical.offer([comparison.here, comparison.there], || word);
             }
         }

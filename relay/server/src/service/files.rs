@@ -4,7 +4,7 @@ use super::chosen::AllFields;
 use super::names::some_of;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, About, Kind, Options, Refusal, Told};
+use crate::intake::{self, Kind, Metadata, Options, Refusal, Told};
 use base::ids::DocumentId;
 use base::limits;
 use bytes::{Buf as _, Bytes};
@@ -46,7 +46,7 @@ pub struct TakenText {
 }
 
 impl TakenText {
-    fn new(document: Document, kind: Kind, about: About) -> TakenText {
+    fn new(document: Document, kind: Kind, about: Metadata) -> TakenText {
         // Also where the cluster does not keep it yet.
         let document = Document { origin: Some(intake::origin(kind, &about)), ..document };
         let notes = about.notes.iter().map(ToString::to_string).collect();
@@ -247,7 +247,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(())
     }
 
-    fn send(&mut self, id: Option<DocumentId>, name: String, text: Vec<Bytes>, kind: Kind, about: About) {
+    fn send(&mut self, id: Option<DocumentId>, name: String, text: Vec<Bytes>, kind: Kind, about: Metadata) {
         let (node, retention) = (self.node, self.retention);
         self.flight.push_back(Box::pin(async move {
             let _place = PLACES.acquire().await;

@@ -1,6 +1,6 @@
 //! In how many texts words are, and how evenly.
 
-use measures::{Gathered, Part};
+use measures::{DispersionAccumulator, Part};
 use std::collections::HashMap;
 use words::{Entry, Mode, Table};
 
@@ -13,7 +13,7 @@ pub struct Frequencies {
     /// Texts that have words.
     pub texts: u64,
     /// In the order in which they are shown.
-    pub shown: Vec<(Vec<u8>, Gathered)>,
+    pub shown: Vec<(Vec<u8>, DispersionAccumulator)>,
     places: HashMap<Vec<u8>, usize>,
 }
 
@@ -21,7 +21,7 @@ impl Frequencies {
     /// Each word comes with how often it is in all texts, which have `total` words.
     pub fn new(mode: Mode, total: u64, words: Vec<(Vec<u8>, u64)>) -> Frequencies {
         let places = words.iter().enumerate().map(|(place, (word, _))| (word.clone(), place)).collect();
-        let gathered = |(word, hits)| (word, Gathered::of(Part { words: total, hits }));
+        let gathered = |(word, hits)| (word, DispersionAccumulator::of(Part { words: total, hits }));
         Frequencies { mode, total, texts: 0, shown: words.into_iter().map(gathered).collect(), places }
     }
 

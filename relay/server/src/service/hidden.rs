@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use words::{Mode, for_each_place};
+use words::{Mode, for_each_token};
 
 /// Each language with its stop words, one a line.
 const STOP_WORDS: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
@@ -24,7 +24,7 @@ impl Hidden {
 
     /// Adds all words of a text, as the mode has them.
     pub fn add(&mut self, mode: Mode, text: &[u8]) {
-        for_each_place(mode, text, |word, _| _ = self.0.insert(with_one_apostrophe(word).into_owned()));
+        for_each_token(mode, text, |word, _| _ = self.0.insert(with_one_apostrophe(word).into_owned()));
     }
 
     pub fn is_empty(&self) -> bool {

@@ -31,7 +31,7 @@ pub async fn report(
         workers: workers.iter().map(worker).collect(),
         total_by_space: total_by_space(job, &documents),
         per_document: per_document(job, documents, result),
-        ..CountReport::new(job.options.mode, ids, summary, Some(&top)).of_sequences(job.kind.sequence())
+        ..CountReport::new(job.options.mode, ids, summary, Some(&top)).of_ngrams(job.kind.sequence())
     })
 }
 

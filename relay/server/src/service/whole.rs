@@ -2,12 +2,12 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use words::{Found, Mode};
+use words::{Mode, WordCounts};
 
 /// Texts come from any number of threads, and none waits for another: whoever has one takes what is idle, and brings it back.
 pub struct Whole {
     mode: Mode,
-    idle: Mutex<Vec<Found>>,
+    idle: Mutex<Vec<WordCounts>>,
     /// What all threads have in memory.
     bytes: AtomicUsize,
 }
@@ -18,9 +18,9 @@ impl Whole {
     }
 
     /// Takes in the words of a text. Returns what those of all texts take in memory, about.
-    pub fn add(&self, text: Found) -> usize {
+    pub fn add(&self, text: WordCounts) -> usize {
         let idle = self.idle().pop();
-        let before = idle.as_ref().map_or(0, Found::memory_bytes);
+        let before = idle.as_ref().map_or(0, WordCounts::memory_bytes);
         let all = match idle {
             Some(mut all) => {
                 all.absorb(text);
@@ -38,13 +38,13 @@ impl Whole {
     }
 
     /// The words of all texts that have come.
-    pub fn take(&self) -> Found {
-        let mut whole = Found::empty(self.mode);
-        self.idle().drain(..).for_each(|found| whole.put_beside(found));
+    pub fn take(&self) -> WordCounts {
+        let mut whole = WordCounts::empty(self.mode);
+        self.idle().drain(..).for_each(|found| whole.append(found));
         whole
     }
 
-    fn idle(&self) -> MutexGuard<'_, Vec<Found>> {
+    fn idle(&self) -> MutexGuard<'_, Vec<WordCounts>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -12,7 +12,7 @@ use super::table_file::TableFile;
 use super::text_table::{Align, TextTable};
 use super::{Global, input, progress, report};
 use base::limits;
-use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Typical};
+use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keywords};
 use reqwest::Method;
 use serde::de::DeserializeOwned;
 use server::api::RefusedFile;
@@ -159,9 +159,9 @@ impl Sides {
         top: u32,
         hidden: &Hidden,
     ) -> (ComparisonReport, Vec<RefusedFile>) {
-        let mut typical = Typical::new(self.words(), arguments.min, top as usize);
+        let mut typical = Keywords::new(self.words(), arguments.min, top as usize);
         let [here, there] = &self.0;
-        here.table.beside(&there.table, |word, counts| {
+        here.table.for_each_with(&there.table, |word, counts| {
             if !hidden.hides(word) {
                 typical.offer(counts, || word.to_vec());
             }
@@ -176,7 +176,7 @@ impl Sides {
 
     fn explain(&self, word: &str) -> Result<ExplainedWord, Failure> {
         let (mut found, word) = (None, as_counted(self.0[0].table.mode(), word));
-        self.0[0].table.beside(&self.0[1].table, |other, counts| {
+        self.0[0].table.for_each_with(&self.0[1].table, |other, counts| {
             if other == word {
                 found = Some(counts);
             }

@@ -10,7 +10,7 @@ use node::storage::ReadBuffer;
 use server::service::Whole;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use words::{Lane, Mode, Overview, Seam, Sums, Table, Task, Totals};
+use words::{EdgeMerger, Mode, Overview, Sums, Table, Task, ThreadCounter, Totals};
 
 /// A text up to this size is one thread's; the others take the next ones.
 const SMALL_BYTES: u64 = 4 << 20;
@@ -43,8 +43,8 @@ pub fn count(
     let whole = Whole::new(mode);
     let per_input = for_each(inputs, threads, |input, threads| {
         let find = |pieces: &Pieces| {
-            let mut lanes: Vec<Lane> = (0..threads).map(|_| Lane::new(mode)).collect();
-            Ok(count_text(Seam::new(mode), input, pieces, &mut lanes, progress)?.find(&at_once, lanes))
+            let mut lanes: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
+            Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut lanes, progress)?.find(&at_once, lanes))
         };
         texts::for_each(input, reading, find, |found| {
             let counted = Counted { totals: found.totals(&at_once), by_space: found.sums().by_space };
@@ -80,8 +80,8 @@ pub fn sums(
 ) -> Result<Vec<Texts<Sums>>, Failure> {
     for_each(inputs, threads, |input, threads| {
         let count = |pieces: &Pieces| {
-            let mut lanes: Vec<Lane> = (0..threads).map(|_| Lane::of_sums(mode)).collect();
-            Ok(count_text(Seam::of_sums(mode), input, pieces, &mut lanes, progress)?.sums(&lanes))
+            let mut lanes: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::of_sums(mode)).collect();
+            Ok(count_text(EdgeMerger::of_sums(mode), input, pieces, &mut lanes, progress)?.sums(&lanes))
         };
         texts::for_each(input, reading, count, |sums| sums)
     })
@@ -123,12 +123,12 @@ pub fn for_each<T: Send>(
 }
 
 fn count_text(
-    seam: Seam,
+    seam: EdgeMerger,
     input: &Input,
     pieces: &Pieces,
-    lanes: &mut [Lane],
+    lanes: &mut [ThreadCounter],
     progress: &ProgressBar,
-) -> Result<Seam, Failure> {
+) -> Result<EdgeMerger, Failure> {
     let text = Counting { input, pieces, seam: Mutex::new(seam), progress };
     match lanes {
         [lane] => text.count(lane)?,
@@ -145,13 +145,13 @@ struct Counting<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
     /// Where the edges of all pieces come together, whichever thread counted them.
-    seam: Mutex<Seam>,
+    seam: Mutex<EdgeMerger>,
     progress: &'a ProgressBar,
 }
 
 impl Counting<'_> {
     /// Ends when there are no more pieces. When one cannot be counted, the other threads need not go on.
-    fn count(&self, lane: &mut Lane) -> Result<(), Failure> {
+    fn count(&self, lane: &mut ThreadCounter) -> Result<(), Failure> {
         let mut buffer = ReadBuffer::new();
         loop {
             let counted = self.count_next(lane, &mut buffer);
@@ -163,7 +163,7 @@ impl Counting<'_> {
     }
 
     /// Whether there was another piece.
-    fn count_next(&self, lane: &mut Lane, buffer: &mut ReadBuffer) -> Result<bool, Failure> {
+    fn count_next(&self, lane: &mut ThreadCounter, buffer: &mut ReadBuffer) -> Result<bool, Failure> {
         let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
         let Some((index, bytes)) = next else { return Ok(false) };
         self.progress.inc(bytes.len() as u64);

@@ -16,7 +16,8 @@ use std::num::NonZeroUsize;
 use std::sync::{Mutex, PoisonError};
 use tempfile::SpooledTempFile;
 use words::{
-    Blocks, FoundSequences, Mode, Overview, SeenSequences, SequenceLane, SequenceLength, SequenceSeam, Totals,
+    Blocks, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter, Overview,
+    Totals,
 };
 
 /// Phrases stay in memory up to this size.
@@ -30,7 +31,7 @@ const BLOCK_BYTES: usize = 8 << 10;
 
 /// What was found in all texts.
 pub struct Phrases {
-    found: FoundSequences,
+    found: NgramPartitions,
     shelf: Shelf,
     parts: usize,
     lanes: usize,
@@ -40,7 +41,7 @@ pub struct Phrases {
 /// With the texts of each input.
 pub fn find(
     mode: Mode,
-    length: SequenceLength,
+    length: NgramLength,
     inputs: &[Input],
     reading: &Reading,
     threads: NonZeroUsize,
@@ -50,7 +51,7 @@ pub fn find(
     let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
     let parts = parts.next_power_of_two() as usize;
     let (lanes, shelf) = (Mutex::new(Lanes { idle: Vec::new(), made: 0, texts: 0 }), Shelf::default());
-    let new_lane = || SequenceLane::new(mode, length, parts);
+    let new_lane = || NgramThreadCounter::new(mode, length, parts);
     let per_input = local::for_each(inputs, threads, |input, threads| {
         let count = |pieces: &Pieces| {
             let (text, mut taken) = lock(&lanes).take(threads, new_lane);
@@ -68,7 +69,7 @@ pub fn find(
         .try_for_each(|(number, lane)| lane.take_blocks(0, |part, bytes| shelf.put(part, *number, bytes)))?;
     let numbers: Vec<u32> = per_input.iter().flat_map(|texts| &texts.made).map(|text| text.made).collect();
     let count = lanes.len();
-    let found = FoundSequences::of(lanes.into_iter().map(|(_, lane)| lane).collect(), &numbers);
+    let found = NgramPartitions::of(lanes.into_iter().map(|(_, lane)| lane).collect(), &numbers);
     let without_number = |Text { name, about, .. }: Text<u32>| Text { name, about, made: () };
     let per_input = per_input.into_iter().map(|Texts { made, refused }| Texts {
         made: made.into_iter().map(without_number).collect(),
@@ -98,15 +99,15 @@ impl Phrases {
         Ok(self.found.by_count(self.look(0, min)?))
     }
 
-    fn look(&self, top: usize, all_from: u64) -> Result<SeenSequences, Failure> {
+    fn look(&self, top: usize, all_from: u64) -> Result<NgramStats, Failure> {
         let parts = Mutex::new(0..self.parts);
         let look = || {
-            let mut seen = SeenSequences::new(top, all_from);
+            let mut seen = NgramStats::new(top, all_from);
             let mut next = || {
                 let part = lock(&parts).next()?;
                 Some(self.shelf.blocks(part, self.lanes))
             };
-            self.found.look_at(&mut next, &mut seen);
+            self.found.count_partitions(&mut next, &mut seen);
             seen
         };
         let seen = std::thread::scope(|scope| {
@@ -126,14 +127,18 @@ impl Phrases {
 
 /// Lanes that nobody is in, with their numbers.
 struct Lanes {
-    idle: Vec<(usize, SequenceLane)>,
+    idle: Vec<(usize, NgramThreadCounter)>,
     made: usize,
     texts: u32,
 }
 
 impl Lanes {
     /// So many lanes for the next text.
-    fn take(&mut self, count: usize, new: impl Fn() -> SequenceLane) -> (u32, Vec<(usize, SequenceLane)>) {
+    fn take(
+        &mut self,
+        count: usize,
+        new: impl Fn() -> NgramThreadCounter,
+    ) -> (u32, Vec<(usize, NgramThreadCounter)>) {
         let text = self.texts;
         self.texts += 1;
         let mut taken = self.idle.split_off(self.idle.len().saturating_sub(count));
@@ -150,14 +155,14 @@ impl Lanes {
 struct Counting<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
-    seam: Mutex<SequenceSeam>,
+    seam: Mutex<NgramEdgeMerger>,
     shelf: &'a Shelf,
     progress: &'a ProgressBar,
 }
 
 impl Counting<'_> {
     /// Each lane by a thread.
-    fn count(self, lanes: &mut [(usize, SequenceLane)]) -> Result<(), Failure> {
+    fn count(self, lanes: &mut [(usize, NgramThreadCounter)]) -> Result<(), Failure> {
         let [first, others @ ..] = lanes else { return Ok(()) };
         std::thread::scope(|scope| {
             let others: Vec<_> = others.iter_mut().map(|lane| scope.spawn(|| self.count_in(lane))).collect();
@@ -176,7 +181,7 @@ impl Counting<'_> {
     }
 
     /// Ends when there are no more pieces. When one cannot be counted, the other threads need not go on.
-    fn count_in(&self, (number, lane): &mut (usize, SequenceLane)) -> Result<(), Failure> {
+    fn count_in(&self, (number, lane): &mut (usize, NgramThreadCounter)) -> Result<(), Failure> {
         let mut buffer = ReadBuffer::new();
         loop {
             let counted = self.count_next(*number, lane, &mut buffer);
@@ -191,7 +196,7 @@ impl Counting<'_> {
     fn count_next(
         &self,
         number: usize,
-        lane: &mut SequenceLane,
+        lane: &mut NgramThreadCounter,
         buffer: &mut ReadBuffer,
     ) -> Result<bool, Failure> {
         let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
@@ -264,7 +269,7 @@ fn unable(error: io::Error) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use words::{ByCount, Sequences, Table};
+    use words::{ByCount, NgramCounter, Table};
 
     #[test]
     fn many_threads_and_texts_come_to_what_one_counts() {
@@ -280,9 +285,9 @@ mod tests {
             Input::new(path)
         };
         let inputs: Vec<Input> = texts.iter().enumerate().map(input).collect();
-        let length = SequenceLength::new(3).unwrap();
+        let length = NgramLength::new(3).unwrap();
         let tables = texts.map(|text| {
-            let mut sequences = Sequences::new(Mode::Words, length, usize::MAX);
+            let mut sequences = NgramCounter::new(Mode::Words, length, usize::MAX);
             sequences.count(text).unwrap();
             sequences.close().unwrap()
         });
@@ -313,7 +318,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), &text).unwrap();
         let inputs = [Input::new(file.path().to_owned())];
-        let (length, threads) = (SequenceLength::new(2).unwrap(), NonZeroUsize::new(2).unwrap());
+        let (length, threads) = (NgramLength::new(2).unwrap(), NonZeroUsize::new(2).unwrap());
         let (reading, bar) = (Reading::default(), ProgressBar::hidden());
         let (phrases, _) = find(Mode::Words, length, &inputs, &reading, threads, &bar).unwrap();
         let (overview, _) = phrases.overview(1, &Hidden::default()).unwrap();

@@ -8,7 +8,7 @@ use super::output::Output;
 use super::table_file::TableFile;
 use super::{Global, input, progress, reading};
 use std::time::Instant;
-use words::{CountReport, SequenceLength};
+use words::{CountReport, NgramLength};
 
 /// Count the phrases (n-grams) of files
 ///
@@ -16,7 +16,7 @@ use words::{CountReport, SequenceLength};
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// Number of words in a phrase, 2 to 5
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=i64::from(SequenceLength::MAX)))]
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=i64::from(NgramLength::MAX)))]
     length: u8,
     #[command(flatten)]
     counting: Counting,
@@ -38,7 +38,7 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
     counting.check_local()?;
     let file = counting.output.as_deref().map(TableFile::create).transpose()?;
     let inputs = input::all(counting.files.clone())?;
-    let length = SequenceLength::new(length).ok_or_else(|| Failure::usage("a phrase has 2 to 5 words"))?;
+    let length = NgramLength::new(length).ok_or_else(|| Failure::usage("a phrase has 2 to 5 words"))?;
     let bar = progress::bytes("counting", inputs.iter().map(|input| input.bytes()).sum());
     let (start, hidden) = (Instant::now(), counting.hiding.read(counting.mode)?);
     let found =
@@ -58,7 +58,7 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
             per_document: count::per_document(&texts, per_document.into_iter()),
             ..CountReport::of(counting.mode, names, &overview)
         }
-        .of_sequences(Some(length.get()));
+        .of_ngrams(Some(length.get()));
         report.top.retain(|phrase| phrase.count >= counting.min);
         if let Some(file) = file {
             let phrases = phrases.by_count(counting.min)?.filter(|(phrase, _)| !hidden.hides(phrase));

@@ -3,7 +3,7 @@
 use super::failure::Failure;
 use super::output::{printable, printable_lines};
 use server::api::RefusedFile;
-use server::intake::{self, About, By, ENCODINGS_HINT, Encoding, Options, TextColumn};
+use server::intake::{self, ENCODINGS_HINT, Encoding, Evidence, Metadata, Options, TextColumn};
 use std::fs::File;
 use std::path::Path;
 
@@ -53,8 +53,8 @@ impl Reading {
 }
 
 /// Tells of a text what its reader should know.
-pub fn remark(name: &str, about: &About) {
-    let guess = about.encoding.filter(|found| found.by == By::Guess).map(|found| found.encoding.name());
+pub fn remark(name: &str, about: &Metadata) {
+    let guess = about.encoding.filter(|found| found.by == Evidence::Guess).map(|found| found.encoding.name());
     remark_on(name, guess, &about.notes);
 }
 

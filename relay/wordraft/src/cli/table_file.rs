@@ -6,7 +6,7 @@ use serde::Serialize;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use tables::{Form, Row, Sheet};
+use tables::{Format, Row, Sheet};
 use tempfile::NamedTempFile;
 use words::CountReport;
 
@@ -16,7 +16,7 @@ static UNFINISHED: Mutex<Option<PathBuf>> = Mutex::new(None);
 /// A file that appears when all of it is there.
 pub struct TableFile {
     path: PathBuf,
-    form: Form,
+    form: Format,
     file: NamedTempFile,
 }
 
@@ -24,7 +24,7 @@ impl TableFile {
     /// Finds out before anything is counted whether it can be written.
     pub fn create(path: &Path) -> Result<TableFile, Failure> {
         let ending = path.extension().unwrap_or_default().to_string_lossy();
-        let form = Form::of_ending(&ending).ok_or_else(|| {
+        let form = Format::from_extension(&ending).ok_or_else(|| {
             Failure::usage(format!("{} has an unknown file extension", path.display()))
                 .hint("use a name that ends in .xlsx, .csv or .json")
         })?;
@@ -50,23 +50,23 @@ impl TableFile {
     /// `report`: the same for programs.
     pub fn write_sheet(self, sheet: &Sheet<'_>, report: &impl Serialize) -> Result<(), Failure> {
         let left_out = sheet.rows.len().saturating_sub(tables::ROWS_MAX) as u64;
-        if self.form == Form::Workbook && left_out > 0 {
+        if self.form == Format::Workbook && left_out > 0 {
             print_message!(
                 "wordraft: the last {} do not fit on a sheet. Use a .csv file for all",
                 counted(left_out, "row")
             );
         }
         self.write_by(|form, out| match form {
-            Form::Workbook => sheet.write_workbook(out).map(|()| 0),
-            Form::Csv => sheet.write_csv(out),
-            Form::Json => serde_json::to_writer(out, report).map(|()| 0).map_err(io::Error::from),
+            Format::Workbook => sheet.write_workbook(out).map(|()| 0),
+            Format::Csv => sheet.write_csv(out),
+            Format::Json => serde_json::to_writer(out, report).map(|()| 0).map_err(io::Error::from),
         })
     }
 
     /// `write` returns how many words look like formulas.
     fn write_by(
         self,
-        write: impl FnOnce(Form, &mut BufWriter<&mut NamedTempFile>) -> io::Result<u64>,
+        write: impl FnOnce(Format, &mut BufWriter<&mut NamedTempFile>) -> io::Result<u64>,
     ) -> Result<(), Failure> {
         let TableFile { path, form, mut file } = self;
         let mut out = BufWriter::new(&mut file);

@@ -6,7 +6,7 @@ use super::pieces::Pieces;
 use super::reading::Reading;
 use bytes::{Buf as _, Bytes};
 use server::api::RefusedFile;
-use server::intake::{self, About, Note, Refusal, Told};
+use server::intake::{self, Metadata, Note, Refusal, Told};
 use std::io::{self, Read};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::mpsc;
@@ -19,13 +19,13 @@ pub struct Texts<T> {
 
 pub struct Text<T> {
     pub name: String,
-    pub about: About,
+    pub about: Metadata,
     pub made: T,
 }
 
 impl<T> Texts<T> {
     fn one(input: &Input, made: T, notes: Vec<Note>) -> Texts<T> {
-        let about = About { notes, ..About::default() };
+        let about = Metadata { notes, ..Metadata::default() };
         let text = Text { name: input.name().to_owned(), about, made };
         Texts { made: vec![text], refused: Vec::new() }
     }
@@ -101,7 +101,7 @@ struct Reader {
 }
 
 enum End {
-    Whole(About),
+    Whole(Metadata),
     Refused(String, Refusal),
     Failed(Refusal),
 }

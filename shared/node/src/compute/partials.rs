@@ -15,7 +15,10 @@ use base::limits;
 use bytes::{BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use words::{CutWords, ENCODING_VERSION, Stream, Table, TableReader, Totals, WordRange, cut_words, is_pair};
+use words::{
+    ENCODING_VERSION, HyphenatedWords, Stream, Table, TableReader, Totals, WordRange, hyphenated_words,
+    is_pair,
+};
 
 const DIGEST_BYTES: usize = 32;
 const HEAD_BYTES: usize = DIGEST_BYTES + 4;
@@ -46,7 +49,7 @@ pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
     // Texts have most words in common: at the same places, all their partials would be cut in front of the same few.
     let chance = segments.last().and_then(|last| last.hash.as_bytes().first_chunk().copied());
     // A table is cut in front of these: a word that may turn out to be a part of another might not be there in the end.
-    let cut = cut_words(table);
+    let cut = hyphenated_words(table);
     let parts = cut.parts();
     let (mut landmarks, mut next_at) = (Vec::new(), chance.map_or(0, u64::from_le_bytes) % spacing);
     for (word, offset) in table.landmarks() {
@@ -113,7 +116,11 @@ impl Opened {
     }
 
     /// Adds its pairs of parts to those of the text.
-    pub fn add_cut_words(&self, cut: &mut CutWords, blocks: &mut dyn Blocks) -> Result<(), ComputeError> {
+    pub fn add_cut_words(
+        &self,
+        cut: &mut HyphenatedWords,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError> {
         let all = WordRange::default();
         let mut words = self.clone().words(0, &all);
         while words.advance(&all, blocks)? && cut.take(words.word(), words.count()) {}

@@ -11,7 +11,7 @@ use base::ids::Hash;
 use base::limits;
 use std::collections::{BTreeMap, BTreeSet};
 use words::{
-    Entry, Merge, Stream, SummaryBuilder, Table, TableWriter, Totals, WordRange, cut_words, is_pair,
+    Entry, Merge, Stream, SummaryBuilder, Table, TableWriter, Totals, WordRange, hyphenated_words, is_pair,
 };
 
 pub(super) fn reduce(
@@ -107,7 +107,7 @@ impl Changes {
         joints: &Table,
         blocks: &mut dyn Blocks,
     ) -> Result<(), ComputeError> {
-        let mut cut = cut_words(joints);
+        let mut cut = hyphenated_words(joints);
         partials.iter().try_for_each(|partial| partial.add_cut_words(&mut cut, blocks))?;
         if cut.is_empty() {
             return Ok(());

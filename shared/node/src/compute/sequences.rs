@@ -2,19 +2,23 @@
 
 use super::plan::{Counted, Join, Plan, Run};
 use base::limits;
-use words::{CountError, Mode, SequenceEdges, SequenceLength, Sequences, Table};
+use words::{CountError, Mode, NgramCounter, NgramEdges, NgramLength, Table};
 
-pub(super) struct SequencePlan(pub SequenceLength);
+pub(super) struct SequencePlan(pub NgramLength);
 
 impl SequencePlan {
     fn begin(&self, mode: Mode) -> Counting {
-        Counting { mode, length: self.0, sequences: Sequences::new(mode, self.0, limits::COUNTING_BYTES_MAX) }
+        Counting {
+            mode,
+            length: self.0,
+            sequences: NgramCounter::new(mode, self.0, limits::COUNTING_BYTES_MAX),
+        }
     }
 }
 
 impl Plan for SequencePlan {
     fn task_bytes_max(&self) -> u64 {
-        limits::SEQUENCE_TASK_BYTES
+        limits::NGRAM_TASK_BYTES
     }
 
     fn mark(&self) -> Vec<u8> {
@@ -32,8 +36,8 @@ impl Plan for SequencePlan {
 
 struct Counting {
     mode: Mode,
-    length: SequenceLength,
-    sequences: Sequences,
+    length: NgramLength,
+    sequences: NgramCounter,
 }
 
 impl Run for Counting {
@@ -49,7 +53,7 @@ impl Run for Counting {
 
 impl Join for Counting {
     fn add(&mut self, edges: &[u8]) -> Option<Result<(), CountError>> {
-        let (mode, edges) = SequenceEdges::decode(self.length, edges).ok()?;
+        let (mode, edges) = NgramEdges::decode(self.length, edges).ok()?;
         (mode == self.mode).then(|| self.sequences.join(edges))
     }
 
@@ -83,10 +87,10 @@ mod tests {
         let text = with_cut_words(&numbered(3000));
         let halves = text.split_at(text.len() / 3);
         let texts = [halves.0, "", halves.1, "two words", "one\n"];
-        for length in (2..=SequenceLength::MAX).filter_map(SequenceLength::new) {
+        for length in (2..=NgramLength::MAX).filter_map(NgramLength::new) {
             let kind = JobKind::Sequences(length);
             let tables = texts.map(|text| {
-                let mut sequences = Sequences::new(Mode::Words, length, usize::MAX);
+                let mut sequences = NgramCounter::new(Mode::Words, length, usize::MAX);
                 sequences.count(text.as_bytes()).unwrap();
                 sequences.close().unwrap()
             });

@@ -2,7 +2,7 @@
 
 use super::plan::{Counted, Join, Plan, Run};
 use base::limits;
-use words::{CountError, Lane, Mode, Partial, Seam, Table};
+use words::{CountError, EdgeMerger, Mode, Partial, Table, ThreadCounter};
 
 pub(super) struct WordPlan;
 
@@ -20,7 +20,7 @@ impl Plan for WordPlan {
     }
 
     fn join(&self, mode: Mode) -> Box<dyn Join> {
-        Box::new(Joint { mode, seam: Seam::new(mode), partials: 0 })
+        Box::new(Joint { mode, seam: EdgeMerger::new(mode), partials: 0 })
     }
 }
 
@@ -29,21 +29,21 @@ impl Plan for WordPlan {
 pub(super) struct Stretch {
     mode: Mode,
     bytes_max: usize,
-    lane: Lane,
-    seam: Seam,
+    lane: ThreadCounter,
+    seam: EdgeMerger,
     pieces: u64,
     before: Vec<Partial>,
 }
 
 impl Stretch {
     pub fn new(mode: Mode, bytes_max: usize) -> Stretch {
-        let (lane, seam) = (Lane::new(mode), Seam::new(mode));
+        let (lane, seam) = (ThreadCounter::new(mode), EdgeMerger::new(mode));
         Stretch { mode, bytes_max, lane, seam, pieces: 0, before: Vec::new() }
     }
 
     fn end(&mut self) {
-        let lane = std::mem::replace(&mut self.lane, Lane::new(self.mode));
-        let seam = std::mem::replace(&mut self.seam, Seam::new(self.mode));
+        let lane = std::mem::replace(&mut self.lane, ThreadCounter::new(self.mode));
+        let seam = std::mem::replace(&mut self.seam, EdgeMerger::new(self.mode));
         self.before.push(seam.into_partial(vec![lane]));
         self.pieces = 0;
     }
@@ -75,7 +75,7 @@ impl Run for Stretch {
 
 struct Joint {
     mode: Mode,
-    seam: Seam,
+    seam: EdgeMerger,
     partials: u64,
 }
 

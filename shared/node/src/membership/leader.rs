@@ -100,7 +100,7 @@ impl LeaderDuties {
         self.keep_records(env);
         self.observe(env, consensus.status());
         let second_disk = self.second_disk.look(env, consensus.status(), &self.candidates);
-        consensus.raft.set_second_disk(second_disk);
+        consensus.raft.set_required_learner(second_disk);
         self.adjust_membership(env, consensus);
         self.expire(env);
     }

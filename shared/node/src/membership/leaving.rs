@@ -110,7 +110,7 @@ impl Leavers {
         }
         let mut successors = self.successors(env, &status).into_iter();
         status.transferring.is_some()
-            || successors.any(|to| consensus.raft.transfer_in_haste(env.now, to).is_ok())
+            || successors.any(|to| consensus.raft.transfer_immediately(env.now, to).is_ok())
     }
 }
 

@@ -99,7 +99,7 @@ impl Gossip {
         note_room(env, env.me, &own);
         self.statuses.retain(|node, _| env.is_online(*node) || env.membership.contains(*node));
         env.full.retain(|node| self.statuses.contains_key(node));
-        let is_unresponsive = |heard_at| env.now.since(heard_at) >= limits::MUTE_AFTER;
+        let is_unresponsive = |heard_at| env.now.since(heard_at) >= limits::UNRESPONSIVE_AFTER;
         let peers = consensus.status().peers.iter();
         env.unresponsive =
             peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();

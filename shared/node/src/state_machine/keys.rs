@@ -45,7 +45,7 @@ impl Keys {
 
     /// Leaves out as many versions as the cluster before may have given since this state was its own.
     pub(super) fn leap(&mut self) {
-        self.version = Version::new(self.version.get().saturating_add(limits::VERSIONS_LEFT_OUT));
+        self.version = Version::new(self.version.get().saturating_add(limits::VERSIONS_SKIPPED));
     }
 
     /// Those whose time is over are counted until they are taken out.

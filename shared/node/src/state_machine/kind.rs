@@ -5,7 +5,7 @@ use super::state::JobOptions;
 use crate::program::Level;
 use base::ids::{DocumentId, JobId};
 use serde::{Deserialize, Serialize};
-use words::SequenceLength;
+use words::NgramLength;
 
 /// New kinds are added at the end, with the level that they need.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,13 +13,13 @@ pub enum JobKind {
     #[default]
     Words,
     /// So many words in a row.
-    Sequences(SequenceLength),
+    Sequences(NgramLength),
 }
 
 impl JobKind {
     /// Counts so many words in a row; 1 are words by themselves. `None`: nobody counts so many.
     pub fn of_sequence(words: u8) -> Option<JobKind> {
-        if words == 1 { Some(JobKind::Words) } else { SequenceLength::new(words).map(JobKind::Sequences) }
+        if words == 1 { Some(JobKind::Words) } else { NgramLength::new(words).map(JobKind::Sequences) }
     }
 
     /// What a program has to speak to read it.

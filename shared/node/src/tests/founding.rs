@@ -56,7 +56,7 @@ fn one_survivor_goes_on_with_what_it_knows_and_others_join_it() {
 
     let joining = [Kind::Server, Kind::Tab].map(|kind| cluster.start(kind));
     cluster.wait("three voters", |cluster| cluster.is_settled(3, 3));
-    assert!(put(&mut cluster, joining[0], "after") > version + base::limits::VERSIONS_LEFT_OUT);
+    assert!(put(&mut cluster, joining[0], "after") > version + base::limits::VERSIONS_SKIPPED);
     cluster.crash(survivor);
     cluster.wait("another leader", |cluster| cluster.leader().is_some_and(|leader| leader != survivor));
     assert_eq!(get(&mut cluster, joining[1]), Some("after".into()));

@@ -19,7 +19,7 @@ fn a_leader_that_slept_leads_no_more(config: NodeConfig) {
         cluster.wait("another leader", is_another);
         let others: Vec<_> = cluster.running().filter(|node| *node != former).collect();
         let term = cluster.status(others[0]).term;
-        cluster.run_for(limits::STANDSTILL_MIN);
+        cluster.run_for(limits::SUSPENSION_MIN);
 
         cluster.handle(former, first);
         assert_ne!(cluster.status(former).role, Role::Leader);
@@ -49,7 +49,7 @@ fn a_follower_that_woke_waits_for_its_leader_before_it_stands() {
     let (mut cluster, _) = Cluster::of_servers(326, 3);
     let sleeper = cluster.follower();
     cluster.freeze(sleeper);
-    cluster.run_for(limits::STANDSTILL_MIN * 2);
+    cluster.run_for(limits::SUSPENSION_MIN * 2);
     cluster.handle(sleeper, Input::Woke);
     let role = cluster.status(sleeper).role;
     cluster.handle(sleeper, Input::Deadline);

@@ -68,7 +68,7 @@ impl WordCounts {
         self.lists.extend(other.lists);
     }
 
-    #[doc(hidden)] // renamed to append
+    #[doc(hidden)] // The released name.
     pub fn put_beside(&mut self, other: WordCounts) {
         self.append(other)
     }

@@ -44,7 +44,7 @@ impl Tokenizer {
         }
     }
 
-    #[doc(hidden)] // renamed to for_each_token
+    #[doc(hidden)] // The released name.
     pub fn for_each_place(&mut self, text: &[u8], each: impl FnMut(&[u8], Range<usize>)) {
         self.for_each_token(text, each)
     }

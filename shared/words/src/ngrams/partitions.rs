@@ -76,7 +76,7 @@ impl NgramPartitions {
         }
     }
 
-    #[doc(hidden)] // renamed to count_partitions
+    #[doc(hidden)] // The released name.
     pub fn look_at<'a>(&self, parts: &mut dyn FnMut() -> Option<Vec<Blocks<'a>>>, stats: &mut NgramStats) {
         self.count_partitions(parts, stats)
     }

@@ -1,5 +1,7 @@
 //! Checks word boundaries against Unicode's test vectors, `unicode-segmentation` and the reference implementation.
 
+#![expect(clippy::disallowed_methods, reason = "these tests read their cases from files")]
+
 use super::super::segment::{CLASSES, segments};
 use super::super::{UNICODE_VERSION, reference};
 use super::texts;

@@ -13,7 +13,7 @@ use crate::files::TextsOfJob;
 use measures::per_million;
 use node::state_machine::{Job, JobKind, JobResult, JobState};
 use std::rc::Rc;
-use tables::{Form, Sheet};
+use tables::{Format, Sheet};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -118,7 +118,7 @@ fn Table(props: &TableProps) -> Html {
     let total = result.summary.totals.total;
     let download = {
         let (name, job, texts) = (format!("phrases of {name}"), job.clone(), texts.clone());
-        move |_: MouseEvent| controller.download(Form::Csv, name.clone(), job.clone(), texts.clone())
+        move |_: MouseEvent| controller.download(Format::Csv, name.clone(), job.clone(), texts.clone())
     };
     let phrases = match top {
         None => without::<()>(None),

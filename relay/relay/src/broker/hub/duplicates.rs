@@ -80,7 +80,7 @@ impl Hub {
             if !self.broker().is_connected(connection) || sign.await.is_err() {
                 return false;
             }
-            sleep(limits::SIGN_OF_LIFE_INTERVAL / 2).await;
+            sleep(limits::KEEP_ALIVE_INTERVAL / 2).await;
         }
         self.broker().is_connected(connection)
     }

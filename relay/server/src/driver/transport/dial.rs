@@ -149,7 +149,7 @@ pub(super) async fn read(stream: &mut Stream, events: &mpsc::Sender<TransportEve
 pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> Trouble {
     let mut cutter = Cutter::new(sink.version);
     loop {
-        let next = timeout(limits::SIGN_OF_LIFE_INTERVAL, link.outbox.next_message(&mut cutter)).await;
+        let next = timeout(limits::KEEP_ALIVE_INTERVAL, link.outbox.next_message(&mut cutter)).await;
         let message = match next {
             Ok(Ok(message)) => message,
             Ok(Err(refusal)) => return Trouble::Refused(refusal),
@@ -209,7 +209,7 @@ impl Sink {
     /// Answers the relay's Close frame (RFC 6455, 5.5.1): the socket has queued the answer.
     pub async fn leave(&mut self, trouble: Trouble) -> Trouble {
         if matches!(trouble, Trouble::Closed(_)) {
-            let _lost = timeout(limits::FAREWELL_TIME_MAX, self.socket.flush()).await;
+            let _lost = timeout(limits::CLOSE_TIME_MAX, self.socket.flush()).await;
         }
         trouble
     }

@@ -1,7 +1,7 @@
 //! Finished counts beside each other.
 
 use super::{Server, error_of};
-use measures::{ComparedTexts, ComparisonReport, Typical};
+use measures::{ComparedTexts, ComparisonReport, Keywords};
 use serde_json::{Value, json};
 use words::{Mode, count_all};
 
@@ -15,8 +15,8 @@ async fn stored_counts_are_compared_as_tables_in_memory_are() {
     let server = Server::start().await;
     let texts = [text(2, 90), text(3, 70)];
     let tables = texts.each_ref().map(|text| count_all(Mode::Words, [text.as_bytes()]).unwrap());
-    let mut typical = Typical::new(tables.each_ref().map(|table| table.totals().total), 2, 30);
-    tables[0].beside(&tables[1], |word, counts| typical.offer(counts, || word.to_vec()));
+    let mut typical = Keywords::new(tables.each_ref().map(|table| table.totals().total), 2, 30);
+    tables[0].for_each_with(&tables[1], |word, counts| typical.offer(counts, || word.to_vec()));
 
     let ids = [server.add("novel", texts[0].clone()).await, server.add("essay", texts[1].clone()).await];
     let compare = async |query: &str| server.json(&format!("compare?{query}")).await;

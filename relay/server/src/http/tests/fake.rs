@@ -14,7 +14,7 @@ use node::wire::peer::{JobProgress, Stage};
 use node::wire::session::Kind;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::broadcast;
-use words::{Entry, Partial, Sequences, Summary, Table, is_landmark};
+use words::{Entry, NgramCounter, Partial, Summary, Table, is_landmark};
 
 /// Tables are cut into blocks as small as this, so that every reader has to put entries together.
 const TABLE_BLOCK_BYTES: usize = 100;
@@ -264,7 +264,7 @@ impl FakeCluster {
                     Partial::join_all(mode, partials).unwrap().close()
                 }
                 JobKind::Sequences(length) => {
-                    let mut sequences = Sequences::new(mode, length, usize::MAX);
+                    let mut sequences = NgramCounter::new(mode, length, usize::MAX);
                     blocks.try_for_each(|block| sequences.count(block)).unwrap();
                     sequences.close().unwrap()
                 }

@@ -2,7 +2,7 @@
 
 use search::Collocates;
 use std::ops::ControlFlow;
-use words::{ALONE, Found};
+use words::{SINGLE_THREAD, WordCounts};
 
 /// What figures about words that stand together are computed from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,8 +48,8 @@ impl Beside {
     }
 
     /// The same for the words of all texts, in any order.
-    pub fn count_all(&mut self, words: &Found) {
-        self.total = words.totals(ALONE).total;
+    pub fn count_all(&mut self, words: &WordCounts) {
+        self.total = words.totals(SINGLE_THREAD).total;
         for (word, _, known) in &mut self.words {
             *known = Some(words.count(word)).filter(|count| *count > 0).unwrap_or(*known);
         }

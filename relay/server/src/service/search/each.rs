@@ -4,7 +4,7 @@ use super::{ServiceResult, ended_early};
 use crate::driver::NodeHandle;
 use futures_util::future::try_join_all;
 use node::state_machine::Document;
-use search::{Query, Reach, Stretch};
+use search::{Query, Segment, Span};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,14 +17,14 @@ impl NodeHandle {
     pub(super) async fn for_each_text<S: Send + Sync + 'static, T: Send + 'static>(
         &self,
         texts: &[Document],
-        (query, reach): (Query, Reach),
+        (query, reach): (Query, Span),
         begin: impl Fn() -> S + Send + Sync + 'static,
-        add: impl Fn(&S, &Stretch) -> ServiceResult<()> + Send + Sync + 'static,
+        add: impl Fn(&S, &Segment) -> ServiceResult<()> + Send + Sync + 'static,
         end: impl Fn(S) -> ServiceResult<T> + Send + Sync + 'static,
     ) -> ServiceResult<Vec<T>> {
         let begun: Arc<Mutex<BTreeMap<usize, Arc<S>>>> = Arc::default();
         let (asked, end) = (begun.clone(), Arc::new(end));
-        let ask = move |text, stretch: &Stretch| {
+        let ask = move |text, stretch: &Segment| {
             let made = lock(&asked).entry(text).or_insert_with(|| Arc::new(begin())).clone();
             add(&made, stretch)
         };
@@ -46,8 +46,8 @@ impl NodeHandle {
 }
 
 /// No word in particular, and nothing beside it.
-pub fn all_words(mode: Mode) -> (Query, Reach) {
-    (Query::any_word(mode), Reach { left: 0, right: 0 })
+pub fn all_words(mode: Mode) -> (Query, Span) {
+    (Query::any_word(mode), Span { left: 0, right: 0 })
 }
 
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

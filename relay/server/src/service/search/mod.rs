@@ -17,7 +17,7 @@ use base::limits;
 use futures_util::{StreamExt as _, stream};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{BlockRef, Document};
-use search::{Query, Reach, Stretch, Stretches};
+use search::{Query, Segment, Segmenter, Span};
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -44,8 +44,8 @@ impl NodeHandle {
         &self,
         texts: &[Document],
         start: Start,
-        (query, reach): (&Query, Reach),
-        ask: impl Fn(usize, &Stretch) -> ServiceResult<A> + Send + Sync + 'static,
+        (query, reach): (&Query, Span),
+        ask: impl Fn(usize, &Segment) -> ServiceResult<A> + Send + Sync + 'static,
         mut take: impl FnMut(usize, A) -> ControlFlow<()>,
     ) -> ServiceResult<bool> {
         let _turn = TURNS.acquire().await;
@@ -65,15 +65,15 @@ impl NodeHandle {
                 }
             })
             .buffered(BLOCKS_AHEAD);
-        let (mut text, mut stretches) = (0, Stretches::new(query, reach));
+        let (mut text, mut stretches) = (0, Segmenter::new(query, reach));
         while let Some(read) = blocks.next().await {
             let stretch = match read? {
                 Read::Begin { text: next, offset } => {
-                    (text, stretches) = (next, Stretches::from_place(query, reach, offset));
+                    (text, stretches) = (next, Segmenter::from_position(query, reach, offset));
                     None
                 }
                 Read::Block(bytes) => stretches.push(&bytes).map_err(uncut)?,
-                Read::End => Some(std::mem::replace(&mut stretches, Stretches::new(query, reach)).finish()),
+                Read::End => Some(std::mem::replace(&mut stretches, Segmenter::new(query, reach)).finish()),
             };
             if let Some(stretch) = stretch {
                 let ask = ask.clone();

@@ -10,7 +10,10 @@ use crate::driver::NodeHandle;
 use base::limits;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, JobKind, JobResult, JobState};
-use search::{Collocates, Counter, Line, Lines, Marks, Place, Query, Reach, Sizes, Sort, Stretch, Wanted};
+use search::{
+    Collocates, Concordance, ConcordanceLine, ConcordanceRequest, Counter, HitPositions, Query, Segment,
+    Sizes, Sort, SortKey, Span,
+};
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
@@ -20,7 +23,7 @@ use words::Mode;
 pub struct FoundLines {
     /// `None`: not all was looked at.
     pub hits: Option<u64>,
-    pub lines: Vec<(Place, Line)>,
+    pub lines: Vec<(SortKey, ConcordanceLine)>,
 }
 
 impl NodeHandle {
@@ -29,16 +32,16 @@ impl NodeHandle {
         &self,
         texts: &[Document],
         query: Query,
-        wanted: Wanted,
+        wanted: ConcordanceRequest,
     ) -> ServiceResult<FoundLines> {
         let start = match &wanted.after {
             Some(after) if wanted.sort == Sort::Text => (after.text, after.at),
             _ => (0, 0),
         };
-        let reach = Reach { left: wanted.width, right: wanted.width };
+        let reach = Span { left: wanted.width, right: wanted.width };
         let (searched, asked) = (query.clone(), wanted.clone());
-        let ask = move |text: usize, stretch: &Stretch| Ok(Lines::of(&searched, text, stretch, &asked));
-        let mut found = Lines::default();
+        let ask = move |text: usize, stretch: &Segment| Ok(Concordance::of(&searched, text, stretch, &asked));
+        let mut found = Concordance::default();
         let is_whole = self
             .search(texts, start, (&query, reach), ask, |_, lines| {
                 found.join(lines, &wanted);
@@ -53,17 +56,17 @@ impl NodeHandle {
     }
 
     /// Of each text where a phrase is in it, and how many words there are.
-    pub async fn spread(&self, texts: &[Document], query: Query) -> ServiceResult<Vec<(Marks, u64)>> {
+    pub async fn spread(&self, texts: &[Document], query: Query) -> ServiceResult<Vec<(HitPositions, u64)>> {
         let (searched, sizes) = (query.clone(), Sizes::new(query.mode()));
         let keys: Vec<Key> = texts.iter().map(|text| Key::new(text, query.mode())).collect();
         let known: Vec<Option<u64>> = keys.iter().map(Key::words).collect();
-        let mut found: Vec<(Marks, u64)> =
-            known.iter().map(|words| (Marks::default(), words.unwrap_or_default())).collect();
-        let ask = move |text: usize, stretch: &Stretch| {
+        let mut found: Vec<(HitPositions, u64)> =
+            known.iter().map(|words| (HitPositions::default(), words.unwrap_or_default())).collect();
+        let ask = move |text: usize, stretch: &Segment| {
             let words = if known[text].is_some() { Ok(0) } else { sizes.words(stretch) };
-            Ok((Marks::of(&searched, stretch), words.map_err(uncut)?))
+            Ok((HitPositions::of(&searched, stretch), words.map_err(uncut)?))
         };
-        let reach = Reach { left: 0, right: 0 };
+        let reach = Span { left: 0, right: 0 };
         self.search(texts, (0, 0), (&query, reach), ask, |text, (marks, words)| {
             found[text].0.join(marks);
             found[text].1 += words;
@@ -80,14 +83,14 @@ impl NodeHandle {
         &self,
         texts: &[Document],
         query: Query,
-        window: Reach,
+        window: Span,
         min: u64,
     ) -> ServiceResult<Beside> {
         let counted = self.count_of(texts, query.mode()).await?;
         let (mode, counts) = (query.mode(), counted.is_none());
         let (found, whole) = (Arc::new(Mutex::new(Vec::<Collocates>::new())), Arc::new(Whole::new(mode)));
         let (searched, idle, joined) = (query.clone(), found.clone(), whole.clone());
-        let search = move |counter: &Option<Counter>, stretch: &Stretch| {
+        let search = move |counter: &Option<Counter>, stretch: &Segment| {
             // Whoever begins takes one, and brings it back.
             let mut mine = lock(&idle).pop().unwrap_or_default();
             mine.search(&searched, stretch, window);

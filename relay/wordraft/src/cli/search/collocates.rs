@@ -12,7 +12,7 @@ use super::super::table_file::TableFile;
 use super::super::text_table::{Align, TextTable};
 use super::find::window;
 use super::{Texts, answer, local, nowhere};
-use ::search::{Counter, Reach};
+use ::search::{Counter, Span};
 use base::limits;
 use reqwest::Method;
 use server::api::{CollocateList, CollocateSort, CollocateView, RefusedFile};
@@ -90,7 +90,7 @@ async fn collocates_there(
 fn collocates_here(arguments: &Collocates, limit: u64) -> Result<(CollocateList, Vec<RefusedFile>), Failure> {
     let Collocates { word, texts, left, right, min, hiding, sort, explain, .. } = arguments;
     let (query, hidden) = (texts.query(word)?, hiding.read(texts.mode)?);
-    let window = Reach { left: *left as usize, right: *right as usize };
+    let window = Span { left: *left as usize, right: *right as usize };
     let (all, whole) = (Mutex::new(::search::Collocates::default()), Whole::new(texts.mode));
     let (_, refused) = local::search(
         texts,

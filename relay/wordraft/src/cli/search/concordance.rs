@@ -80,7 +80,7 @@ mod tests {
     fn line(left: &str, hit: &str, right: &str) -> LineView {
         let [document, name] = ["a", "long name of a text.txt"].map(str::to_owned);
         let [left, hit, right] = [left, hit, right].map(str::to_owned);
-        LineView::new(document, name, 0, ::search::Line { left, hit, right })
+        LineView::new(document, name, 0, ::search::ConcordanceLine { left, hit, right })
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::super::size::{counted, thousands};
 use super::super::table_file::TableFile;
 use super::super::text_table::{Align, TextTable};
 use super::{Texts, answer, local, nowhere};
-use ::search::{Marks, Reach, Sizes};
+use ::search::{HitPositions, Sizes, Span};
 use reqwest::Method;
 use server::api::{GroupView, RefusedFile, SpreadList, SpreadView};
 use std::path::PathBuf;
@@ -55,7 +55,7 @@ pub async fn dispersion(global: &Global, arguments: Dispersion, output: &mut Out
 
 #[derive(Default)]
 struct Found {
-    marks: Marks,
+    marks: HitPositions,
     bytes: u64,
     words: u64,
 }
@@ -64,10 +64,10 @@ fn dispersion_here(word: &str, texts: &Texts) -> Result<(SpreadList, Vec<Refused
     let (query, sizes) = (texts.query(word)?, Sizes::new(texts.mode));
     let (found, refused) = local::search(
         texts,
-        (&query, Reach { left: 0, right: 0 }),
+        (&query, Span { left: 0, right: 0 }),
         Mutex::<Found>::default,
         |found, stretch| {
-            let (marks, words) = (Marks::of(&query, stretch), sizes.words(stretch)?);
+            let (marks, words) = (HitPositions::of(&query, stretch), sizes.words(stretch)?);
             let mut found = lock(found);
             found.marks.join(marks);
             found.bytes += stretch.own().len() as u64;

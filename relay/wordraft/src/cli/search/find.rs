@@ -11,7 +11,7 @@ use super::super::size::thousands;
 use super::super::table_file::TableFile;
 use super::concordance::{self, on_one_line};
 use super::{Texts, answer, local};
-use ::search::{Lines, Reach, Sort, Wanted};
+use ::search::{Concordance, ConcordanceRequest, Sort, Span};
 use base::limits;
 use reqwest::Method;
 use server::api::{LineList, LineView, RefusedFile};
@@ -103,19 +103,19 @@ fn find_here(arguments: &Find, limit: u64) -> Result<(LineList, Vec<RefusedFile>
     let query = texts.query(phrase)?;
     let sort: Sort = sort.parse().map_err(|error| Failure::usage(format!("{error}")))?;
     let width = *width as usize;
-    let wanted = Wanted { sort, width, limit: limit as usize, after: None };
+    let wanted = ConcordanceRequest { sort, width, limit: limit as usize, after: None };
     let (found, refused) = local::search(
         texts,
-        (&query, Reach { left: width, right: width }),
-        || Mutex::new(Lines::default()),
+        (&query, Span { left: width, right: width }),
+        || Mutex::new(Concordance::default()),
         |lines, stretch| {
-            let found = Lines::of(&query, 0, stretch, &wanted);
+            let found = Concordance::of(&query, 0, stretch, &wanted);
             lock(lines).join(found, &wanted);
             Ok(())
         },
         |lines| lines.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner),
     )?;
-    let (mut names, mut all) = (Vec::new(), Lines::default());
+    let (mut names, mut all) = (Vec::new(), Concordance::default());
     for (number, (name, text)) in found.into_iter().enumerate() {
         names.push((text.name, name));
         all.join(text.made.of_text(number), &wanted);

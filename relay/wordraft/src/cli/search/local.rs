@@ -8,7 +8,7 @@ use super::super::pieces::Pieces;
 use super::super::progress;
 use super::super::texts::{self, Text};
 use super::Texts;
-use ::search::{Query, Reach, Stretch, Stretches};
+use ::search::{Query, Segment, Segmenter, Span};
 use indicatif::ProgressBar;
 use node::storage::ReadBuffer;
 use server::api::RefusedFile;
@@ -24,9 +24,9 @@ pub type Found<T> = (Vec<(String, Text<T>)>, Vec<RefusedFile>);
 /// for the text, and `end` what has become of that.
 pub fn search<S: Send + Sync, T: Send>(
     texts: &Texts,
-    (query, reach): (&Query, Reach),
+    (query, reach): (&Query, Span),
     begin: impl Fn() -> S + Sync,
-    search: impl Fn(&S, &Stretch) -> Result<(), CountError> + Sync,
+    search: impl Fn(&S, &Segment) -> Result<(), CountError> + Sync,
     end: impl Fn(S) -> T + Sync,
 ) -> Result<Found<T>, Failure> {
     let inputs = texts.inputs()?;
@@ -41,7 +41,7 @@ pub fn search<S: Send + Sync, T: Send>(
                 let source = Mutex::new(Source {
                     input,
                     pieces,
-                    stretches: Some(Stretches::new(query, reach)),
+                    stretches: Some(Segmenter::new(query, reach)),
                     buffer: ReadBuffer::new(),
                     progress: &bar,
                 });
@@ -79,17 +79,17 @@ struct Source<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
     /// None: at its end.
-    stretches: Option<Stretches>,
+    stretches: Option<Segmenter>,
     buffer: Box<ReadBuffer>,
     progress: &'a ProgressBar,
 }
 
 impl Source<'_> {
-    fn next(&mut self) -> Result<Option<Stretch>, Failure> {
+    fn next(&mut self) -> Result<Option<Segment>, Failure> {
         while let Some(stretches) = &mut self.stretches {
             let piece = self.pieces.next(&mut self.buffer);
             let piece = piece.map_err(|error| Failure::input(self.input.name(), &error))?;
-            let Some((_, bytes)) = piece else { return Ok(self.stretches.take().map(Stretches::finish)) };
+            let Some((_, bytes)) = piece else { return Ok(self.stretches.take().map(Segmenter::finish)) };
             self.progress.inc(bytes.len() as u64);
             if let Some(stretch) = stretches.push(bytes).map_err(|error| uncut(self.input, &error))? {
                 return Ok(Some(stretch));

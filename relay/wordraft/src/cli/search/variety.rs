@@ -9,7 +9,7 @@ use super::super::size::{counted, thousands};
 use super::super::table_file::TableFile;
 use super::super::text_table::{Align, TextTable};
 use super::{NO_WORDS, Texts, answer, local};
-use ::search::{Query, Reach, Reader};
+use ::search::{Query, Reader, Span};
 use base::limits;
 use measures::{Spectrum, Window};
 use reqwest::Method;
@@ -52,7 +52,7 @@ fn variety_here(texts: &Texts, window: u64) -> Result<(VarietyList, Vec<RefusedF
     let whole = Whole::new(texts.mode);
     let (found, refused) = local::search(
         texts,
-        (&Query::any_word(texts.mode), Reach { left: 0, right: 0 }),
+        (&Query::any_word(texts.mode), Span { left: 0, right: 0 }),
         || Reader::new(texts.mode, measures::Variety::new(window)).counting(),
         |reader, stretch| reader.add(stretch).map(drop),
         |reader| {

@@ -10,7 +10,7 @@ use super::super::size::{counted, thousands};
 use super::super::table_file::TableFile;
 use super::super::text_table::{Align, TextTable};
 use super::{NO_WORDS, Texts, answer, local};
-use ::search::{Counter, Query, Reach};
+use ::search::{Counter, Query, Span};
 use base::limits;
 use reqwest::Method;
 use server::api::{FrequencyList, RefusedFile};
@@ -89,7 +89,7 @@ fn words_here(arguments: &Words, limit: u64) -> Result<(FrequencyList, Vec<Refus
     let (mode, hidden) = (texts.mode, hiding.read(texts.mode)?);
     let (found, refused) = local::search(
         texts,
-        (&Query::any_word(mode), Reach { left: 0, right: 0 }),
+        (&Query::any_word(mode), Span { left: 0, right: 0 }),
         || Counter::new(mode),
         |counter, stretch| counter.add(stretch).map(drop),
         Counter::into_table,

@@ -265,5 +265,5 @@ fn a_new_cluster_goes_on_with_everything_but_members_and_versions() {
     let Outcome::Put { version, .. } = run(&mut machine, vec![ChangeKey { call: call(2), change }]) else {
         panic!("the key was not put")
     };
-    assert!(version.get() > old.keys.version().get() + limits::VERSIONS_LEFT_OUT);
+    assert!(version.get() > old.keys.version().get() + limits::VERSIONS_SKIPPED);
 }

@@ -8,6 +8,8 @@
 //! `UPDATE_TRANSCRIPTS=1 cargo test -p wordraft-raft --test raft transcripts` regenerates the output. Review the diff
 //! before committing it.
 
+#![expect(clippy::disallowed_methods, reason = "these tests read their cases from files")]
+
 mod script;
 mod words;
 
