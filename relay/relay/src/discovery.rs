@@ -1,7 +1,7 @@
-//! Relays that are found in the local network, without being told a link: DNS-SD over multicast DNS (RFC 6763, RFC 6762).
+//! Announces and finds relays in the local network, with DNS-SD over multicast DNS (RFC 6763, RFC 6762).
 //!
-//! A relay announces its name, its address, its room, whether the room has a secret, and how to verify its certificate; never the
-//! secret.
+//! A relay announces its name, address and room, whether the room has a secret, and how to verify its certificate. It
+//! never announces the secret.
 
 use crate::entrance::{PublicUrl, leads_to};
 use crate::os;
@@ -18,29 +18,29 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 const SERVICE: &str = "_wordraft._tcp.local.";
 
-/// The property of a relay that has TLS.
+/// The TXT key that is present if the relay has TLS.
 const CERTIFICATE: &str = "tls";
 
-/// The question is asked at once, after a second and after three: one of them gets through.
+/// Long enough for three queries, sent after 0, 1 and 3 seconds.
 const FIRST_ANSWER_TIME_MAX: Duration = Duration::from_secs(4);
 
-/// After the first answer: the question is asked once more meanwhile.
+/// How long to keep listening after the first answer: enough for one more query.
 const OTHER_ANSWERS_TIME: Duration = Duration::from_millis(1500);
 
-/// An address that does not take a connection within this time is on the far side of something.
+/// An address that accepts no connection within this time counts as unreachable.
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// A farewell is one packet for each interface.
+/// Time to send one goodbye packet on each interface.
 const FAREWELL_TIME_MAX: Duration = Duration::from_millis(500);
 
 #[derive(Debug, thiserror::Error)]
 #[error("multicast DNS does not work on this machine: {0}")]
 pub struct DiscoveryError(#[from] mdns_sd::Error);
 
-/// A relay that answers whoever looks for one, until [`Announcement::withdraw`].
+/// Answers mDNS queries for a relay until [`Announcement::withdraw`].
 pub struct Announcement {
     daemon: ServiceDaemon,
-    /// How it is called in lists; if another relay has the name already, a number is put behind it.
+    /// The instance name. A number is appended if another relay already has it.
     pub name: String,
 }
 
@@ -53,19 +53,18 @@ pub enum Certificate {
     Url(PublicUrl),
 }
 
-/// A relay of the local network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundRelay {
     pub name: String,
     pub room: RoomName,
-    /// Of its addresses one that takes connections from here, if any does.
+    /// One of its addresses, preferably one that is reachable from here.
     pub address: SocketAddr,
     pub needs_secret: bool,
     /// `None`: the relay has no TLS.
     pub certificate: Option<Certificate>,
 }
 
-/// `listen`: where the relay listens; it is announced with the addresses of this machine that lead there.
+/// Announces the relay under every address of this machine that reaches `listen`.
 pub fn announce(
     listen: SocketAddr,
     room: &RoomName,
@@ -73,7 +72,7 @@ pub fn announce(
     certificate: Option<&Certificate>,
 ) -> Result<Announcement, DiscoveryError> {
     let name = format!("{}:{}", os::host_name(), listen.port());
-    // Not the machine's own, which others may speak for, such as Avahi.
+    // Not the machine's own host name, which another responder such as Avahi may own.
     let host = format!("wordraft-{}.local.", HEXLOWER.encode(&os::random_bytes::<8>()));
     let mut properties = vec![
         ("path", format!("/r/{room}")),
@@ -82,7 +81,7 @@ pub fn announce(
     ];
     properties.extend(certificate.map(|certificate| (CERTIFICATE, certificate.to_text())));
     let service = ServiceInfo::new(SERVICE, &name, &host, (), listen.port(), &properties[..])?;
-    // Addresses come and go: the library looks every few seconds.
+    // The library polls for address changes every few seconds.
     let mut service = service.enable_addr_auto();
     let reaches = IfPredicate::new(move |interface| leads_to(listen.ip(), interface.ip()));
     service.set_interfaces(vec![IfKind::Predicate(reaches)]);
@@ -92,7 +91,7 @@ pub fn announce(
 }
 
 impl Certificate {
-    /// As it stands in a link: `&ca=FINGERPRINT`, or what is in front of the room.
+    /// The form used in links: `&ca=FINGERPRINT`, or the origin.
     fn to_text(&self) -> String {
         match self {
             Certificate::Authority(authority) => {
@@ -109,7 +108,7 @@ impl Certificate {
 }
 
 impl Announcement {
-    /// Says farewell, so that nobody is sent to a relay that is gone.
+    /// Sends goodbye packets, so that clients drop the relay from their caches.
     pub async fn withdraw(self) {
         if let Ok(ended) = self.daemon.shutdown() {
             let _late = timeout(FAREWELL_TIME_MAX, ended.recv_async()).await;
@@ -117,7 +116,7 @@ impl Announcement {
     }
 }
 
-/// Looks for relays for some seconds. They come in the order of their names.
+/// Browses for a few seconds, and returns the relays sorted by name.
 pub async fn find() -> Result<Vec<FoundRelay>, DiscoveryError> {
     let daemon = ServiceDaemon::new()?;
     daemon.disable_interface(vec![IfKind::LoopbackV4, IfKind::LoopbackV6])?;
@@ -130,7 +129,7 @@ pub async fn find() -> Result<Vec<FoundRelay>, DiscoveryError> {
                 if services.is_empty() {
                     until = Instant::now() + OTHER_ANSWERS_TIME;
                 }
-                // What comes later of the same relay knows more of its addresses.
+                // A later answer from the same relay has more of its addresses.
                 services.insert(service.fullname.clone(), service);
             }
             ServiceEvent::ServiceRemoved(_, name) => drop(services.remove(&name)),
@@ -146,7 +145,7 @@ pub async fn find() -> Result<Vec<FoundRelay>, DiscoveryError> {
     Ok(found)
 }
 
-/// `None`: what it says of itself is no relay's, or there is no way to it that a link could name.
+/// `None` if the record is invalid, or has no address that fits in a link.
 async fn relay_of(service: &ResolvedService) -> Option<FoundRelay> {
     let room = service.get_property_val_str("room")?.parse().ok()?;
     let needs_secret = service.get_property_val_str("secret") != Some("no");
@@ -157,9 +156,9 @@ async fn relay_of(service: &ResolvedService) -> Option<FoundRelay> {
     Some(FoundRelay { name, room, address, needs_secret, certificate })
 }
 
-/// The first that takes a connection, of IPv4 before IPv6. One that leads nowhere is better than none: it can be told.
+/// The first reachable address, IPv4 first. Falls back to an unreachable one, which an error can then name.
 async fn best_of(mut addresses: Vec<IpAddr>, port: u16) -> Option<SocketAddr> {
-    // A link-local address needs the name of an interface, for which a link has no place.
+    // A link-local address needs an interface name, which a link cannot carry.
     addresses.retain(|address| !matches!(address, IpAddr::V6(address) if address.is_unicast_link_local()));
     addresses.sort();
     let addresses: Vec<SocketAddr> =

@@ -1,4 +1,4 @@
-//! Where others get in: the addresses that lead to what listens here, and the links with them.
+//! Finds the addresses at which other machines reach this server, and builds the links to a room from them.
 
 use crate::tls::is_local;
 use base::ids::RoomName;
@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::str::FromStr;
 use url::{Host, Url};
 
-/// Where others reach a server, if it cannot know that itself: `https://HOST`, as browsers write it in `Origin`.
+/// A server's URL behind a proxy or forwarded port: `https://HOST`, normalised as in the `Origin` header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PublicUrl(String);
 
@@ -44,12 +44,12 @@ impl FromStr for PublicUrl {
     }
 }
 
-/// The way into a room. Its links are made when they are asked for: machines get other addresses.
+/// Builds the links to a room. They are not cached, because a machine's addresses can change.
 #[derive(Clone, Debug)]
 pub struct Entrance {
     pub place: Place,
     pub room: RoomName,
-    /// Whose certificate to expect; `None`: one that machines trust already, or none.
+    /// The certificate authority to pin. `None` without TLS, or with a publicly trusted certificate.
     pub authority: Option<Fingerprint>,
 }
 
@@ -64,7 +64,7 @@ pub enum Place {
 }
 
 impl Entrance {
-    /// One for each address, the best first; there is always one.
+    /// One link for each address, the best first. Never empty.
     pub fn links(&self, pass: Option<&Pass>) -> Vec<String> {
         let origins = match &self.place {
             Place::Known(origin) => vec![origin.clone()],
@@ -75,7 +75,7 @@ impl Entrance {
     }
 }
 
-/// Where others best reach what listens on `listen`, even if that is every address.
+/// The best origin for reaching `listen`, which may be a wildcard address.
 pub fn origin(scheme: &str, listen: SocketAddr) -> String {
     origins(scheme, listen).swap_remove(0)
 }
@@ -92,10 +92,10 @@ fn origins(scheme: &str, listen: SocketAddr) -> Vec<String> {
     addresses.map(|ip| format!("{scheme}://{}", SocketAddr::new(*ip, listen.port()))).collect()
 }
 
-/// Of a machine's `own` addresses those at which others reach what listens on `listen`. The one from which it speaks to the world
-/// is the best: others may belong to containers and tunnels.
+/// The addresses in `own` that reach `listen`. The default route's address comes first, since the others may belong to
+/// containers and tunnels.
 fn reachable(listen: IpAddr, mut own: Vec<IpAddr>, outward: Option<IpAddr>) -> Vec<IpAddr> {
-    // A link-local address needs the name of an interface, for which a link has no place.
+    // A link-local address needs an interface name, which a link cannot carry.
     let is_local = |ip: &IpAddr| matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local());
     own.extend(outward);
     own.retain(|ip| leads_to(listen, *ip) && !is_local(ip));
@@ -104,13 +104,13 @@ fn reachable(listen: IpAddr, mut own: Vec<IpAddr>, outward: Option<IpAddr>) -> V
     if own.is_empty() { vec![Ipv4Addr::LOCALHOST.into()] } else { own }
 }
 
-/// Whether others reach what listens on `listen` at this machine's address `own`.
+/// Whether other machines reach a socket bound to `listen` at this machine's address `own`.
 pub fn leads_to(listen: IpAddr, own: IpAddr) -> bool {
     let everywhere = listen.is_unspecified() && (listen.is_ipv6() || own.is_ipv4());
     !own.is_loopback() && (everywhere || listen == own)
 }
 
-/// The address from which this machine would speak to the world. Nothing is sent to find out.
+/// The source address of the default route. Connecting a UDP socket finds it without sending a packet.
 pub fn outward() -> Option<IpAddr> {
     let route = || {
         let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;

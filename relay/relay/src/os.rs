@@ -1,4 +1,4 @@
-//! What every part needs of the operating system.
+//! Portable wrappers around system calls: randomness, time, durable files and socket options.
 
 use base::time::Time;
 use std::fs::{self, File, OpenOptions};
@@ -9,23 +9,23 @@ use tokio::net::TcpStream;
 
 const LOG: &str = "relay::os";
 
-/// What the kernel holds unsent for a connection leaves before any heartbeat that comes later.
+/// Limits the kernel's unsent data for a connection, because a heartbeat has to queue behind it.
 #[cfg(target_os = "linux")]
 const UNSENT_BYTES_MAX: u32 = 16 << 10;
 
-/// Randomness of the operating system, for keys and seeds.
+/// Secure random bytes, for keys and seeds.
 pub fn random_bytes<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).expect("the operating system gives randomness");
     bytes
 }
 
-/// What the wall clock shows, for ends that people have set.
+/// The wall-clock time, for expiry dates.
 pub fn now() -> Time {
     Time::ZERO + SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-/// What people call this machine, without its domain.
+/// This machine's host name, without its domain.
 pub fn host_name() -> String {
     #[cfg(unix)]
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
@@ -37,12 +37,12 @@ pub fn host_name() -> String {
     }
 }
 
-/// By which the local network may find this machine.
+/// This machine's mDNS name.
 pub fn local_name() -> String {
     format!("{}.local", host_name().to_ascii_lowercase())
 }
 
-/// Writes a file that only its owner reads, at once or not at all, and durably.
+/// Replaces a file atomically and durably. Only its owner can read it.
 pub fn replace_file(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<()> {
     let temporary = directory.join(format!("{name}.new"));
     let write = || -> io::Result<()> {
@@ -53,13 +53,13 @@ pub fn replace_file(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<()
         fs::rename(&temporary, directory.join(name))
     };
     write().inspect_err(|_| {
-        // On a full disk others need the room.
+        // Frees the space, in case the disk is full.
         let _is_overwritten_later = fs::remove_file(&temporary);
     })?;
     sync_folder(directory)
 }
 
-/// An empty file that only its owner reads.
+/// Creates or truncates a file that only its owner can read.
 pub fn make_file(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.create(true).truncate(true).write(true);
@@ -68,13 +68,13 @@ pub fn make_file(path: &Path) -> io::Result<File> {
     options.open(path)
 }
 
-/// What an administrator makes in the directory of a service is the service's: it could not read it otherwise.
+/// Gives `path` the owner of `directory`, so that a service can read files that root creates there.
 pub fn hand_over(path: &Path, directory: &Path) {
     #[cfg(unix)]
     {
         use std::os::unix::fs::{MetadataExt as _, lchown};
         if let Ok(owner) = fs::metadata(directory) {
-            // Only the administrator can, and only for them it makes a difference.
+            // Only root may do this, and only root needs to.
             let _refused = lchown(path, Some(owner.uid()), Some(owner.gid()));
         }
     }
@@ -82,11 +82,11 @@ pub fn hand_over(path: &Path, directory: &Path) {
     let _ = (path, directory);
 }
 
-/// Makes a folder where there is none, with all that it is to lie in. Only their owner can enter them, and their names are durable.
+/// Durably creates a folder and its missing parents. Only their owner can enter them.
 pub fn make_folders(path: &Path) -> io::Result<()> {
     let parent = folder_of(path);
     if path.is_dir() {
-        // Whoever made it may have ended before its name was synced. What belongs to others cannot always be synced.
+        // Its creator may have crashed before syncing it. This can fail if another user owns the parent.
         let _is_durable = sync_folder(parent);
         return Ok(());
     }
@@ -102,7 +102,7 @@ pub fn make_folders(path: &Path) -> io::Result<()> {
     sync_folder(parent)
 }
 
-/// Where a file is, or is to be.
+/// The parent of `path`, or `.` for a bare file name.
 pub fn folder_of(path: &Path) -> &Path {
     match path.parent() {
         Some(folder) if folder.as_os_str().is_empty() => Path::new("."),
@@ -110,7 +110,7 @@ pub fn folder_of(path: &Path) -> &Path {
     }
 }
 
-/// A new name is durable once its folder is; elsewhere than on Unix folders cannot be opened.
+/// Makes the folder's entries durable. Only on Unix: other systems cannot open folders.
 pub fn sync_folder(directory: &Path) -> io::Result<()> {
     #[cfg(unix)]
     File::open(directory)?.sync_all()?;
@@ -119,8 +119,7 @@ pub fn sync_folder(directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Raises the number of files and connections that this process may have open to what the administrator allows. The usual 1,024 are
-/// fewer than the connections that a relay accepts.
+/// Raises the soft limit on open files to the hard limit. A relay accepts more connections than the usual 1,024.
 pub fn allow_open_files() {
     #[cfg(unix)]
     {
@@ -132,7 +131,7 @@ pub fn allow_open_files() {
     }
 }
 
-/// What the file's disk has left for us. `None` where the system does not say: a full disk then shows when it is written to.
+/// The available space on the disk of `path`. `None` if unknown: a full disk is then detected when a write fails.
 pub fn free_bytes(path: &Path) -> Option<u64> {
     #[cfg(unix)]
     {
@@ -146,8 +145,7 @@ pub fn free_bytes(path: &Path) -> Option<u64> {
     }
 }
 
-/// For sockets of members: frames are small and somebody waits for each, so none is delayed to gather more, and none finds much
-/// in front of it that the kernel holds for a slow connection.
+/// Tunes a socket for latency: disables Nagle's algorithm, and keeps the kernel's send queue short.
 pub fn make_prompt(stream: &TcpStream) {
     let made = stream.set_nodelay(true);
     #[cfg(target_os = "linux")]

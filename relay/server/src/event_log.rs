@@ -1,7 +1,5 @@
-//! Logs what happens in a node's cluster, for its operators: elections, changes of membership, full disks. The names of texts and
-//! keys are private, and are not logged.
-//!
-//! Log processors may select these messages by this module's path, which is their `target`: keep it.
+//! Logs cluster events for operators: elections, membership changes, full disks. The names of texts and keys are
+//! private, and are not logged.
 
 use crate::driver::NodeHandle;
 use base::ids::{NodeId, RoomName};
@@ -20,7 +18,7 @@ const LOG: &str = "relay::server::chronicle";
 /// Logs the events of one node until it ends.
 struct Chronicle {
     node: NodeHandle,
-    /// Events from before are not logged. Taken once, so that a change of the clock makes no difference.
+    /// Earlier events are not logged. Read once, so that later clock changes have no effect.
     started_at: Time,
     events: Receiver<Event>,
     /// Nodes of the same process that started earlier. The first one that still runs logs what all of them see.
@@ -34,10 +32,10 @@ struct Chronicle {
     clocks: BTreeSet<NodeId>,
 }
 
-/// A node replays its log when it starts, and entries from before are not logged again. The members' clocks may differ by this.
+/// The clock skew to allow when telling new events from those that a starting node replays.
 const CLOCKS_DIFFER_MAX: Duration = Duration::from_secs(60);
 
-/// A full store accepts a write now and then, to test the disk. It is reported as available when it has accepted writes for so long.
+/// A full store accepts an occasional write to test the disk, so it is reported as available only after this long.
 const ROOM_LASTS: Duration = Duration::from_secs(10);
 
 /// Logs the events of a node in a process of its own.
@@ -45,7 +43,7 @@ pub(super) fn keep(node: &NodeHandle) {
     tokio::spawn(Chronicle::new(node, &[], false).run());
 }
 
-/// The same for a node that a relay hosts, with those that it hosts already.
+/// Logs the events of a hosted node. `before`: the nodes that the relay already hosts.
 pub(super) fn keep_hosted(node: &NodeHandle, before: &[NodeHandle]) {
     tokio::spawn(Chronicle::new(node, before, true).run());
 }

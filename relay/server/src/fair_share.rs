@@ -1,11 +1,11 @@
-//! Shares out something scarce by address: a client that takes a lot makes room for the others.
+//! Divides a limited resource fairly among IP addresses: when it runs out, the heaviest user is evicted first.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::oneshot;
 
-/// Units of which all clients together can have so many.
+/// A pool of `max` units.
 #[derive(Debug)]
 pub struct FairShare {
     max: usize,
@@ -15,13 +15,13 @@ pub struct FairShare {
 #[derive(Debug, Default)]
 struct Taken {
     next: u64,
-    /// In the order in which they were taken.
+    /// Oldest first.
     shares: BTreeMap<u64, (IpAddr, usize, oneshot::Sender<()>)>,
     /// Units by address.
     sums: HashMap<IpAddr, usize>,
 }
 
-/// Its units are free again when this value is dropped.
+/// Dropping a share releases its units.
 #[derive(Debug)]
 pub struct Share {
     number: u64,
@@ -34,7 +34,7 @@ impl FairShare {
         FairShare { max, taken: Arc::default() }
     }
 
-    /// `None`: all are taken, and no other address has more of them than this one would have.
+    /// `None` if the pool is exhausted, and no other address holds more than this one would.
     pub fn take(&self, from: IpAddr, units: usize) -> Option<Share> {
         let from = network_of(from);
         let mut taken = lock(&self.taken);
@@ -49,7 +49,7 @@ impl FairShare {
 }
 
 impl Taken {
-    /// The shares that have to end, so that `from` can have so many units: always the oldest of whoever has most.
+    /// The shares to evict so that `from` gets `units`: always the oldest of the address that holds the most.
     fn makes_room(&self, max: usize, from: IpAddr, units: usize) -> Option<Vec<u64>> {
         let mut sums = self.sums.clone();
         let mut ended = Vec::new();
@@ -81,7 +81,7 @@ impl Taken {
 }
 
 impl Share {
-    /// Waits until another address needs it.
+    /// Waits until this share is evicted.
     pub async fn is_needed(&mut self) {
         let _sender_is_dropped = (&mut self.taken_back).await;
     }
@@ -97,7 +97,7 @@ fn lock(taken: &Mutex<Taken>) -> MutexGuard<'_, Taken> {
     taken.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A client with one IPv6 address has all addresses of its network.
+/// Groups IPv6 addresses by /64, because one client usually controls the whole prefix.
 fn network_of(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),

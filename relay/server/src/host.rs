@@ -1,4 +1,4 @@
-//! A relay with the nodes that it hosts: one process, one address, one directory.
+//! Starts and stops a relay with its hosted nodes. They share one process, one address and one data directory.
 
 use crate::driver::{
     self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeHandle, StartError, Way,
@@ -42,39 +42,37 @@ pub struct RelayOptions {
     pub data: Option<PathBuf>,
     /// The room of the hosted nodes and of the link.
     pub room: RoomName,
-    /// A file with the room's secret. `None`: none on loopback; elsewhere one that the relay makes and keeps.
+    /// A file with the room's secret. `None`: the relay generates and saves one, unless it listens on loopback.
     pub secret_file: Option<PathBuf>,
-    /// A new secret takes the place of the one that the relay keeps: no link that was made before lets in.
+    /// Replaces the saved secret, which invalidates all existing links.
     pub new_secret: bool,
-    /// Where others reach the relay, if it cannot know that itself. Then the room has a secret in any case.
+    /// The relay's URL behind a proxy or forwarded port. The room then always has a secret.
     pub public_url: Option<PublicUrl>,
     /// `None`: without TLS.
     pub tls: Option<tls::Source>,
-    /// Where clients of memcached are answered.
+    /// The address for memcached clients.
     pub memcached: Option<SocketAddr>,
-    /// Whoever may use the room may break its links on purpose.
+    /// Allows fault injection through the API.
     pub chaos: bool,
-    /// What the hosted nodes share with others on their machine: see [`crate::machine::domain`]. `None`: they are alone there.
+    /// The hosted nodes' failure domain: see [`crate::machine::domain`]. `None`: a domain of their own.
     pub domain: Option<u64>,
     /// Counting threads of all hosted nodes together; `None`: as many as the machine has cores.
     pub threads: Option<usize>,
     pub config: NodeConfig,
 }
 
-/// A relay at work. It runs until [`RunningRelay::shutdown`].
+/// Runs until [`RunningRelay::shutdown`].
 #[derive(Debug)]
 pub struct RunningRelay {
     pub addr: SocketAddr,
-    /// Opens the room, with the secret if it has one.
+    /// The link to the room, including its secret if it has one.
     pub link: String,
-    /// The same under further addresses.
+    /// The links for this machine's other addresses.
     pub other_links: Vec<String>,
-    /// Where the secret can be read.
     pub secret_file: Option<PathBuf>,
     pub nodes: Vec<NodeHandle>,
-    /// Whether it takes connections with TLS.
     pub has_tls: bool,
-    /// Where clients of memcached are answered.
+    /// The address for memcached clients.
     pub memcached: Option<SocketAddr>,
     memcached_listener: Option<memcached::Listener>,
     observer: ObserverNode,
@@ -83,7 +81,6 @@ pub struct RunningRelay {
     _directory: DataDirectory,
 }
 
-/// Why a relay does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
     #[error("{address} is in use: stop what listens there, or choose another address with {option}")]
@@ -221,10 +218,10 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
 }
 
 impl RunningRelay {
-    /// Hands leadership over, answers what has been asked, stops nodes, connections and server, and returns when all files are closed.
+    /// Shuts down gracefully: transfers leadership, finishes open requests, and returns when all files are closed.
     pub async fn shutdown(mut self) {
         drop(self.memcached_listener);
-        // The members need this relay to elect another leader. Where there are no others, nobody could take over.
+        // This comes first, because a transfer needs the relay. Without remote members, no node could take over.
         let has_others = self.hub.traffic().connections > self.nodes.len() as u64;
         for node in self.nodes.iter().filter(|_| has_others) {
             node.leave(true).await;
@@ -249,11 +246,11 @@ async fn bind(address: SocketAddr, option: &'static str) -> Result<(TcpListener,
 
 pub(crate) async fn listen(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // On Windows, it would let others listen at the same address.
+    // On Windows, this option would let other processes bind the same address.
     #[cfg(unix)]
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
-    // A class opens the page at the same moment. Where the queue is full, clients try again after a second.
+    // A large backlog, since a whole class may open the page at once. If it overflows, clients wait a second.
     let listener = socket.listen(limits::CONNECTIONS_MAX)?;
     let addr = listener.local_addr()?;
     Ok((listener, addr))
@@ -263,7 +260,7 @@ pub(crate) async fn listen(address: SocketAddr) -> io::Result<(TcpListener, Sock
 struct Hosting {
     hub: Arc<Hub>,
     room: RoomName,
-    /// The relay's address answers for each of them.
+    /// The relay's URL, which every hosted node advertises.
     http: String,
     data: PathBuf,
     domain: u64,
@@ -295,7 +292,7 @@ async fn start_nodes(
         };
         let node = driver::launch(launch).await?;
         event_log::keep_hosted(&node, &nodes);
-        // One that has data brings its cluster into the room before one without founds another.
+        // Nodes connect in turn, so that one with data claims the room before an empty one founds a new cluster.
         let mut connection = node.connection();
         let _stopped =
             connection.wait_for(|now| *now != Connection::Connecting { trouble: None }).await.is_err();
@@ -304,12 +301,12 @@ async fn start_nodes(
     Ok(nodes)
 }
 
-/// What one of `count` nodes says it has of `threads`: at least one, and all of them together.
+/// Divides `threads` evenly among `count` nodes, with at least one for each.
 fn share(threads: usize, count: usize, number: usize) -> usize {
     (threads / count + usize::from(number < threads % count)).max(1)
 }
 
-/// A browser that comes without TLS is sent on, or told how to trust the relay called `name`.
+/// Plain HTTP gets a redirect to HTTPS, or a page that explains how to trust the relay called `name`.
 fn with_tls(certificates: &Certificates, name: String, routes: Router) -> Tls {
     let acceptor = certificates.server_config().into();
     let plain = match (certificates.authority_certificate(), certificates.fingerprint()) {

@@ -40,7 +40,7 @@ pub struct Watched<S> {
 pub struct Timer {
     bounds: Bounds,
     begun: Begun,
-    /// The first request has to begin soon.
+    /// False until the first request, which gets only the short timeout.
     has_served: AtomicBool,
 }
 
@@ -67,7 +67,7 @@ struct Silence {
     begun: Begun,
     header_time_max: Duration,
     idle: Pin<Box<Sleep>>,
-    /// Since the request began.
+    /// Starts with the request's first byte.
     header: Option<Pin<Box<Sleep>>>,
 }
 

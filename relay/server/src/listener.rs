@@ -1,4 +1,4 @@
-//! The HTTP server: takes connections in, within bounds that do not depend on the good will of whoever connects.
+//! The HTTP accept loop, with graceful shutdown. Connection limits and timeouts protect it from misbehaving clients.
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
@@ -34,13 +34,13 @@ use tower::ServiceExt as _;
 
 const LOG: &str = "relay::server::listener";
 
-/// What a connection with TLS begins with; no method of HTTP does.
+/// The first byte of a TLS connection. No HTTP method starts with it.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// Answers that are still on their way when the server stops get this long.
+/// The grace period for responses in flight at shutdown.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// A server at work. It runs until [`Server::drain`], or until this is dropped.
+/// Runs until [`Server::drain`], or until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Server {
     stop: watch::Sender<bool>,
@@ -65,7 +65,6 @@ impl Default for Bounds {
     }
 }
 
-/// How requests are answered.
 #[derive(Clone)]
 pub(crate) struct Routes {
     pub admission: Arc<Admission>,
@@ -73,11 +72,11 @@ pub(crate) struct Routes {
     pub tls: Option<Tls>,
 }
 
-/// Connections with and without TLS come to the same port.
+/// HTTPS and plain HTTP share one port.
 #[derive(Clone)]
 pub(crate) struct Tls {
     pub acceptor: TlsAcceptor,
-    /// For connections without it.
+    /// The routes for plain HTTP.
     pub plain: Router,
 }
 
@@ -103,13 +102,13 @@ impl Server {
                 () = accept(bounds, listener, routes, &places, stopped.clone()) => {}
                 () = until_stopped(&mut stopped) => {}
             }
-            // All places are free again when the last connection has ended.
+            // All permits are free once the last connection has closed.
             let _all = places.acquire_many(bounds.connections_max).await;
         });
         Server { stop, task }
     }
 
-    /// Takes no more connections, and lets what is being answered come to its end, while those who answer are there.
+    /// Stops accepting, and waits for responses in flight. Call it while the nodes are still running.
     pub async fn finish(&mut self) {
         self.stop.send_replace(true);
         if !self.task.is_finished() {
@@ -117,15 +116,15 @@ impl Server {
         }
     }
 
-    /// The same, and then leaves those alone who read an answer slowly.
+    /// Like [`Server::finish`], and then gives up on slow clients.
     pub async fn drain(mut self) {
         self.finish().await;
         self.task.abort();
     }
 }
 
-/// Whoever finds no place waits with the operating system. A socket of a peer leaves its place when its request has been
-/// answered: from then on rooms and handshakes bound it.
+/// At the connection limit, new clients wait in the kernel's backlog. A WebSocket releases its permit after the
+/// upgrade; from then on, the limits on handshakes and rooms apply.
 async fn accept<L>(
     bounds: Bounds,
     mut listener: L,
@@ -209,7 +208,7 @@ async fn serve(
     }
 }
 
-/// What concerns every request and every answer alike.
+/// Wraps every request with the origin check, logging and security headers.
 async fn answer(
     admission: Arc<Admission>,
     routes: Router,
@@ -230,7 +229,7 @@ async fn answer(
     Ok(end_streams(stopped, shown, page::secure(response, keep_apart)))
 }
 
-/// Without the path: it may have a key in it.
+/// Omits the path, which may contain a key.
 fn tell(from: SocketAddr, method: &Method, response: &Response) {
     let status = response.status();
     let reason = response.extensions().get::<Reason>().map(|Reason(code)| *code);
@@ -247,8 +246,7 @@ fn tell(from: SocketAddr, method: &Method, response: &Response) {
     }
 }
 
-/// Events have no end of their own: a server that stops would wait for them, and a link would go on after its end. And nginx
-/// would gather them. `shown`: what let in whoever reads them.
+/// Ends an event stream when the server stops or the client's link expires, and tells nginx not to buffer it.
 fn end_streams(
     mut stopped: watch::Receiver<bool>,
     shown: Option<HeaderValue>,
@@ -271,7 +269,7 @@ fn end_streams(
 }
 
 async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
-    // A server that nobody holds any more stops as well.
+    // Dropping the server stops it too.
     drop(stopped.wait_for(|stop| *stop).await);
 }
 
@@ -292,7 +290,7 @@ mod tests {
     /// Longer than anything here takes on a busy machine.
     const PATIENCE: Duration = Duration::from_secs(60);
 
-    /// A server that tells who came.
+    /// A server that reports each request.
     async fn start(bounds: Bounds) -> (Server, SocketAddr, mpsc::UnboundedReceiver<String>) {
         let (came, comes) = mpsc::unbounded_channel();
         let answer = async move |Path(name): Path<String>| came.send(name).unwrap_or_default();
@@ -342,7 +340,7 @@ mod tests {
         let _how = ended.expect("the connection ends");
     }
 
-    /// A server with events that have no end of their own.
+    /// A server with an endless event stream.
     async fn start_events() -> (Server, SocketAddr) {
         let stream = async || {
             let event = sse::Event::default().data("first");

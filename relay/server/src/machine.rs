@@ -1,9 +1,8 @@
-//! Which machine this is: the members on it are lost together.
+//! Identifies this machine as a failure domain: its members fail together.
 
 use base::ids::Hash;
 
-/// The same number for all processes on a machine, containers included: they share its running kernel. Where they should count as
-/// separate machines, they have names.
+/// The same number for all processes that share a kernel, containers included. `name` overrides this.
 pub fn domain(name: Option<&str>) -> u64 {
     let identity = match name {
         Some(name) => format!("name {name}"),
@@ -11,7 +10,7 @@ pub fn domain(name: Option<&str>) -> u64 {
     };
     let mut first = [0; 8];
     first.copy_from_slice(&Hash::of(identity.as_bytes()).as_bytes()[..8]);
-    // 0 says nothing.
+    // 0 means unknown.
     u64::from_le_bytes(first).max(1)
 }
 

@@ -1,4 +1,4 @@
-//! Memory for requests that are read as a whole: it is allocated as their bytes arrive, and all ports of a process share one limit.
+//! A process-wide memory budget for buffered requests. Memory is reserved only once data actually arrives.
 
 use crate::fair_share::{FairShare, Share};
 use base::limits;
@@ -9,17 +9,17 @@ use std::sync::LazyLock;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// Requests wait for memory of others from the same address, which are about to be complete.
+/// A request waits for memory, since others from the same address are likely to finish soon.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
 static UNFINISHED: LazyLock<FairShare> = LazyLock::new(|| FairShare::new(limits::UNFINISHED_BYTES_MAX));
 
-/// A request of which a part is still missing.
+/// The memory reservation of a request that is still arriving.
 #[derive(Debug)]
 pub struct Unfinished {
     from: IpAddr,
-    /// What is announced, or may come.
+    /// The announced length, or else the largest possible one.
     bytes_max: usize,
     share: Option<Share>,
 }
@@ -29,7 +29,7 @@ impl Unfinished {
         Unfinished { from, bytes_max, share: None }
     }
 
-    /// Waits for the next bytes of it. `arrived`: the bytes before.
+    /// Awaits `bytes`, failing on a timeout or eviction. `arrived`: the length received so far.
     pub async fn next<T>(&mut self, arrived: usize, bytes: impl Future<Output = T>) -> io::Result<T> {
         if self.share.is_none() && arrived >= limits::UNFINISHED_BYTES_FREE {
             self.share = Some(self.take().await?);
@@ -49,7 +49,7 @@ impl Unfinished {
         }
     }
 
-    /// All that it may need: requests that wait for each other would never be complete.
+    /// Reserves the full length at once, because partial reservations could deadlock.
     async fn take(&self) -> io::Result<Share> {
         let taken = async {
             loop {

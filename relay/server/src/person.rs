@@ -1,4 +1,4 @@
-//! Who runs a command. Others see a name, and a relay knows contributors again by a key.
+//! The identity of the user who runs a command: a display name, and a key by which a relay recognises contributors.
 
 use crate::driver::user_directory;
 use data_encoding::BASE32_NOPAD;
@@ -8,13 +8,13 @@ use std::{env, fs};
 
 const FILE_NAME: &str = "client-key";
 
-/// As the system calls the person, or else the machine.
+/// The login name, or else the host name.
 pub fn name() -> String {
     let named = ["USER", "USERNAME"].into_iter().filter_map(|variable| env::var(variable).ok());
     named.into_iter().find(|name| !name.is_empty()).unwrap_or_else(host_name)
 }
 
-/// Made at the first call, and kept in the user's data directory. `None`: nothing can be kept there.
+/// Created on first use, and saved in the user's data directory. `None` if it cannot be saved.
 pub fn key() -> Option<String> {
     key_in(&user_directory().ok()?)
 }

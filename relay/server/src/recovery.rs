@@ -1,4 +1,4 @@
-//! A cluster that has lost its majority for good: what is left of it in a data folder, and how a new one goes on from that.
+//! Disaster recovery after a permanent loss of quorum: founds a new cluster on the state in one data folder.
 
 pub use crate::backup::Missing;
 
@@ -12,12 +12,12 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Of a relay with its nodes, or of a single node.
+/// The surviving data of a relay with its nodes, or of a single node.
 #[derive(Debug)]
 pub struct Remains {
-    /// Who knows most.
+    /// The node with the most recent log.
     pub survivor: IdleNode,
-    /// Members of the same cluster beside it.
+    /// The other members of its cluster in the folder.
     others: Vec<IdleNode>,
     relay: Option<RelayRemains>,
 }
@@ -45,7 +45,7 @@ pub enum RecoveryError {
 }
 
 impl Remains {
-    /// Changes nothing. Whatever is there must not run.
+    /// Locks and reads the folder without changing it. Its relay or node must be stopped.
     pub fn open(data: &Path) -> Result<Remains, RecoveryError> {
         let nothing = || IdleError::Nothing { path: data.to_owned() };
         if DataDirectory::has_log(data) {
@@ -62,7 +62,7 @@ impl Remains {
         for path in folders(data).map_err(|source| RecoveryError::Unreadable { path: data.into(), source })? {
             match IdleNode::open(&path) {
                 Ok(node) => nodes.push(node),
-                // One that had not joined yet.
+                // This node had not joined yet.
                 Err(IdleError::Nothing { .. }) => {}
                 Err(error) => return Err(error.into()),
             }
@@ -84,7 +84,7 @@ impl Remains {
         Err(RecoveryError::NotLost { path: data.to_owned(), here, voters: voters.len() })
     }
 
-    /// Whether a relay is to be started with it, not a node.
+    /// Whether the folder is a relay's rather than a single node's.
     pub fn is_of_relay(&self) -> bool {
         self.relay.is_some()
     }
@@ -96,11 +96,11 @@ impl Remains {
         Ok(Missing::of(state, |block| held.contains_key(&BlockName::of_ref(block))))
     }
 
-    /// Founds the new cluster. `room`: the relay's, should it have lost its record.
+    /// Founds the new cluster. `room` is used if the relay has no record of the old cluster's room.
     pub fn go_on(self, room: &RoomName) -> Result<ClusterId, RecoveryError> {
         let Remains { survivor, others, relay } = self;
         let cluster = ClusterId::from_bytes(random_bytes());
-        // The survivor comes last: whatever interrupts this, it can be done again.
+        // The survivor is changed last, so that an interrupted recovery can be repeated.
         others.into_iter().try_for_each(IdleNode::step_back)?;
         if let Some(RelayRemains { mut records, _directory }) = relay {
             let all = records.all();
@@ -118,7 +118,7 @@ impl Remains {
     }
 }
 
-/// Those of a relay's nodes.
+/// The data directories of a relay's nodes.
 fn folders(data: &Path) -> io::Result<Vec<PathBuf>> {
     let mut folders = Vec::new();
     for entry in fs::read_dir(data)? {

@@ -1,4 +1,4 @@
-//! The room's secret: asked for wherever others than this machine can connect, by a proxy too.
+//! Reads or generates the room's secret. A room needs one if other machines can connect, even through a proxy.
 
 use data_encoding::BASE32_NOPAD;
 use node::wire::invitation::Invitation;
@@ -12,13 +12,12 @@ const LOG: &str = "relay::server::secret";
 
 const FILE_NAME: &str = "secret";
 
-/// 128 bits: nobody guesses it.
 const SECRET_BYTES: usize = 16;
 
 /// A shorter one could be guessed.
 const SECRET_CHARS_MIN: usize = 8;
 
-/// Whoever has an invitation can try secrets without asking the relay.
+/// An invitation allows an offline brute-force attack on the secret.
 const SECRET_CHARS_SAFE: usize = 16;
 
 #[derive(Debug, thiserror::Error)]
@@ -33,8 +32,7 @@ pub enum SecretError {
     Unwritable { path: PathBuf, source: io::Error },
 }
 
-/// The secret of `file`, or the one kept in `directory`, made on the first start. `None`: only this
-/// machine can connect.
+/// The secret in `file`, or else the one in `directory`, generated on first use. A local-only relay needs none.
 pub(super) fn of_room(
     only_here: bool,
     file: Option<&Path>,
@@ -50,7 +48,7 @@ pub(super) fn of_room(
     }
 }
 
-/// Where a secret is kept that the relay has made.
+/// The path of a generated secret.
 pub(super) fn file_in(directory: &Path) -> PathBuf {
     directory.join(FILE_NAME)
 }
@@ -75,7 +73,7 @@ fn read(path: &Path) -> Result<String, SecretError> {
     Ok(secret.to_owned())
 }
 
-/// In the place of one that was there: no link with that lets in any more.
+/// Generates and saves a new secret, which invalidates all existing links.
 pub(super) fn make(directory: &Path) -> Result<String, SecretError> {
     let secret = BASE32_NOPAD.encode(&random_bytes::<SECRET_BYTES>()).to_ascii_lowercase();
     replace_file(directory, FILE_NAME, secret.as_bytes())

@@ -1,4 +1,4 @@
-//! The peers' socket, `/ws/{room}`: a connection from handshake to farewell.
+//! The server side of the members' WebSocket, `/ws/{room}`: handshake, frames, keep-alives and closing.
 
 use crate::fair_share::{FairShare, Share};
 use crate::http::{ApiError, ApiResult, origin};
@@ -33,12 +33,12 @@ const LOG: &str = "relay::server::socket";
 /// The close code of every refusal. The reason is its text, which any version of the protocol can read.
 pub const CLOSE_REFUSED: u16 = 4000;
 
-/// What a close frame has room for.
+/// The limit of a Close frame.
 const CLOSE_REASON_BYTES_MAX: usize = 123;
 
 type Stream = SplitStream<WebSocket>;
 
-/// Where frames to the node go, in the version that it reads.
+/// The sending half, with the protocol version that the node reads.
 struct Sink {
     socket: SplitSink<WebSocket, Message>,
     version: u8,
@@ -46,16 +46,16 @@ struct Sink {
     is_server: bool,
 }
 
-/// What a node adds to the socket's address.
+/// The query parameters of the socket's URL.
 #[derive(Deserialize)]
 struct Offer {
-    /// The newest version of the session's frames that it speaks.
+    /// The newest session version that the node supports.
     session: Option<u8>,
 }
 
 /// How a connection ended.
 enum End {
-    /// The other side went away.
+    /// The connection broke or timed out.
     Gone,
     /// It has sent a Close frame, and expects one in return (RFC 6455, 5.5.1).
     Closed,
@@ -101,7 +101,7 @@ async fn upgrade(
         .max_message_size(limits::SOCKET_MESSAGE_BYTES_MAX)
         .max_frame_size(limits::SOCKET_MESSAGE_BYTES_MAX);
     let origin = headers.get(header::ORIGIN).and_then(|origin| origin.to_str().ok());
-    // Later pages say it by themselves.
+    // Newer pages report this themselves.
     let has_disk = version > SESSION_VERSION_MIN || origin::gives_disk(origin);
     Ok(upgrade.on_upgrade(move |socket| serve(hub, room, from, socket, version, has_disk, share)))
 }
@@ -134,7 +134,7 @@ async fn serve(
         Ok(Err(end)) => end,
         Err(_) => End::Refused(protocol("no Hello in time")),
     };
-    // A reader that is too slow does not get it.
+    // A stalled reader never receives the last frames.
     let _ = timeout(limits::CLOSE_TIME_MAX, say_farewell(&room, from, &mut sink, end)).await;
 }
 
@@ -146,7 +146,7 @@ async fn say_farewell(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: E
         End::Refused(reason) => reason,
     };
     match &reason {
-        // Nobody has to do anything about these: the node comes back by itself.
+        // No action is needed: the node reconnects by itself.
         Refusal::ShuttingDown | Refusal::Founding | Refusal::Deserted => {
             tracing::debug!(target: LOG, %room, %from, %reason, "connection refused")
         }
@@ -180,18 +180,18 @@ async fn shake_hands(
     };
     let mut admitted = hub.gate().check(room, &nonce, &hello).map_err(End::Refused)?;
     admitted.profile.durable &= has_disk;
-    // Everybody in the room sees it: people's own addresses are nobody else's business.
+    // All members see the address, so it is set only for servers, to protect the privacy of browser users.
     sink.is_server = admitted.profile.kind == Kind::Server;
     admitted.profile.address = sink.is_server.then(|| from.ip().to_canonical().to_string());
     Ok(admitted)
 }
 
-/// Reads, writes and watches until one of them ends.
+/// Runs the read and write loops until either ends, or the broker cuts the connection.
 async fn carry(attachment: &Attachment, sink: &mut Sink, stream: &mut Stream) -> End {
     tokio::select! {
         end = read(attachment, stream) => end,
         end = write(attachment, sink) => end,
-        // A reader that stands still blocks `write` in the middle of a frame.
+        // A stalled reader blocks `write` in the middle of a frame.
         reason = attachment.until_cut() => End::Refused(reason),
     }
 }
@@ -237,7 +237,7 @@ async fn read(attachment: &Attachment, stream: &mut Stream) -> End {
     }
 }
 
-/// Any message is a sign of life; what is said is there when the last piece of it has come.
+/// Reassembles frames from messages. `None` until a frame is complete.
 fn arrived(joiner: &mut Joiner, message: Bytes) -> Result<Option<ClientFrame>, Refusal> {
     let arrived = joiner.take(message).map_err(|error| protocol(&error.to_string()))?;
     match arrived {
@@ -283,7 +283,7 @@ async fn next(stream: &mut Stream) -> Result<Incoming, End> {
     }
 }
 
-/// Tells a message that breaks the rules from a connection that broke.
+/// Distinguishes an oversized message from a broken connection.
 fn refusal_of(error: &axum::Error) -> End {
     use tokio_tungstenite::tungstenite::Error as SocketError;
     let mut source: Option<&(dyn std::error::Error + 'static)> = Some(error);
@@ -314,7 +314,7 @@ impl Sink {
         }
     }
 
-    /// The ping is answered by the browser of a frozen page, too; the message is for pages, which see no pings.
+    /// Sends a ping, which browsers answer even for a frozen page, and a message, because pages cannot see pings.
     async fn show_life(&mut self) -> Result<(), End> {
         if self.version >= PIECES_SINCE {
             let message = Message::Binary(Bytes::from_static(&SIGN_OF_LIFE));

@@ -1,4 +1,4 @@
-//! A node in a process of its own, with the HTTP interface if it is to answer there.
+//! Starts and stops a node in its own process, optionally with the HTTP API and memcached's protocol.
 
 use crate::driver::{self, NodeHandle, NodeOptions, StartError};
 use crate::event_log;
@@ -16,19 +16,18 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
-/// A node at work. It runs until [`StandaloneNode::shutdown`].
+/// Runs until [`StandaloneNode::shutdown`].
 #[derive(Debug)]
 pub struct StandaloneNode {
     pub node: NodeHandle,
-    /// Where it answers HTTP.
+    /// The address of its HTTP API.
     pub http: Option<SocketAddr>,
-    /// Where it answers clients of memcached.
+    /// The address for memcached clients.
     pub memcached: Option<SocketAddr>,
     memcached_listener: Option<memcached::Listener>,
     server: Option<Server>,
 }
 
-/// Why a node does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StandaloneError {
     #[error("{address} is in use: stop what listens there, or choose another address with {option}")]
@@ -47,8 +46,7 @@ pub enum StandaloneError {
     Node(#[from] StartError),
 }
 
-/// Starts the node, and lets it answer at `listen`, which may be on any free port and behind a proxy at `public_url`; clients of
-/// memcached at another one.
+/// Starts the node. It serves HTTP at `listen` (port 0 picks a free one), possibly behind a proxy at `public_url`.
 pub async fn start(
     options: NodeOptions,
     listen: Option<SocketAddr>,
@@ -110,14 +108,14 @@ async fn start_with_http(
     let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());
     let state = AppState { nodes, observer: None, room, token, chaos: None, hub: None, entrance, uploads };
     let routes = http::router(state);
-    // A tab speaks to the relay, so the page comes from there. A browser takes the part after # along by itself.
+    // A tab connects to the relay, so it loads the page there. Browsers keep the fragment across a redirect.
     let to_relay = get(move || async move { Redirect::temporary(&page) });
     let routes = routes.route("/", to_relay.clone()).route("/r/{room}", to_relay);
     Ok(of(node, Some(bound), Some(Server::start(listener, Routes { admission, router: routes, tls: None }))))
 }
 
 impl StandaloneNode {
-    /// Hands leadership over, answers what has been asked, stops node and server, and returns when all files are closed.
+    /// Shuts down gracefully: transfers leadership, finishes open requests, and returns when all files are closed.
     pub async fn shutdown(mut self) {
         drop(self.memcached_listener);
         self.node.leave(false).await;

@@ -1,7 +1,7 @@
-//! Links that are broken on purpose (`wordraft relay --chaos`): cut, lossy or slow, each direction on its own.
+//! Fault injection (`wordraft relay --chaos`): cuts links, or makes them lossy or slow, separately for each direction.
 //!
-//! Only frames between members suffer. Presence is not touched: a member behind a cut link still looks connected, and the
-//! others have to find out by themselves, as they would in a network.
+//! Only frames between members are affected. A member behind a cut link still appears connected, so the others have to
+//! detect the failure themselves, as in a real network.
 
 use base::ids::{NodeId, RoomName};
 use base::rng::{Rng, Seed};
@@ -11,30 +11,29 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use utoipa::ToSchema;
 
-/// Faults of one room at a time.
+/// The most faults that can be active in one room.
 pub const FAULTS_MAX: usize = 256;
 
-/// The longest time that a slow link keeps a frame.
 pub const DELAY_MILLIS_MAX: u32 = 60_000;
 
-/// Something wrong with the links of a room. Without `from` or `to`, every sender or every receiver is meant.
+/// A fault injected into a room's links. Without `from` or `to`, it applies to all senders or all receivers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "fault", rename_all = "snake_case", deny_unknown_fields)]
 pub enum Fault {
-    /// Nothing passes between members of different groups. Whoever is in none hears everybody: a bridge.
+    /// Drops all frames between different groups. A member that is in no group can reach all of them.
     Partition {
         #[schema(value_type = Vec<Vec<NodeId>>)]
         groups: Vec<BTreeSet<NodeId>>,
     },
-    /// Nothing passes from one to the other; the way back is as it was.
+    /// Drops all frames in one direction.
     Cut { from: Option<NodeId>, to: Option<NodeId> },
-    /// So many of a hundred frames are lost.
+    /// Drops this percentage of the frames.
     Lose { percent: u8, from: Option<NodeId>, to: Option<NodeId> },
-    /// Every frame takes so much longer.
+    /// Delays every frame.
     Slow { millis: u32, from: Option<NodeId>, to: Option<NodeId> },
 }
 
-/// What is to become of a frame.
+/// The effect of the active faults on one frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     Delivered,
@@ -54,7 +53,7 @@ pub enum FaultError {
     InTwoGroups(NodeId),
 }
 
-/// The faults in force, by room.
+/// The active faults, by room.
 #[derive(Debug)]
 pub struct Chaos(Mutex<Faults>);
 
@@ -69,7 +68,7 @@ impl Chaos {
         Chaos(Mutex::new(Faults { rooms: BTreeMap::new(), rng: Rng::new(seed) }))
     }
 
-    /// Puts these faults in the place of those before: none at all heals everything.
+    /// Replaces the room's faults. An empty list heals all links.
     pub fn set(&self, room: &RoomName, faults: Vec<Fault>) {
         let rooms = &mut self.faults().rooms;
         if faults.is_empty() {
@@ -79,7 +78,6 @@ impl Chaos {
         }
     }
 
-    /// Whether such faults can be set.
     pub fn check(faults: &[Fault]) -> Result<(), FaultError> {
         if faults.len() > FAULTS_MAX {
             return Err(FaultError::TooMany);

@@ -1,4 +1,4 @@
-//! Whose a room becomes, and what of it has to be recorded.
+//! Assigns rooms to clusters, and tells the hub what to persist first. The broker itself does no IO.
 
 use super::reservation::own_cluster;
 use super::room::{Founding, Room};
@@ -9,8 +9,8 @@ use node::wire::session::{Claim, Class, Profile, RelayFrame};
 use std::collections::BTreeMap;
 
 impl<L: Link> Broker<L> {
-    /// The cluster that the room is going to be of once this node is admitted: to be recorded before. What no disk has needs no
-    /// record.
+    /// The cluster that will own the room once this node is admitted. The caller must persist it first. `None` if
+    /// nothing changes, or if the cluster is only in memory.
     pub fn settles(
         &self,
         name: &RoomName,
@@ -45,8 +45,8 @@ impl<L: Link> Broker<L> {
         is_free.then_some(cluster)
     }
 
-    /// The cluster that this connection's node founds, if it does: to be recorded when its store holds it, before
-    /// [`Broker::founded`].
+    /// The cluster that this connection's node is founding, if any. The caller persists it once the node has, and then
+    /// calls [`Broker::founded`].
     pub fn founds(&self, connection: ConnectionId) -> Option<ClusterId> {
         let seat = self.connections.get(&connection)?;
         match self.rooms.get(&seat.room)?.cluster {
@@ -55,7 +55,7 @@ impl<L: Link> Broker<L> {
         }
     }
 
-    /// Whether what this connection's node founds has to be recorded at once: it has a disk, and does not reserve the room later.
+    /// Whether this founder's cluster must be persisted now: the node has a disk, and will not reserve the room later.
     pub fn is_recorded_at_once(&self, connection: ConnectionId) -> bool {
         let member = |seat: &Seat| self.rooms.get(&seat.room)?.members.get(&seat.node);
         let member = self.connections.get(&connection).and_then(member);
@@ -68,8 +68,8 @@ impl<L: Link> Broker<L> {
         self.connections.get(&connection).and_then(member).is_some_and(|member| keeps(&member.profile))
     }
 
-    /// The cluster of a room that was not remembered, if this connection's node is a voter with a disk now: to be recorded before
-    /// [`Broker::keep`].
+    /// The room's cluster, if it is not yet on record and this node has become a voter with a disk. The caller must
+    /// persist it before [`Broker::keep`].
     pub fn vouches(&self, connection: ConnectionId, profile: &Profile) -> Option<ClusterId> {
         let is_voter = self.keeps(connection) && keeps(profile) && profile.votes;
         let room = self.rooms.get(&self.connections.get(&connection)?.room)?;
@@ -93,13 +93,14 @@ impl<L: Link> Broker<L> {
         }
     }
 
-    /// It has a cluster, and a member or a disk that has its data.
+    /// Whether the room has a cluster whose data is on a connected member or on a disk.
     pub fn is_founded(&self, name: &RoomName) -> bool {
         let is_founded = |room: &Room<L>| matches!(room.cluster, Founding::Founded(_)) && !room.is_deserted();
         self.rooms.get(name).is_some_and(is_founded)
     }
 
-    /// The rooms of clusters that no disk has: to be recorded, since their members may outlive this process. `None` when it ends.
+    /// The rooms of in-memory clusters, to be persisted because their members may outlive this process. `None` during
+    /// shutdown.
     pub fn in_memory(&mut self) -> Option<BTreeMap<RoomName, ClusterId>> {
         if self.closed {
             return None;
@@ -108,12 +109,12 @@ impl<L: Link> Broker<L> {
         self.recorded.clone()
     }
 
-    /// Whether [`Broker::in_memory`] would tell nothing new.
+    /// Whether the result of [`Broker::in_memory`] is unchanged since the last call.
     pub fn is_recorded(&self) -> bool {
         self.closed || self.recorded.as_ref() == Some(&self.look_for_memory())
     }
 
-    /// What was told last could not be recorded.
+    /// Notes that the last result of [`Broker::in_memory`] could not be persisted.
     pub fn not_recorded(&mut self) {
         self.recorded = None;
     }
@@ -124,7 +125,7 @@ impl<L: Link> Broker<L> {
         rooms.filter_map(|(name, room)| Some((name.clone(), room.in_memory()?))).collect()
     }
 
-    /// It is recorded: the founder is notified, and others are admitted.
+    /// Completes the founding once it is persisted: notifies the founder, and starts admitting other nodes.
     pub fn founded(&mut self, connection: ConnectionId) {
         let Some(cluster) = self.founds(connection) else { return };
         let kept = self.is_recorded_at_once(connection);

@@ -1,4 +1,4 @@
-//! Who gets in: the checks on a `Hello` before the broker hears of it.
+//! Authenticates a node's `Hello` and validates its frames, so that the broker sees only checked input.
 
 use crate::os;
 use base::codec::DecodeError;
@@ -8,14 +8,14 @@ use node::wire::identity::{Nonce, RoomToken};
 use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::session::{Claim, ClientFrame, Eligibility, Profile, Refusal};
 
-/// What a relay asks of everybody who wants in.
+/// Authenticates connecting nodes.
 #[derive(Clone, Debug, Default)]
 pub struct Gate {
     /// `None`: the relay listens on this machine only and asks for no secret.
     token: Option<RoomToken>,
 }
 
-/// An identity that was proven, and what it says about itself.
+/// A node whose identity is verified, with the claim and profile that it sent.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Admitted {
     pub node: NodeId,
@@ -28,7 +28,7 @@ impl Gate {
         Gate { token }
     }
 
-    /// Judges the first message of a connection that was challenged with `nonce`.
+    /// Verifies the first message of a connection that was challenged with `nonce`.
     pub fn check(&self, room: &RoomName, nonce: &Nonce, message: &[u8]) -> Result<Admitted, Refusal> {
         if message.len() > limits::HELLO_BYTES_MAX {
             return Err(protocol("the first message is over its limit"));
@@ -54,7 +54,7 @@ impl Gate {
     }
 }
 
-/// Whoever has a view-only link is no member: a relay does not look into frames, and could not hold it to viewing.
+/// A view-only link does not admit a member: the relay does not read frames, so it could not enforce the restriction.
 fn may_take_part(token: &RoomToken, shown: &Credential, room: &RoomName) -> Result<Permission, Refusal> {
     match token.permission_of(shown, room, os::now()) {
         Ok(Permission::View) => Err(Refusal::OnlyWatches),
@@ -64,7 +64,7 @@ fn may_take_part(token: &RoomToken, shown: &Credential, room: &RoomName) -> Resu
     }
 }
 
-/// Reads a frame from a node. The refusal says whose fault it was, and closes the connection.
+/// Decodes and validates a frame from a node. On a refusal, the caller closes the connection.
 pub fn decode(message: &[u8]) -> Result<ClientFrame, Refusal> {
     checked(ClientFrame::decode(message))
 }
@@ -236,7 +236,7 @@ mod tests {
         assert!(matches!(named(&"n".repeat(limits::MEMBER_NAME_BYTES_MAX + 1)), (Err(_), Err(_))));
     }
 
-    /// Whether a name is let in, and whether one may change to it.
+    /// Whether a name is accepted in a `Hello`, and in a later profile update.
     fn named(name: &str) -> (Result<Admitted, Refusal>, Result<ClientFrame, Refusal>) {
         let profile = Profile { name: name.to_owned(), ..profile() };
         (

@@ -1,4 +1,4 @@
-//! The relay as a running thing: the broker behind a lock, a mailbox per connection, and the record of who owns which room.
+//! Drives the [`Broker`]: adds a lock, timers, a mailbox for each connection, and the room records on disk.
 
 mod claims;
 mod duplicates;
@@ -23,44 +23,44 @@ use tokio::time::Instant;
 
 const LOG: &str = "relay::broker::hub";
 
-/// So long does a cluster that no disk has wait for members that may be asleep.
+/// How long an in-memory cluster waits for members whose machines may be suspended.
 const SLEEP_MAX: Duration = Duration::from_secs(5 * 60);
 
-/// So long does a relay that was started again wait for them all: a page is back within seconds, a browser that saves power may
-/// wake it once a minute.
+/// How long a restarted relay waits for members to reconnect. A page normally takes seconds, but a browser in
+/// power-saving mode may wake it only once a minute.
 const RETURN_MAX: Duration = Duration::from_secs(60);
 
-/// So long does a relay without any record reserve no room: should it have taken the place of one that is lost, all members of before
-/// have asked it by then.
+/// How long a relay without records waits before it reserves a room. If it replaces a lost relay, all former members
+/// have tried to reconnect by then.
 const FORGOTTEN_MEMBERS_RETURN_WITHIN: Duration =
     limits::RECONNECT_PAUSE_MAX.saturating_add(Duration::from_millis(500));
 
-/// So long after the first have all asked who could found a lost cluster anew: each does every 5 s.
+/// How long to collect takeover candidates after the first one. Each repeats its request every 5 s.
 const CANDIDATES_WAIT: Duration = Duration::from_secs(6);
 
-/// One relay: shared by its sockets and its hosted nodes.
+/// The state of one relay, shared by its sockets and its hosted nodes.
 #[derive(Debug)]
 pub struct Hub {
     broker: Mutex<Broker<Mailbox<RelayFrame>>>,
     records: Mutex<RoomRecords>,
     gate: Gate,
     chaos: Option<Arc<Chaos>>,
-    /// Room for frames that a slow link keeps, in KiB.
+    /// The memory budget for frames delayed by a slow link, in KiB.
     late: Arc<Semaphore>,
-    /// Told when a room may have been founded.
+    /// Notified when a room may have been founded.
     founded: Notify,
     doubts: Doubts,
     claims: Claims,
     reserves_from: Instant,
 }
 
-/// One node's place in a room, from admission to the end of its connection.
+/// An admitted node's connection to its room. Dropping it leaves the room.
 #[derive(Debug)]
 pub struct Attachment {
     hub: Arc<Hub>,
     room: RoomName,
     node: NodeId,
-    /// As it called itself when it came.
+    /// The node's name when it connected.
     name: String,
     connection: ConnectionId,
     mailbox: Mailbox<RelayFrame>,
@@ -81,7 +81,7 @@ impl Link for Mailbox<RelayFrame> {
 }
 
 impl Hub {
-    /// `is_known`: members that this relay has no record of may know its address.
+    /// `is_known`: the relay has a fixed address, so members that it has no record of may reconnect.
     pub fn new(mut records: RoomRecords, gate: Gate, chaos: Option<Arc<Chaos>>, is_known: bool) -> Arc<Hub> {
         let wait =
             if is_known && records.are_empty() { FORGOTTEN_MEMBERS_RETURN_WITHIN } else { Duration::ZERO };
@@ -111,13 +111,13 @@ impl Hub {
         &self.gate
     }
 
-    /// Lets a node in whose identity has been proven, or which this process hosts.
+    /// Admits a node that has been authenticated, or that this process hosts.
     pub fn attach(self: &Arc<Hub>, room: &RoomName, admitted: Admitted) -> Result<Attachment, Refusal> {
         let mailbox = Mailbox::default();
         let Admitted { node, claim, profile } = admitted;
         let (name, kind) = (profile.name.clone(), profile.kind);
         let settles = || self.broker().settles(room, node, &claim, &profile);
-        // Whoever settles whose a room is holds the records meanwhile, so that they say what the broker does.
+        // The records stay locked while the room changes owner, so that they agree with the broker.
         let mut records = settles().map(|_| lock(&self.records));
         if let (Some(records), Some(cluster)) = (&mut records, settles()) {
             record(records, room.clone(), cluster)?;
@@ -141,7 +141,7 @@ impl Hub {
         Ok(attachment)
     }
 
-    /// Keeps the room for the cluster of this connection, from before anything is stored there.
+    /// Durably reserves the room for this connection's cluster, which stores nothing until then.
     fn reserve(&self, room: &RoomName, connection: ConnectionId) -> Result<(), Refusal> {
         let mut records = lock(&self.records);
         let Some(unreserved) = self.broker().unreserved(connection) else { return Ok(()) };
@@ -174,7 +174,7 @@ impl Hub {
         self.claims.is_claimed(room)
     }
 
-    /// Returns when the room has a cluster.
+    /// Waits until the room has a cluster.
     pub async fn until_founded(&self, room: &RoomName) {
         loop {
             let mut founded = pin!(self.founded.notified());
@@ -191,9 +191,9 @@ impl Hub {
         self.broker().shut_down();
     }
 
-    /// Whose the rooms are that no disk has: their members may outlive this process.
+    /// Persists the rooms of in-memory clusters, whose members may outlive this process.
     fn remember(&self) {
-        // Most who come and go change nothing of it, and need not wait for the disk.
+        // Most joins and leaves change nothing, and need not wait for the disk.
         if self.broker().is_recorded() {
             return;
         }
@@ -205,7 +205,7 @@ impl Hub {
         }
     }
 
-    /// Gives a room whose cluster is lost to the member that knows most of it.
+    /// Gives a room whose cluster is lost to the candidate with the most recent log.
     fn decide_takeover(&self, room: &RoomName) {
         let Some((cluster, by)) = self.broker().decide_takeover(room) else { return };
         self.remember();
@@ -219,7 +219,7 @@ impl Hub {
 }
 
 impl Attachment {
-    /// What the node says to its relay.
+    /// Handles a frame from the node.
     pub fn handle(&self, frame: ClientFrame) -> Result<(), Refusal> {
         match frame {
             ClientFrame::Hello(_) => {
@@ -265,7 +265,7 @@ impl Attachment {
                 self.hub.broker().profile(self.connection, profile);
                 self.reserve_for_earlier_program()?;
             }
-            // Until then the node asks again.
+            // Too early. The node will retry.
             ClientFrame::Reserve
                 if Instant::now() < self.hub.reserves_from || self.hub.is_claimed(&self.room) => {}
             ClientFrame::Reserve => self.hub.reserve(&self.room, self.connection)?,
@@ -289,7 +289,7 @@ impl Attachment {
         if is_wanted { self.hub.reserve(&self.room, self.connection) } else { Ok(()) }
     }
 
-    /// What a slow link has no room for is lost.
+    /// Routes a frame after `delay`, or drops it if too many are delayed already.
     fn route_late(&self, delay: Duration, to: NodeId, class: Class, frame: Frame) {
         let kibibytes = frame.bytes().div_ceil(1024).max(1);
         let place = self.hub.late.clone().try_acquire_many_owned(kibibytes.try_into().unwrap_or(u32::MAX));
@@ -302,7 +302,7 @@ impl Attachment {
         });
     }
 
-    /// Not even a sign of life has come for long: the connection is about to end.
+    /// Reports that the node has timed out. The caller then closes the connection.
     pub fn silent(&self) {
         let Attachment { room, node, name, .. } = self;
         tracing::info!(target: LOG, %room, %node, name, "a member is silent: its machine may be asleep, or cut off");
@@ -316,7 +316,7 @@ impl Attachment {
         }
     }
 
-    /// A message came, or the answer to a ping.
+    /// Reports that a message or a pong has arrived.
     pub fn heard(&self) {
         self.hub.doubts.heard(self.connection);
     }
@@ -325,14 +325,14 @@ impl Attachment {
         self.hub.broker().frozen(self.connection, frozen);
     }
 
-    /// What the relay says to the node; or why it says no more.
+    /// The next frame for the node, or the reason why the connection was closed.
     pub async fn next(&self) -> Result<RelayFrame, Refusal> {
         let next = self.mailbox.next().await;
         self.tell_losses();
         next
     }
 
-    /// The same, as a message for a socket.
+    /// Like [`Attachment::next`], but encoded as a WebSocket message.
     pub async fn next_message(&self, cutter: &mut Cutter) -> Result<Vec<u8>, Refusal> {
         let next = self.mailbox.next_message(cutter).await;
         self.tell_losses();
@@ -347,7 +347,7 @@ impl Attachment {
         }
     }
 
-    /// Nothing waits to be said.
+    /// Whether no frame is queued for the node.
     pub fn is_silent(&self) -> bool {
         self.mailbox.is_empty()
     }
@@ -367,7 +367,7 @@ impl Drop for Attachment {
     }
 }
 
-/// A room that is not recorded would be another's after a restart, and what its cluster acknowledged lost.
+/// Persists a room's owner. Otherwise another cluster could take it after a restart, losing acknowledged writes.
 fn record(records: &mut RoomRecords, room: RoomName, cluster: ClusterId) -> Result<(), Refusal> {
     records.insert(room.clone(), cluster).map_err(|error| not_recorded(&room, &error))?;
     tracing::info!(target: LOG, %room, %cluster, "room founded");

@@ -1,4 +1,4 @@
-//! Frames between those who write them and the one who sends them on.
+//! The send queue of a connection: an async wrapper around [`Outbox`], so that a slow reader never blocks a writer.
 
 use crate::broker::{Offered, Outbox};
 use base::limits;
@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use tokio::sync::Notify;
 
-/// Frames on their way to one reader, who may be slower than those who write.
+/// A queue of frames with many writers and one reader.
 #[derive(Debug)]
 pub struct Mailbox<T>(Arc<MailboxState<T>>);
 
@@ -21,7 +21,7 @@ struct MailboxState<T> {
     content: Mutex<Content<T>>,
     changed: Notify,
     ended: Notify,
-    /// Bulk that was lost because the reader is slow, until somebody asks.
+    /// Bulk frames dropped since the last [`Mailbox::take_dropped`].
     dropped: AtomicU64,
 }
 
@@ -59,12 +59,12 @@ impl<T> Mailbox<T> {
         offered
     }
 
-    /// The next frame; or why there will be none. One reader at a time.
+    /// The next frame, or the reason why the connection was closed. One reader at a time.
     pub async fn next(&self) -> Result<T, Refusal> {
         self.until(|| self.take(Wanted::ANYTHING).map(|(_, frame)| frame)).await
     }
 
-    /// The same, as a message for a socket: a frame, or a piece of one.
+    /// Like [`Mailbox::next`], but encoded as a WebSocket message: a frame, or a piece of one.
     pub async fn next_message(&self, cutter: &mut Cutter) -> Result<Vec<u8>, Refusal>
     where
         T: Carrier,
@@ -88,7 +88,7 @@ impl<T> Mailbox<T> {
         lock(&self.0.content).outbox.take(wanted)
     }
 
-    /// How much bulk was lost since the last time.
+    /// The number of bulk frames dropped since the last call.
     pub fn take_dropped(&self) -> u64 {
         match self.0.dropped.load(Ordering::Relaxed) {
             0 => 0,
@@ -96,12 +96,10 @@ impl<T> Mailbox<T> {
         }
     }
 
-    /// Nothing waits: whoever gathers had better send.
     pub fn is_empty(&self) -> bool {
         lock(&self.0.content).outbox.is_empty()
     }
 
-    /// Forgets what waits.
     pub fn clear(&self) {
         lock(&self.0.content).outbox.clear();
     }
@@ -114,7 +112,7 @@ impl<T> Mailbox<T> {
         self.0.ended.notify_one();
     }
 
-    /// Waits until the connection is cut, even while what was taken out last is still being sent. One waiter at a time.
+    /// Waits until the connection is cut, even if the reader is blocked in a send. One waiter at a time.
     pub async fn until_cut(&self) -> Refusal {
         loop {
             if let Some(reason) = lock(&self.0.content).cut.clone() {
@@ -130,8 +128,8 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Sends a message that [`Mailbox::next_message`] gave. Small ones that wait for each other go out together; larger ones by
-/// themselves, and how long that takes tells how fast the connection is.
+/// Sends a message from [`Mailbox::next_message`]. Small messages are buffered until the last one. Large ones are
+/// flushed at once, and timed to estimate the connection's bandwidth.
 pub async fn pass<M, S: Sink<M> + Unpin>(
     socket: &mut S,
     message: Vec<u8>,

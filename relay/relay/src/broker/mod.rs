@@ -356,7 +356,7 @@ impl<L: Link> Broker<L> {
         self.cut_slow(name, slow);
     }
 
-    /// Cuts readers off. Telling the others may find further slow ones.
+    /// Disconnects slow readers. Notifying the other members may reveal more of them.
     fn cut_slow(&mut self, name: &RoomName, mut slow: Vec<NodeId>) {
         while let Some(node) = slow.pop() {
             let Some(member) = self.remove(name, node) else { continue };

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug)]
 pub(super) struct Room<L> {
     pub cluster: Founding,
-    /// A voter has the cluster on disk, so the room belongs to it for good. Otherwise, the cluster ends with its members.
+    /// A voter has the cluster on disk, so it owns the room permanently. Otherwise the cluster ends with its members.
     pub kept: bool,
     /// The cluster may have stored something, so no other one can get the room.
     pub reserved: bool,

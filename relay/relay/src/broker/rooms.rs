@@ -1,4 +1,4 @@
-//! Which cluster owns which room: three small files in the relay's directory.
+//! Persists which cluster owns which room, in three small JSON files that are replaced atomically.
 
 use base::ids::{ClusterId, RoomName};
 use serde::Serialize;
@@ -19,7 +19,7 @@ pub type Owners = BTreeMap<RoomName, ClusterId>;
 pub struct RoomRecords {
     directory: PathBuf,
     rooms: Owners,
-    /// Of clusters that no disk has. They end with their members, who may outlive the relay's process.
+    /// The rooms of in-memory clusters, whose members may outlive the relay's process.
     in_memory: Owners,
     /// Clusters that were founded here and have stored nothing.
     unused: Vec<ClusterId>,
@@ -40,7 +40,7 @@ impl RoomRecords {
         Ok(RoomRecords { directory: directory.to_owned(), rooms, in_memory, unused })
     }
 
-    /// Nobody has ever been here; or what was known of them is lost.
+    /// Whether the relay is new, or has lost its records.
     pub fn are_empty(&self) -> bool {
         self.rooms.is_empty() && self.in_memory.is_empty() && self.unused.is_empty()
     }
@@ -49,22 +49,22 @@ impl RoomRecords {
         self.rooms.iter().map(|(room, cluster)| (room.clone(), *cluster)).collect()
     }
 
-    /// As they were found at the start.
+    /// The rooms of in-memory clusters, as read at startup.
     pub fn take_in_memory(&mut self) -> Owners {
         std::mem::take(&mut self.in_memory)
     }
 
-    /// As they were found at the start.
+    /// The clusters without data, as read at startup.
     pub fn take_unused(&mut self) -> Vec<ClusterId> {
         std::mem::take(&mut self.unused)
     }
 
-    /// All clusters that have stored nothing now. Durable when it returns.
+    /// Durably replaces the list of clusters without data.
     pub fn write_unused(&self, clusters: &[ClusterId]) -> io::Result<()> {
         self.write(UNUSED_FILE_NAME, &clusters)
     }
 
-    /// Durable when it returns; as it was, if it fails.
+    /// Durably sets a room's owner. On failure, the records are unchanged.
     pub fn insert(&mut self, room: RoomName, cluster: ClusterId) -> io::Result<()> {
         let mut rooms = self.rooms.clone();
         rooms.insert(room, cluster);
@@ -73,7 +73,7 @@ impl RoomRecords {
         Ok(())
     }
 
-    /// The rooms of all clusters that no disk has now.
+    /// Durably replaces the rooms of in-memory clusters.
     pub fn write_in_memory(&self, rooms: &Owners) -> io::Result<()> {
         self.write(IN_MEMORY_FILE_NAME, rooms)
     }

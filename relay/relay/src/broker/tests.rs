@@ -1,4 +1,4 @@
-//! Transcripts: what happens, and what every connection gets to read.
+//! Transcript tests: each drives the broker, and checks what every connection receives.
 
 mod reservation;
 mod takeover;
@@ -28,7 +28,7 @@ impl Link for Desk {
     }
 }
 
-/// A broker, and people who are called by a letter.
+/// A broker and its nodes, each named by a letter.
 struct Scene {
     broker: Broker<Desk>,
     room: RoomName,
@@ -118,7 +118,7 @@ impl Scene {
         self.read()
     }
 
-    /// Everybody reads everything.
+    /// Drains every connection into the transcript.
     fn read(&mut self) -> &mut Scene {
         let mut lines = Vec::new();
         for (who, (_, desk)) in &self.desks {
@@ -427,6 +427,6 @@ fn everybody_is_told_when_the_relay_stops() {
     scene.enter('a', member(1)).enter('b', member(1)).log.clear();
     scene.broker.shut_down();
     scene.read().expect(&["a cut: ShuttingDown", "b cut: ShuttingDown"]);
-    // Whoever is late would find a room that nobody founded.
+    // A node admitted now would find the room unfounded.
     scene.enter('c', fresh(2)).expect(&["c refused: ShuttingDown"]);
 }

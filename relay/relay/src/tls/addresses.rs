@@ -1,4 +1,4 @@
-//! Which addresses belong into a certificate: those of local networks, and none that change every day.
+//! Selects the IP addresses for a certificate: stable ones, in local networks.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -30,7 +30,7 @@ pub fn is_local(ip: IpAddr) -> bool {
 /// This machine's addresses without temporary ones: each new certificate has to be accepted in browsers again.
 pub fn lasting() -> Vec<IpAddr> {
     let temporary = temporary();
-    // They come and go with containers, and lead nowhere without the name of an interface.
+    // Link-local addresses change as containers start and stop, and are useless without an interface name.
     let is_link_local = |ip: &IpAddr| match ip {
         IpAddr::V4(ip) => ip.is_link_local(),
         IpAddr::V6(ip) => ip.is_unicast_link_local(),
@@ -55,7 +55,7 @@ fn temporary() -> Vec<IpAddr> {
     Vec::new()
 }
 
-/// Each line has an address, and in its fifth column flags, of which the lowest says that it is temporary (if_addr.h).
+/// Each line starts with an address. The fifth column has flags, whose lowest bit means temporary (if_addr.h).
 #[cfg(any(test, target_os = "linux"))]
 fn temporary_in(table: &str) -> Vec<IpAddr> {
     let temporary = |line: &str| {

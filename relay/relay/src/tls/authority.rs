@@ -1,4 +1,4 @@
-//! An authority that certifies this machine's names, for people who install it once on their devices.
+//! The relay's own certificate authority, which users install once. Name constraints limit what it can certify.
 
 use super::addresses::{self, LOCAL};
 use super::certificates::TlsError;
@@ -24,17 +24,17 @@ const LOG: &str = "relay::tls::authority";
 const FILE_NAME: &str = "authority.pem";
 const CERTIFICATE_FILE_NAME: &str = "certificate.pem";
 
-/// Before the names of a certificate, in the first line of its file.
+/// Starts the first line of the certificate file, which lists the names.
 const NAMES: &str = "for ";
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const AUTHORITY_LASTS: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
 
-/// Apple's systems take no certificate that lasts longer than 825 days, not even from an authority that a person trusts.
+/// Apple's systems reject certificates valid for more than 825 days, even from a user-installed authority.
 const CERTIFICATE_LASTS: Duration = Duration::from_secs(397 * 24 * 60 * 60);
 
-/// It can certify names below these, addresses of local networks, and the relay's public address. Trusting it gives it no power over
-/// other sites.
+/// The authority can certify only names in these zones, local addresses, and the relay's public address. Trusting it
+/// gives it no power over other sites.
 const ZONES: [&str; 2] = ["local", "localhost"];
 
 pub struct Authority {
@@ -113,8 +113,8 @@ impl Authority {
         names.into_iter().chain(addresses.map(|ip| ip.to_string())).collect()
     }
 
-    /// The certificate of before, if it has these names and is good for long yet; otherwise a new one. A browser that was told to go
-    /// on in spite of its warning remembers the very certificate.
+    /// Reuses the saved certificate if it covers these names and has half its lifetime left, or else issues a new one.
+    /// Reuse matters because a browser's security exception applies to one exact certificate.
     pub fn certify(&self, names: &[String]) -> Result<Certified, TlsError> {
         let path = self.directory.join(CERTIFICATE_FILE_NAME);
         if let Some(known) = self.read(&path).filter(|known| known.holds_for(names)) {
@@ -132,11 +132,11 @@ impl Authority {
         let certificate = CertificateDer::from_pem_slice(text.as_bytes()).ok()?;
         let key = PrivateKeyDer::from_pem_slice(text.as_bytes()).ok()?;
         let since = path.metadata().ok()?.modified().ok()?;
-        // The authority's comes along, so that programs can know it by its fingerprint.
+        // The chain includes the authority, so that clients can check its fingerprint.
         Some(Certified { names, since, chain: vec![certificate, self.certificate.clone()], key })
     }
 
-    /// Names, certificate and key.
+    /// Issues a certificate, and returns the contents of its file: names, certificate and key.
     fn make(&self, names: &[String]) -> Result<String, rcgen::Error> {
         let mut parameters = CertificateParams::new(names)?;
         parameters.distinguished_name.push(DnType::CommonName, names.first().cloned().unwrap_or_default());
@@ -150,7 +150,7 @@ impl Authority {
     }
 }
 
-/// A certificate by the authority, and its key.
+/// An issued certificate and its key.
 pub struct Certified {
     names: Vec<String>,
     since: SystemTime,
@@ -165,7 +165,7 @@ impl Certified {
     }
 }
 
-/// Whether an address is in a network, as certificates write it: its address and its mask.
+/// Whether `ip` is in `network`, which is an address followed by a mask, as in X.509.
 fn is_in(ip: IpAddr, network: &[u8]) -> bool {
     let ip = match ip {
         IpAddr::V4(ip) => ip.octets().to_vec(),
@@ -176,7 +176,7 @@ fn is_in(ip: IpAddr, network: &[u8]) -> bool {
     ip.len() == address.len() && ip.iter().zip(address).zip(mask).all(is_same)
 }
 
-/// Key and certificate. `host`: the relay's address, which may be a public one.
+/// Creates an authority's key and certificate in PEM. `host`: the relay's address, which may be public.
 fn make(host: Option<IpAddr>) -> Result<String, rcgen::Error> {
     let key = KeyPair::generate()?;
     let mut parameters = parameters(&key);
@@ -193,7 +193,7 @@ fn make(host: Option<IpAddr>) -> Result<String, rcgen::Error> {
     Ok(key.serialize_pem() + &parameters.self_signed(&key)?.pem())
 }
 
-/// The same for the same key: certificates name their issuer by them.
+/// Depends only on the key, so that the issuer's name stays the same across restarts.
 fn parameters(key: &KeyPair) -> CertificateParams {
     let mut parameters = CertificateParams::default();
     let number = data_encoding::HEXLOWER.encode(&Sha256::digest(key.public_key_raw())[..4]);
@@ -211,7 +211,7 @@ fn last(parameters: &mut CertificateParams, time: Duration) {
     parameters.not_after = beginning + time;
 }
 
-/// Whether such an authority can certify this at all, if others reach the relay there.
+/// Whether the relay's own authority can certify this host.
 pub fn covers(host: &Host<String>) -> bool {
     match host {
         Host::Domain(name) => name.rsplit('.').next().is_some_and(|zone| ZONES.contains(&zone)),

@@ -1,5 +1,4 @@
-//! Where the relay's certificate comes from. It changes while the relay runs: files are renewed, and machines get other
-//! addresses.
+//! Provides the relay's certificate, and replaces it without a restart when it is renewed or the addresses change.
 
 use super::acme::{Acme, AcmeOptions};
 use super::authority::{self, Authority, Certified};
@@ -20,17 +19,15 @@ use url::Host;
 
 const LOG: &str = "relay::tls::certificates";
 
-/// How often it is looked whether there should be another.
 const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Where certificates come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// An authority of the relay's own.
+    /// The relay's own authority.
     Own,
-    /// Files of somebody else's, such as certbot's.
+    /// Files managed by another tool, such as certbot.
     Files { certificate: PathBuf, key: PathBuf },
-    /// An authority that certifies public names.
+    /// A public authority.
     Acme(AcmeOptions),
 }
 
@@ -62,7 +59,7 @@ pub struct Certificates {
 }
 
 enum Maker {
-    /// `host`: an address or name of which the machine itself does not know.
+    /// `host`: an additional name or address, from the public URL.
     Own {
         authority: Box<Authority>,
         host: Option<String>,
@@ -75,7 +72,7 @@ enum Maker {
 }
 
 impl Certificates {
-    /// `host`: by which others reach the relay, if that has been said. `directory` keeps what is made.
+    /// `host`: the host of the public URL, if any. Generated keys and certificates are saved in `directory`.
     pub fn open(
         source: Source,
         host: Option<Host<String>>,
@@ -102,7 +99,7 @@ impl Certificates {
         Ok(Certificates { maker, shown })
     }
 
-    /// Shows another certificate whenever that is due. The relay has to listen by now: an authority wants to see it.
+    /// Starts a task that renews the certificate. The relay must already be listening, to answer ACME challenges.
     pub fn keep_up(mut self) {
         let shown = Arc::downgrade(&self.shown);
         drop(self.shown);
@@ -115,7 +112,6 @@ impl Certificates {
         });
     }
 
-    /// For connections of HTTP.
     pub fn server_config(&self) -> Arc<ServerConfig> {
         let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
         let builder = builder.expect("the provider has ciphers for these versions");
@@ -127,12 +123,12 @@ impl Certificates {
         config.into()
     }
 
-    /// By which programs know the relay's own authority.
+    /// The fingerprint of the relay's own authority, which clients pin.
     pub fn fingerprint(&self) -> Option<Fingerprint> {
         self.authority().map(Authority::fingerprint)
     }
 
-    /// What people install to trust the relay's own authority, in DER.
+    /// The certificate of the relay's own authority in DER, for users to install.
     pub fn authority_certificate(&self) -> Option<Bytes> {
         self.authority().map(|authority| Bytes::copy_from_slice(authority.certificate()))
     }
@@ -145,7 +141,7 @@ impl Certificates {
     }
 }
 
-/// As certificates have it: addresses without brackets.
+/// Formats a host for a certificate: IPv6 addresses have no brackets.
 fn plain(host: Host<String>) -> String {
     match host {
         Host::Domain(name) => name,
@@ -155,7 +151,7 @@ fn plain(host: Host<String>) -> String {
 }
 
 impl Maker {
-    /// Shows another certificate if there should be one. Returns how long to wait before the next look.
+    /// Replaces the certificate if necessary. Returns the time until the next check.
     async fn renew(&mut self, shown: &Shown) -> Duration {
         if let Maker::Acme(acme) = self {
             return acme.renew(shown).await;
@@ -171,12 +167,12 @@ impl Maker {
                 shown.show(made);
             }
             Ok(_) => {}
-            // Files may be changed one after the other.
+            // The certificate file may have been replaced before its key, or the reverse.
             Err(error) => tracing::warn!(target: LOG, %error, "the certificate stays as it was"),
         }
     }
 
-    /// `None`: an authority has to be asked first.
+    /// `None` if the certificate has yet to be ordered.
     fn make(&self) -> Result<Option<Arc<CertifiedKey>>, TlsError> {
         match self {
             Maker::Own { authority, host } => {

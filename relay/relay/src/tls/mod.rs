@@ -1,5 +1,5 @@
-//! The relay's certificate ([`certificates`]): by an authority of its own ([`authority`]), which programs trust by the fingerprint
-//! in a link ([`trust`]), or by one that everybody trusts ([`acme`]).
+//! TLS for the relay ([`certificates`]). The certificate comes from files, from a public authority ([`acme`]), or from
+//! the relay's own ([`authority`]), which clients pin by the fingerprint in a link ([`trust`]).
 
 mod acme;
 mod addresses;

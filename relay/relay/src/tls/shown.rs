@@ -5,13 +5,12 @@ use rustls::sign::CertifiedKey;
 use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// By this protocol an authority asks whether a name leads here (RFC 8737). It then offers no other.
+/// The ALPN protocol of an ACME challenge (RFC 8737). The authority offers no other with it.
 pub const PROOF_PROTOCOL: &[u8] = b"acme-tls/1";
 
-/// Changes while the relay runs.
+/// Picks the certificate for each handshake. Both can be replaced while the relay runs.
 #[derive(Default)]
 pub struct Shown {
-    /// `None` until there is one.
     certificate: RwLock<Option<Arc<CertifiedKey>>>,
     proof: RwLock<Option<Arc<CertifiedKey>>>,
 }
@@ -21,7 +20,7 @@ impl Shown {
         *self.certificate.write().unwrap_or_else(PoisonError::into_inner) = Some(certificate);
     }
 
-    /// For an authority alone, which has asked for it.
+    /// Sets or clears the certificate for an ACME challenge.
     pub fn prove(&self, proof: Option<Arc<CertifiedKey>>) {
         *self.proof.write().unwrap_or_else(PoisonError::into_inner) = proof;
     }
@@ -42,7 +41,7 @@ impl ResolvesServerCert for Shown {
     }
 }
 
-/// Without the keys.
+/// Omits the keys.
 impl fmt::Debug for Shown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Shown").finish_non_exhaustive()

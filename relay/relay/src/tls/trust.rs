@@ -1,4 +1,4 @@
-//! Programs trust a relay's own authority because the link that they were given names it.
+//! Certificate pinning: a client trusts a relay's own authority if the link has its fingerprint.
 
 use super::provider;
 use node::wire::fragment::Fingerprint;
@@ -10,7 +10,7 @@ use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, RootC
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 
-/// For connections that trust this authority and nobody else.
+/// A configuration that trusts only this authority.
 pub fn client_config(authority: Fingerprint) -> ClientConfig {
     let provider = provider();
     let builder = ClientConfig::builder_with_provider(provider.clone()).with_safe_default_protocol_versions();
@@ -26,7 +26,7 @@ struct Verifier {
 }
 
 impl ServerCertVerifier for Verifier {
-    /// The relay sends its authority's certificate along. If that is the one of the link, everything else is checked as usual.
+    /// Finds the pinned authority in the chain, and then verifies as usual with it as the only root.
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,

@@ -1,4 +1,4 @@
-//! The cluster and its members.
+//! JSON types for the cluster and its members.
 
 use base::ids::{ClusterId, JobId, Kind, NodeId};
 use base::limits;
@@ -20,28 +20,28 @@ pub struct ClusterView {
     pub leader: Option<NodeId>,
     pub quorum: QuorumView,
     pub members: Vec<MemberView>,
-    /// Why there is no leader or no progress, in plain words; `null` while all is well.
+    /// Why the cluster has no leader or makes no progress, as a sentence; `null` if it is healthy.
     pub trouble: Option<String>,
-    /// What restores it, in plain words.
+    /// How to fix the trouble, as a sentence.
     pub remedy: Option<String>,
-    /// Not of trouble that programs of the first releases do not know: they could not read the answer.
+    /// Like `trouble_kind`, but `null` for codes that the first releases cannot parse.
     pub trouble_code: Option<TroubleCode>,
-    /// Of any trouble.
+    /// The trouble as a machine-readable code.
     #[serde(default)]
     pub trouble_kind: Option<TroubleCode>,
-    /// What people should know though nothing is wrong, in plain words.
+    /// A warning about a cluster that still works, as a sentence.
     #[serde(default)]
     pub warning: Option<String>,
-    /// Everything that is wrong or may go wrong, the worst first.
+    /// All current problems and risks, the most severe first.
     #[serde(default)]
     pub problems: Vec<Problem>,
-    /// What every member speaks.
+    /// The protocol level that all members support.
     #[serde(default)]
     pub level: Level,
     /// Texts with parts that no connected member has.
     #[serde(default)]
     pub incomplete: Vec<IncompleteView>,
-    /// Members that a manager has removed and keeps out.
+    /// Members that a manager has removed and blocked.
     #[serde(default)]
     pub blocked: Vec<BlockedView>,
 }
@@ -51,12 +51,12 @@ pub struct QuorumView {
     pub voters: u32,
     pub online: u32,
     pub needed: u32,
-    /// Voters that may still go away without harm.
+    /// How many more voters can fail before the quorum is lost.
     pub can_lose: u32,
     /// Machines with voters that are online.
     #[serde(default)]
     pub machines: u32,
-    /// How many of these may be lost without harm, whichever they are.
+    /// How many of these machines can fail, in the worst case, before the quorum is lost.
     #[serde(default)]
     pub machines_can_lose: u32,
     /// A leader is known and a majority of the voters is online.
@@ -74,10 +74,12 @@ pub struct MemberView {
     #[serde(default)]
     pub machine: Option<String>,
     pub hidden: bool,
-    /// It has a disk. One without counts, and neither votes nor holds copies where others have one. `null`: it is away.
+    /// Whether it has a disk. A member without one helps to count, but neither votes nor stores copies while others
+    /// have one. `null` if it is offline.
     #[serde(default)]
     pub durable: Option<bool>,
-    /// Whether it may get a vote: `never` if it joined by invitation, `after_trial` if no operator has named it. `null`: it is away.
+    /// Whether it may become a voter: `never` if it joined by invitation, `after_trial` unless an operator chose it.
+    /// `null` if it is offline.
     #[serde(default)]
     pub eligibility: Option<Eligibility>,
     pub http: Option<String>,
@@ -90,7 +92,7 @@ pub struct MemberView {
     pub applied: u64,
     /// Entries behind the leader.
     pub lag: u64,
-    /// Blocks held, and their bytes.
+    /// The number of blocks that it stores; `bytes` is their size.
     pub chunks: u64,
     pub bytes: u64,
     /// Bytes per second that one of its threads counts; 0 before its first task.
@@ -99,7 +101,7 @@ pub struct MemberView {
     pub busy: u16,
     #[serde(default)]
     pub store: StoreView,
-    /// How far its clock is ahead of most others; negative: behind. 0: by less than a second, or not known.
+    /// How far its clock is ahead of most others; negative if behind. 0 if under a second, or unknown.
     #[serde(default)]
     pub clock_ahead_seconds: i64,
     /// Free space on its disk in bytes, rounded down; `null`: not known.
@@ -110,32 +112,32 @@ pub struct MemberView {
     /// Its disk lost log entries that it had acknowledged, within the last day.
     #[serde(default)]
     pub lost_entries: Option<LostEntriesView>,
-    /// It counted wrong, and gets no more tasks.
+    /// Set if it returned a wrong count, and so gets no more tasks.
     pub quarantine: Option<QuarantineView>,
     /// What a manager has decided about its vote; `null`: the leader decides.
     #[serde(default)]
     pub policy: Option<MemberPolicy>,
-    /// `null`: it is away, and the cluster does not remember.
+    /// `null` if it is offline and the cluster has no record of its program.
     #[serde(default)]
     pub program: Option<Program>,
 }
 
-/// How a member's store of blocks is, since the member started.
+/// Statistics of a member's block store since the member started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StoreView {
-    /// Blocks that were read only to see that they are whole.
+    /// Blocks verified by background scrubbing.
     pub scrubbed: u64,
-    /// When all blocks had been read, last.
+    /// When the last full scrub finished.
     pub scrubbed_at: Option<Time>,
-    /// Blocks that were found damaged, by that or by any other read.
+    /// Blocks found damaged, by scrubbing or by any other read.
     pub damaged: u64,
-    /// Of these, how many are here again, whole.
+    /// Damaged blocks that have been repaired.
     pub repaired: u64,
-    /// Bytes that it takes yet; `null`: it knows of no bound.
+    /// The remaining capacity in bytes; `null` if no limit is known.
     pub room: Option<u64>,
 }
 
-/// What a member's disk lost. The cluster has sent it again, or is about to.
+/// Log entries that a member's disk lost. The leader sends them again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LostEntriesView {
     /// When the leader noticed.
@@ -146,7 +148,7 @@ pub struct LostEntriesView {
 /// Why a member is not trusted with tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QuarantineView {
-    /// The count that it had wrong.
+    /// The job in which it returned a wrong count.
     pub job: JobId,
     pub since: Time,
 }
@@ -166,7 +168,7 @@ pub struct MemberAnswer {
     pub answer: Option<OwnView>,
 }
 
-/// What a member says about itself and its leader.
+/// A member's own report of its state and its leader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct OwnView {
     /// How long its answer took.
@@ -178,7 +180,7 @@ pub struct OwnView {
     pub applied: u64,
     /// Digest of the replicated state at `applied`, 16 hexadecimal digits.
     pub digest: String,
-    /// Why it has no leader or makes no progress, in plain words; `null` while all is well.
+    /// Why it has no leader or makes no progress, as a sentence; `null` if it is healthy.
     pub trouble: Option<String>,
 }
 
@@ -188,7 +190,7 @@ impl MemberList {
             let problem = view.problems.iter().find(|problem| problem.member == Some(node));
             problem.map(|problem| problem.message.clone())
         };
-        // What is wrong with a member, others may know better.
+        // A member may be unaware of a problem that the others have detected.
         let answer = |answer: &api::MemberAnswer| {
             let view = OwnView::from(answer);
             OwnView { trouble: view.trouble.or_else(|| problem(answer.node)), ..view }
@@ -322,7 +324,7 @@ impl From<api::MemberView> for MemberView {
 }
 
 impl StoreView {
-    /// Whether there is no room for a chunk.
+    /// Whether the store has no space for another chunk.
     pub fn is_full(&self) -> bool {
         self.room.is_some_and(|room| room < limits::CHUNK_BYTES_MAX as u64)
     }

@@ -1,4 +1,4 @@
-//! Keys as JSON, in paths and in parameters.
+//! JSON types and URL encoding for the key-value store.
 
 use base::time::Duration;
 use data_encoding::BASE64;
@@ -9,14 +9,14 @@ use serde::{Deserialize, Deserializer, Serialize};
 use std::str::FromStr;
 use utoipa::ToSchema;
 
-/// What a put answers.
+/// The response to setting a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KeyChanged {
     pub key: Key,
     pub version: Version,
 }
 
-/// A page of keys. `version`: a watch after it misses nothing that is not in here.
+/// A page of keys. Watch from `version` to get every later change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KeyList {
     pub keys: Vec<KeyRow>,
@@ -29,7 +29,7 @@ pub struct KeyRow {
     pub key: Key,
     pub version: Version,
     pub bytes: u64,
-    /// Seconds that it has left.
+    /// Seconds until the key expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl: Option<u64>,
     /// Who set the value. Missing if that was before the cluster reached level 4
@@ -40,7 +40,7 @@ pub struct KeyRow {
     pub value: Option<ValueView>,
 }
 
-/// Text where the value is UTF-8, else base 64.
+/// The value as text if it is valid UTF-8, otherwise in Base64.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ValueView {
@@ -48,14 +48,14 @@ pub enum ValueView {
     Base64(String),
 }
 
-/// What a `ValueView` is beside other fields, where it may be missing.
+/// The value, if requested. At most one of these fields is present.
 #[derive(ToSchema)]
 #[expect(dead_code, reason = "it only describes")]
 struct ValueFields {
-    /// A value that is UTF-8.
+    /// The value, if it is valid UTF-8.
     #[schema(nullable = false)]
     value: Option<String>,
-    /// Any other.
+    /// The value in Base64, if it is not valid UTF-8.
     #[schema(nullable = false)]
     base64: Option<String>,
 }
@@ -102,12 +102,12 @@ impl KeyEventView {
     }
 }
 
-/// How long a key stays: seconds, or a number with `ms`, `s`, `m`, `h` or `d`.
+/// A key's time to live: seconds, or a number with `ms`, `s`, `m`, `h` or `d`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ttl(pub Duration);
 
 impl Ttl {
-    /// Rounded up: a key that has some time left never seems to have none.
+    /// Rounded up, so that a live key never shows 0.
     pub fn seconds(self) -> u64 {
         self.0.as_millis().div_ceil(1000).try_into().unwrap_or(u64::MAX)
     }
@@ -139,15 +139,15 @@ impl<'de> Deserialize<'de> for Ttl {
     }
 }
 
-/// All but what RFC 3986 calls unreserved.
+/// Everything except the unreserved characters of RFC 3986.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
-/// `kv/KEY` as it stands in a URL, below the room.
+/// The key's URL path, relative to the room.
 pub fn key_path(key: &Key) -> String {
     format!("kv/{}", url_part(key.as_str()))
 }
 
-/// A text as one part of a path or of a query.
+/// Percent-encodes a path segment or query value.
 pub fn url_part(text: &str) -> String {
     utf8_percent_encode(text, ESCAPED).to_string()
 }

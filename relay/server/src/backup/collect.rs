@@ -1,8 +1,8 @@
-//! Takes a backup out of a running cluster, through any of its nodes.
+//! Streams a backup from a running cluster, through any of its nodes.
 //!
-//! Texts come and go meanwhile. So the blocks are taken first, and the state last: one that names nothing but what has been taken.
-//! Where a block is gone before its turn, a newer state does not name it any more. What no member has is left out, and the manifest
-//! says so.
+//! Texts may be added and deleted meanwhile, so the blocks are written first and the state last. If a block is deleted
+//! before it is read, the backup continues with a newer snapshot, which no longer refers to it. Blocks that no member
+//! has can be left out; the manifest then lists the affected texts and results.
 
 use super::format::{Manifest, Missing, RECORD_BYTES_MAX, Writer};
 use crate::driver::NodeHandle;
@@ -20,26 +20,24 @@ use tokio::sync::{Semaphore, mpsc};
 
 const LOG: &str = "relay::backup::collect";
 
-/// Blocks that are read ahead of who takes the backup.
+/// Read-ahead, in blocks.
 const READS_AT_ONCE: usize = 4;
 
-/// A cluster that deletes texts faster than they can be read is asked for a newer state so often.
+/// The most snapshots to try if texts are deleted faster than they can be read.
 const STATES_MAX: usize = 100;
 
-/// Before a block that could not be had is asked for again.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-/// A block that no member could give in so many attempts is left out.
+/// Attempts to read a block before it is left out.
 const TRIES: u32 = 5;
 
-/// Backups that this process gives out at a time: each holds the whole state in memory.
+/// Concurrent backups in this process. Each holds the whole state in memory.
 const BACKUPS_MAX: usize = 4;
 
 static PLACES: Semaphore = Semaphore::const_new(BACKUPS_MAX);
 
-/// A backup that has begun.
 pub struct Backup<S> {
-    /// What it is going to have, as far as that is known at the beginning.
+    /// The estimated size.
     pub bytes: u64,
     pub pieces: S,
 }
@@ -51,7 +49,7 @@ struct Snapshot {
     machine: StateMachine,
 }
 
-/// The file piece by piece. Where it cannot be finished, its end says why. `takes_rest`: what no member has may be left out.
+/// Starts a backup. If it fails later, its last record says why. `allow_incomplete`: skip blocks that no member has.
 pub async fn collect(node: NodeHandle, takes_rest: bool) -> ServiceResult<Backup<impl Stream<Item = Bytes>>> {
     let place = PLACES.try_acquire().map_err(|_| RequestError {
         code: ErrorCode::Busy,
@@ -65,7 +63,7 @@ pub async fn collect(node: NodeHandle, takes_rest: bool) -> ServiceResult<Backup
     let (out, mut pieces) = mpsc::channel(1);
     tokio::spawn(async move {
         let (writer, header) = Writer::new();
-        // Whoever takes it may go away at any time.
+        // The client may disconnect at any time.
         let _gone = Collector { node, cluster, writer, taken: BTreeSet::new(), takes_rest, out }
             .run(header, first)
             .await;
@@ -83,7 +81,7 @@ struct Collector {
     out: mpsc::Sender<Bytes>,
 }
 
-/// Nobody takes the backup any more.
+/// The client has stopped reading the backup.
 struct Gone;
 
 impl Collector {
@@ -102,7 +100,7 @@ impl Collector {
             if tries.values().all(|tries| *tries >= TRIES) {
                 return self.finish(&snapshot).await;
             }
-            // Its members may be on their way back.
+            // Members that have the missing blocks may be reconnecting.
             tokio::time::sleep(RETRY_PAUSE).await;
             snapshot = match Snapshot::take(&self.node).await {
                 Ok(snapshot) => snapshot,
@@ -115,7 +113,7 @@ impl Collector {
         .await
     }
 
-    /// Those that the state names and that are not taken yet. Returns what could not be had.
+    /// Writes the state's blocks that are not yet in the backup. Returns those that could not be read.
     async fn take_blocks(&mut self, state: &State) -> Result<Vec<(Hash, RequestError)>, Gone> {
         let wanted = blocks_of(state).into_values().filter(|block| !self.taken.contains(&block.hash));
         let wanted: Vec<BlockRef> = wanted.collect();
@@ -154,7 +152,7 @@ impl Collector {
         give(&self.out, seal).await
     }
 
-    /// A block that the state goes on to name cannot be read.
+    /// Ends the backup because a block that the state still refers to cannot be read.
     async fn fail(self, state: &State, hash: Hash, error: &RequestError) -> Result<(), Gone> {
         let has_it = |blocks: &[BlockRef]| blocks.iter().any(|block| block.hash == hash);
         let text = state.documents.values().find(|document| has_it(&document.blocks));
@@ -195,7 +193,6 @@ impl Snapshot {
     }
 }
 
-/// What the state is.
 pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine) -> Manifest {
     let State { documents, jobs, keys, .. } = machine.state();
     let results = jobs.values().filter(|job| matches!(job.state, JobState::Done(_))).count();
@@ -211,7 +208,7 @@ pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine
     }
 }
 
-/// Every block that the state names, once.
+/// All blocks that the state refers to.
 pub(super) fn blocks_of(state: &State) -> BTreeMap<Hash, BlockRef> {
     let texts = state.documents.values().flat_map(|document| &document.blocks);
     let tables = state.jobs.values().filter_map(|job| match &job.state {

@@ -1,8 +1,8 @@
-//! The file: [`MAGIC`] and a version, then records.
+//! The backup file format: [`MAGIC`] and a version byte, then records.
 //!
-//! A record is its kind in a byte, its length in four (little-endian), and its content. Blocks come first, then the state in pieces,
-//! the manifest, and the seal: a hash over the kinds, lengths and hashes of all that comes before. What breaks off has no seal, or
-//! says in the end why.
+//! A record has a kind (1 byte), a length (4 bytes, little-endian) and content. Blocks come first, then the state in
+//! pieces, the manifest, and the seal: a hash chain over all earlier records. A truncated file has no seal, and a
+//! failed backup ends with the reason instead.
 
 use base::ids::{ClusterId, Hash, JobId};
 use base::limits;
@@ -14,35 +14,35 @@ use serde::{Deserialize, Serialize};
 
 const MAGIC: &[u8; 15] = b"wordraft backup";
 
-/// Later ones have to read this one for ever.
+/// All future releases must be able to read this version.
 const VERSION: u8 = 1;
 
 const HEADER_BYTES: usize = MAGIC.len() + 1;
 
 const FRONT_BYTES: usize = 5;
 
-/// Of one record's content.
+/// The largest content of a record.
 pub(super) const RECORD_BYTES_MAX: usize = limits::BLOCK_BYTES_MAX;
 
-/// What the state is, for people and programs.
+/// A summary of a backup's contents.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
     pub cluster: Option<ClusterId>,
-    /// The entry of the log after which the state is this one.
+    /// The last log entry applied to the state.
     pub index: Index,
-    /// Of the state, as members show it.
+    /// The digest of the state, as members report it.
     pub digest: String,
     pub keys: u64,
     pub texts: u64,
     pub results: u64,
     /// The program that wrote it.
     pub program: String,
-    /// What no member had when it was taken.
+    /// Data that no member had at the time of the backup.
     #[serde(default, skip_serializing_if = "Missing::is_empty")]
     pub missing: Missing,
 }
 
-/// Texts, by name, and results of jobs of which some blocks are missing.
+/// Texts (by name) and job results with missing blocks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Missing {
     pub texts: Vec<String>,
@@ -50,7 +50,6 @@ pub struct Missing {
 }
 
 impl Missing {
-    /// Of a state, where these blocks are there.
     pub fn of(State { documents, jobs, .. }: &State, is_there: impl Fn(&BlockRef) -> bool) -> Missing {
         let texts = documents.values().filter(|document| !document.blocks.iter().all(&is_there));
         let is_incomplete =
@@ -68,7 +67,7 @@ impl Missing {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
-    /// A piece of a text or of a table, with the hash that names it.
+    /// A block of a text or table, with its hash.
     Block(Hash, Bytes),
     /// The next piece of the state.
     State(Bytes),
@@ -80,10 +79,9 @@ const BLOCK: u8 = 1;
 const STATE: u8 = 2;
 const MANIFEST: u8 = 3;
 const SEAL: u8 = 4;
-/// In the place of a seal: why there is none.
+/// Replaces the seal of a failed backup, and holds the reason.
 const FAILURE: u8 = 5;
 
-/// Why a file is no backup to rely on.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     #[error("it is no backup of wordraft")]
@@ -98,7 +96,7 @@ pub enum ReadError {
     Unfinished(String),
 }
 
-/// Hash over what came so far.
+/// A hash chain over the header and the records so far.
 #[derive(Clone, Copy, Debug)]
 struct Chain(Hash);
 
@@ -113,14 +111,14 @@ impl Chain {
     }
 }
 
-/// Puts records together.
+/// Encodes records.
 #[derive(Debug)]
 pub(super) struct Writer {
     chain: Chain,
 }
 
 impl Writer {
-    /// With what the file begins with.
+    /// Also returns the file header.
     pub fn new() -> (Writer, Bytes) {
         let header = [&MAGIC[..], &[VERSION]].concat();
         (Writer { chain: Chain::new(&header) }, header.into())
@@ -144,7 +142,6 @@ impl Writer {
         self.record(SEAL, Hash::of(&seal), seal)
     }
 
-    /// Instead of the seal.
     pub fn failure(mut self, why: String) -> [Bytes; 2] {
         let why = Bytes::from(why);
         self.record(FAILURE, Hash::of(&why), why)
@@ -158,7 +155,7 @@ impl Writer {
     }
 }
 
-/// Takes a file apart as it comes. Only after [`Reader::finish`] is it known whether all of it was right.
+/// An incremental decoder. The records are unverified until [`Reader::finish`] succeeds.
 #[derive(Debug, Default)]
 pub struct Reader {
     unread: BytesMut,
@@ -171,7 +168,7 @@ impl Reader {
         self.unread.extend_from_slice(bytes);
     }
 
-    /// `None`: more has to come.
+    /// The next record, or `None` if more input is needed.
     pub fn record(&mut self) -> Result<Option<Record>, ReadError> {
         let Some(chain) = &mut self.chain else { return self.begin() };
         if self.is_sealed && !self.unread.is_empty() {
@@ -221,7 +218,7 @@ impl Reader {
         self.record()
     }
 
-    /// Nothing more comes.
+    /// Checks, at the end of the input, that the file was complete.
     pub fn finish(&self) -> Result<(), ReadError> {
         match self.is_sealed && self.unread.is_empty() {
             true => Ok(()),

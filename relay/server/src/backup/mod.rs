@@ -1,4 +1,4 @@
-//! A cluster's state at one index in one file, with every text and table that it names.
+//! Backup and restore. A backup is one file with a snapshot of the state, and every text and table that it refers to.
 
 mod collect;
 mod format;
@@ -15,7 +15,7 @@ use std::io;
 use std::path::Path;
 use tempfile::NamedTempFile;
 
-/// Puts a finished backup where it belongs. From then on it survives a power failure.
+/// Durably moves a finished backup to `path`.
 pub fn keep(file: NamedTempFile, path: &Path) -> io::Result<()> {
     file.as_file().sync_all()?;
     file.persist(path)?;

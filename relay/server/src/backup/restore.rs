@@ -1,4 +1,4 @@
-//! Makes the first member of a new cluster of a backup.
+//! Restores a backup as the first member of a new cluster. The whole file is verified before anything is written.
 
 use super::collect::{blocks_of, manifest};
 use super::format::{Manifest, Missing, ReadError, Reader, Record};
@@ -16,16 +16,15 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 
-/// What is read of the file at a time.
 const PIECE_BYTES: usize = 1 << 20;
 
 /// Blocks that share one sync.
 const GROUP_BYTES_MAX: usize = 8 << 20;
 
-/// Where the node is put together; an earlier attempt may have left it.
+/// The staging folder. An interrupted restore may have left one behind.
 const UNFINISHED: &str = "restoring";
 
-/// A backup that is whole.
+/// A verified backup.
 #[derive(Debug)]
 pub struct Checked {
     file: File,
@@ -54,7 +53,7 @@ pub enum RestoreError {
     Data(#[from] DataError),
 }
 
-/// Reads all of it, and changes nothing.
+/// Verifies the whole file without writing anything.
 pub fn check(mut file: File, mut progress: impl FnMut(u64)) -> Result<Checked, RestoreError> {
     let (mut state, mut written, mut held) = (Vec::new(), None, BTreeSet::new());
     let bytes = read(&mut file, &mut progress, |record| {
@@ -92,7 +91,7 @@ impl Checked {
             Ok(cluster)
         });
         if restored.is_err() {
-            // What cannot be removed now is removed by the next attempt.
+            // If this fails, the next attempt removes the folder.
             let _left = fs::remove_dir_all(&unfinished);
         }
         restored
@@ -104,7 +103,7 @@ impl Checked {
             fs::remove_dir_all(path).map_err(unwritable)?;
         }
         let machine = std::mem::take(&mut self.machine);
-        // The backup may have blocks that went while it was taken.
+        // The backup may contain blocks that were deleted while it was being taken.
         let mut wanted: BTreeSet<Hash> =
             blocks_of(machine.state()).into_keys().filter(|hash| self.held.contains(hash)).collect();
         let last = Position { term: Term::new(1), index: self.manifest.index };
@@ -116,7 +115,7 @@ impl Checked {
                 _ => Ok(()),
             })?;
             group.store(store)?;
-            // Somebody writes to the file meanwhile.
+            // Blocks can be missing only if the file changed after it was verified.
             if wanted.is_empty() { Ok(()) } else { Err(RestoreError::Incomplete) }
         })
     }
@@ -141,7 +140,7 @@ impl Group {
     }
 }
 
-/// Shows every record, and returns how many bytes they were. An error at the end makes all of it worthless.
+/// Passes each record to `see`, and returns the file's size. An error invalidates the earlier records too.
 fn read(
     file: &mut File,
     progress: &mut impl FnMut(u64),
@@ -163,7 +162,7 @@ fn read(
     }
 }
 
-/// Nothing that is there is touched.
+/// Checks that a restore into `data` would overwrite nothing.
 pub fn check_empty(data: &Path) -> Result<(), RestoreError> {
     let unreadable = |source| DataError::Unwritable { path: data.to_owned(), source };
     let entries = match fs::read_dir(data) {

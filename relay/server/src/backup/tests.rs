@@ -1,4 +1,4 @@
-//! Backups of a node that is made up, whole and spoilt ones.
+//! Tests of intact and damaged backups, taken from a mock node.
 
 use super::format::Writer;
 use super::*;
@@ -39,7 +39,7 @@ fn texts(all: &[&'static str]) -> (StateMachine, BTreeMap<Hash, Bytes>) {
     (machine, blocks)
 }
 
-/// What comes of a backup while `disturb` happens before each block is read.
+/// Takes a backup, calling `disturb` before each block is read.
 async fn back_up(
     cluster: (StateMachine, BTreeMap<Hash, Bytes>),
     disturb: impl FnMut(&mut StateMachine, Hash) -> bool + Send + 'static,
@@ -155,7 +155,7 @@ async fn whatever_is_changed_or_cut_off_is_noticed_before_anything_is_written() 
     assert!(matches!(occupied, RestoreError::Occupied { .. }), "{occupied}");
 }
 
-/// Later releases read it: a change of it is a new version beside this one.
+/// Later releases must read this format, so any change needs a new version.
 #[test]
 fn the_first_version_is_written_as_ever() {
     let (mut writer, header) = Writer::new();

@@ -1,4 +1,4 @@
-//! Time for a node: the wall clock once, a monotonic clock since then, and both again after the machine has slept.
+//! A node's clock: the wall-clock time at startup plus monotonic time, corrected after the machine was suspended.
 
 use base::limits;
 use base::time::{Duration, Time};
@@ -11,10 +11,10 @@ pub(super) struct Clock {
     looked: Look,
 }
 
-/// What both clocks showed at a moment.
+/// A simultaneous reading of both clocks.
 #[derive(Clone, Copy, Debug)]
 struct Look {
-    /// Since some moment, the sleep of the machine included.
+    /// Time since an arbitrary origin, including time spent suspended.
     with_sleep: Duration,
     monotonic: Instant,
 }
@@ -30,13 +30,11 @@ impl Clock {
         self.started_at + self.started.elapsed()
     }
 
-    /// When the monotonic clock shows `time`.
     pub fn instant_of(&self, time: Time) -> tokio::time::Instant {
         (self.started + time.since(self.started_at)).into()
     }
 
-    /// Whether nothing ran here for long: since the last call the machine has slept, or the process, which wanted to go on at
-    /// `due`, could not.
+    /// Whether the machine was suspended since the last call, or the process woke up long after `due`.
     pub fn stood_still(&mut self, due: Time) -> bool {
         self.compare(Look::now(), due)
     }
@@ -45,7 +43,7 @@ impl Clock {
         let monotonic = look.monotonic.saturating_duration_since(self.looked.monotonic);
         let with_sleep = look.with_sleep.saturating_sub(self.looked.with_sleep);
         self.looked = look;
-        // Monotonic clocks stop with the machine on most systems.
+        // On most systems, the monotonic clock stops during a suspension.
         let slept = with_sleep.saturating_sub(monotonic);
         let has_slept = slept >= limits::SUSPENSION_MIN;
         if has_slept {
@@ -67,7 +65,7 @@ fn time_with_sleep() -> Duration {
     Duration::new(time.tv_sec.unsigned_abs(), u32::try_from(time.tv_nsec).unwrap_or_default())
 }
 
-/// The wall clock, which somebody may set: then it looks as if the machine had slept.
+/// Falls back to the wall clock, so setting that forward looks like a suspension.
 #[cfg(not(target_os = "linux"))]
 fn time_with_sleep() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()

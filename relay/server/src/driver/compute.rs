@@ -18,31 +18,30 @@ use tokio::sync::mpsc::UnboundedSender;
 
 const LOG: &str = "relay::driver::compute";
 
-/// Below the threads that run Raft and answer clients: heartbeats stay on time while every core counts.
+/// A lower priority than Raft and client threads keeps heartbeats on time while every core is counting.
 #[cfg(target_os = "linux")]
 const NICE_STEPS: i32 = 10;
 
-/// What does a task. It is [`compute::run`] everywhere but in tests of members that count wrong.
+/// Runs a task. Always [`compute::run`], except in tests of faulty members.
 pub type RunTask =
     fn(&Function, &[BlockName], &mut dyn Blocks, &dyn Fn() -> Time) -> Result<TaskOutput, ComputeError>;
 
-/// Threads that run tasks in the order in which they come. They end with the pool.
+/// Runs tasks in FIFO order. The threads exit when the pool is dropped.
 ///
-/// There is one more than may count: while a task waits for the disk, which is its last step, the next one has begun.
+/// There is one thread more than there are permits, so the next task can start while one waits for its final write.
 #[derive(Debug)]
 pub struct ComputePool {
     tasks: Sender<Job>,
     threads: usize,
 }
 
-/// How many tasks may count besides those that do.
+/// A blocking semaphore that limits how many tasks compute at once.
 #[derive(Debug)]
 struct Turns {
     free: Mutex<usize>,
     given_back: Condvar,
 }
 
-/// The right to count, until it is dropped.
 struct Turn<'a>(&'a Turns);
 
 impl Turns {
@@ -68,10 +67,10 @@ struct Job {
     switch: Switch,
 }
 
-/// On as long as somebody wants the task that has it.
+/// True until the task is cancelled.
 type Switch = Arc<AtomicBool>;
 
-/// Those of a node's tasks that the pool has.
+/// The flags of one node's queued and running tasks.
 #[derive(Debug, Default)]
 pub(super) struct Switches(BTreeMap<Ticket, Weak<AtomicBool>>);
 
@@ -138,7 +137,7 @@ fn work(queue: &Mutex<Receiver<Job>>, turns: &Turns, run_task: RunTask) {
         let turn = turns.next();
         let job = queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
         match job {
-            // A node that has stopped wants no answers.
+            // The node has stopped.
             Ok(job) if job.completions.is_closed() => {}
             Ok(job) => run(job, turn, run_task),
             Err(_) => return,
@@ -156,7 +155,7 @@ fn run(Job { task, blocks, completions, switch }: Job, turn: Turn<'_>, run_task:
     let _ = completions.send(Completion::Input(Input::Computed { ticket: task.ticket, result }));
 }
 
-/// Blocks for a task that ends at the next of them when nobody wants it any more.
+/// Block access that fails once the task is cancelled, which ends the task.
 struct Wanted<'a> {
     blocks: BlockAccess,
     switch: Switch,
@@ -212,7 +211,7 @@ impl Blocks for BlockAccess {
         self.write_last(vec![(name, bytes)])
     }
 
-    /// What is put before the first answer is waited for shares a sync.
+    /// Queues all writes before waiting, so that they can share one sync.
     fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
         let mut answers = Vec::with_capacity(blocks.len());
         for (name, bytes) in blocks {

@@ -13,21 +13,20 @@ const LOG: &str = "relay::driver::data_directory";
 const LOCK_FILE: &str = "LOCK";
 const KEY_FILE: &str = "node.key";
 const LOG_FILE: &str = "log.journal";
-/// What earlier versions kept the log in.
+/// The log file of earlier versions.
 const FORMER_LOG_FILE: &str = "log.redb";
 const BLOCKS_FILE: &str = "blocks.redb";
 
-/// Nodes of one user in one room of one relay, on one machine, that were not told where to keep their data.
+/// The most default data directories for one user, relay and room.
 const SLOTS_MAX: u32 = 64;
 
-/// A directory that belongs to this process as long as the value lives.
+/// A data directory, locked until this value is dropped.
 #[derive(Debug)]
 pub struct DataDirectory {
     path: PathBuf,
     _lock: File,
 }
 
-/// Why a directory cannot hold a node's data.
 #[derive(Debug, thiserror::Error)]
 pub enum DataError {
     #[error("{} cannot be written: {source}; choose another data directory", path.display())]
@@ -55,7 +54,7 @@ pub enum DataError {
     NoFreeSlot { path: PathBuf },
 }
 
-/// What a person can do about it.
+/// Advice for the operator.
 pub(super) fn remedy(error: &StorageError) -> &'static str {
     match error {
         StorageError::Full => "make room on this disk",
@@ -68,7 +67,7 @@ pub(super) fn remedy(error: &StorageError) -> &'static str {
 }
 
 impl DataDirectory {
-    /// Opens the directory, making it where there is none, and locks it.
+    /// Opens and locks the directory, creating it if necessary.
     pub fn open(path: &Path) -> Result<DataDirectory, DataError> {
         let unwritable = |source| DataError::Unwritable { path: path.to_owned(), source };
         make_folders(path).map_err(unwritable)?;
@@ -97,7 +96,6 @@ impl DataDirectory {
         &self.path
     }
 
-    /// Whether a node has been here.
     pub fn has_log(path: &Path) -> bool {
         fs::metadata(path.join(LOG_FILE)).is_ok_and(|file| file.len() > 0)
     }
@@ -110,8 +108,8 @@ impl DataDirectory {
         self.path.join(BLOCKS_FILE)
     }
 
-    /// The node's key, made on the first start. A node whose log was lost has forgotten its votes and what it acknowledged:
-    /// it comes back under a new key, so under a new id.
+    /// The node's key, created on the first start. A node that lost its log has forgotten its votes and
+    /// acknowledgements, so it gets a new key, and with it a new id.
     pub(super) fn identity(&self) -> Result<Identity, DataError> {
         let former_log = self.path.join(FORMER_LOG_FILE);
         if former_log.exists() {
@@ -144,7 +142,7 @@ impl DataDirectory {
     }
 }
 
-/// Whether the slot that a node gets in this room of this relay has data already.
+/// Whether the slot that [`DataDirectory::open_free_slot`] would pick already has data.
 pub fn has_data_here(relay: &RelayAddress) -> Result<bool, DataError> {
     let parent = user_directory()?.join(relay.directory_name());
     let mut slots = (1..=SLOTS_MAX).map(|number| parent.join(format!("slot-{number}")));
@@ -152,7 +150,7 @@ pub fn has_data_here(relay: &RelayAddress) -> Result<bool, DataError> {
     Ok(free.is_some_and(|slot| DataDirectory::has_log(&slot)))
 }
 
-/// Slots with data in rooms of this name at other relays, or at this one when it had another address. No process uses them now.
+/// Unlocked slots with data for a room of the same name at another relay address.
 pub fn earlier_folders(relay: &RelayAddress) -> Result<Vec<PathBuf>, DataError> {
     let (here, room) = (relay.directory_name(), format!("{}-", relay.room));
     let rooms = folders_in(&user_directory()?, |name| name.starts_with(&room) && name != here);
@@ -160,7 +158,7 @@ pub fn earlier_folders(relay: &RelayAddress) -> Result<Vec<PathBuf>, DataError> 
     Ok(slots.filter(|slot| DataDirectory::has_log(slot) && DataDirectory::open(slot).is_ok()).collect())
 }
 
-/// In order. One that cannot be read has nothing for us.
+/// The matching entries, sorted. An unreadable folder counts as empty.
 fn folders_in(parent: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<PathBuf> {
     let entries = fs::read_dir(parent).into_iter().flatten().flatten();
     let wanted = entries.filter(|entry| entry.file_name().to_str().is_some_and(&is_wanted));

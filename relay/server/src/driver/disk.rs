@@ -1,4 +1,4 @@
-//! A node's disk: what it can still take, and how long it takes to write.
+//! Measures a node's disk: free space and sync latency.
 
 use super::runner::Completion;
 use base::histogram::Histogram;
@@ -10,18 +10,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 
-/// So often a node hears how much is free.
 const LOOK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Written to by the storage threads, read by whoever measures.
+/// Updated by the storage threads, and read for metrics.
 #[derive(Debug, Default)]
 pub(super) struct DiskMeter {
     /// A file on the disk.
     path: PathBuf,
     syncs: Mutex<Histogram>,
-    /// What it had room for when it was asked last.
+    /// The last measured free space.
     room: Mutex<Option<u64>>,
-    /// Held while it is asked: a disk that hangs does not get hold of more and more threads.
+    /// Held during a measurement, so that a hung disk blocks only one thread.
     asking: Mutex<()>,
 }
 
@@ -30,7 +29,7 @@ impl DiskMeter {
         DiskMeter { path, ..DiskMeter::default() }
     }
 
-    /// Of the node.
+    /// The node's data directory.
     pub fn folder(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
     }
@@ -43,7 +42,7 @@ impl DiskMeter {
         lock(&self.syncs).clone()
     }
 
-    /// Bytes of blocks that the disk has room for. May wait for it.
+    /// The space available for blocks, in bytes. May block.
     pub fn room(&self) -> Option<u64> {
         if let Ok(_alone) = self.asking.try_lock() {
             let room = free_bytes(&self.path).map(|free| free.saturating_sub(limits::DISK_SPARE_BYTES));
@@ -53,7 +52,7 @@ impl DiskMeter {
     }
 }
 
-/// Tells the node how much is free, as long as it runs.
+/// Reports changes in free space to the node until it stops.
 pub(super) async fn tell_free(meter: Arc<DiskMeter>, completions: UnboundedSender<Completion>) {
     let mut told = None;
     while !completions.is_closed() {

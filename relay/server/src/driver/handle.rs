@@ -1,4 +1,4 @@
-//! What the rest of the process holds of a running node.
+//! The handle to a running node. One task owns the node, and handles talk to it over channels.
 
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
@@ -19,10 +19,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit, broadcast, mpsc, oneshot, watch};
 
-/// A transfer takes some milliseconds, and is given up by the cluster after 300.
+/// A leadership transfer takes a few milliseconds, and the cluster aborts it after 300 ms.
 const TRANSFER_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Votes are moved after a second.
+/// The leader reassigns the vote after a second.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A running node. Clones are the same node; it runs until [`NodeHandle::shutdown`], or until it fails.
@@ -33,7 +33,7 @@ pub struct NodeHandle {
     pub(super) orders: mpsc::UnboundedSender<Order>,
     pub(super) requests: Arc<AtomicU64>,
     pub(super) places: Arc<Semaphore>,
-    /// For files of clients that are being read.
+    /// Limits how many uploaded files are read at once.
     pub(super) readers: Arc<Semaphore>,
     pub(super) events: broadcast::Sender<Event>,
     pub(super) first_events: Arc<Mutex<Option<broadcast::Receiver<Event>>>>,
@@ -41,33 +41,33 @@ pub struct NodeHandle {
     pub(super) connection: watch::Receiver<Connection>,
     pub(super) disk: Arc<DiskMeter>,
     pub(super) end: watch::Receiver<Option<NodeEnd>>,
-    /// For whom this handle asks, where it is not for the node itself.
+    /// The client to which changes are attributed. `None`: the node itself.
     pub(super) client: Option<Author>,
 }
 
-/// How a node and its disk are, in numbers.
+/// The metrics of a node and its disk.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measured {
     pub node: Measures,
-    /// Writes to the log, each with its sync.
+    /// The latency of log writes, including the sync.
     pub syncs: Histogram,
-    /// Bytes of texts and results that the node takes yet; `None`: nobody knows of a bound.
+    /// The remaining capacity for texts and results, in bytes. `None` if no limit is known.
     pub room: Option<u64>,
 }
 
-/// How a node stands with its relay.
+/// The state of a node's connection to its relay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Connection {
-    /// Not yet, or not any more; it keeps trying. `trouble`: what went wrong last.
+    /// Connecting or reconnecting. `trouble` is the last error.
     Connecting {
         trouble: Option<String>,
     },
     Connected,
-    /// Refused for a reason that trying again does not change.
+    /// Refused permanently.
     Refused(Refusal),
 }
 
-/// Why a node runs no more.
+/// Why a node has stopped.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NodeEnd {
     #[error("the node was shut down")]
@@ -89,22 +89,21 @@ impl NodeHandle {
         &self.room
     }
 
-    /// Where its files are.
+    /// The node's data directory.
     pub fn folder(&self) -> &Path {
         self.disk.folder()
     }
 
-    /// What others see of this node.
     pub fn profile(&self) -> Profile {
         self.profile.borrow().clone()
     }
 
-    /// The same node, asked by a client of its HTTP interface.
+    /// A handle whose changes are attributed to `client`.
     pub fn for_client(self, client: Author) -> NodeHandle {
         NodeHandle { client: Some(client), ..self }
     }
 
-    /// Asks the node. Dropping the future takes the question back.
+    /// Sends a request and waits for the reply. Dropping the future abandons the request.
     pub async fn request(&self, request: Request) -> Result<Reply, RequestError> {
         let Ok(_place) = self.places.clone().try_acquire_owned() else {
             return Err(busy(format!("{} requests are waiting on this node", limits::REQUESTS_WAITING_MAX)));
@@ -125,18 +124,18 @@ impl NodeHandle {
         reply.unwrap_or_else(|_| Err(self.stopped_error(is_change)))
     }
 
-    /// For a client whose file is read here, as long as that takes.
+    /// A permit to hold while reading an uploaded file.
     pub fn take_reader(&self) -> Result<SemaphorePermit<'_>, RequestError> {
         let too_many = |_| busy(format!("{} files are being read on this node", limits::FILES_READ_MAX));
         self.readers.try_acquire().map_err(too_many)
     }
 
-    /// What happens from now on. A watcher that is slow misses the oldest.
+    /// Subscribes to future events. A receiver that lags misses the oldest.
     pub fn events(&self) -> broadcast::Receiver<Event> {
         self.events.subscribe()
     }
 
-    /// `None`: the node runs no more. It is asked in no request, so that a node with too many still answers.
+    /// `None` if the node has stopped. Exempt from the request limit, so an overloaded node still reports metrics.
     pub async fn measure(&self) -> Option<Measured> {
         let (answer, answered) = oneshot::channel();
         self.orders.send(Order::Measure(answer)).ok()?;
@@ -147,13 +146,12 @@ impl NodeHandle {
         Some(Measured { node, syncs: self.disk.syncs(), room })
     }
 
-    /// The same for the first who asks, from the node's start on: nothing is missed in between.
+    /// Like [`NodeHandle::events`], but the first caller also gets the events since the node started.
     pub fn events_from_start(&self) -> broadcast::Receiver<Event> {
         let mut first = self.first_events.lock().unwrap_or_else(PoisonError::into_inner);
         first.take().unwrap_or_else(|| self.events())
     }
 
-    /// Shows this node differently.
     pub fn set_profile(&self, profile: Profile) {
         let _ = self.orders.send(Order::Profile(profile));
     }
@@ -162,8 +160,7 @@ impl NodeHandle {
         self.connection.clone()
     }
 
-    /// Hands leadership over, if this node has it, before it is stopped. A cluster that is in no state to take it is not
-    /// waited for.
+    /// Prepares to stop by transferring leadership, if this node has it. Gives up after a short timeout.
     pub async fn leave(&self, returns: bool) {
         let time_max = if returns { TRANSFER_TIMEOUT } else { LEAVE_TIMEOUT };
         let _late_or_stopped = tokio::time::timeout(time_max, self.request(Request::Leave { returns })).await;
@@ -175,12 +172,11 @@ impl NodeHandle {
         self.ended().await
     }
 
-    /// Whether the node runs no more.
     pub fn has_ended(&self) -> bool {
         self.end.borrow().is_some()
     }
 
-    /// Waits until the node runs no more, for whatever reason.
+    /// Waits until the node has stopped, for any reason.
     pub async fn ended(&self) -> NodeEnd {
         let mut end = self.end.clone();
         match end.wait_for(Option::is_some).await {
@@ -198,7 +194,7 @@ impl NodeHandle {
 
 #[cfg(test)]
 impl NodeHandle {
-    /// A node that is made up, for tests of what stands on nodes: `answer` says what it says.
+    /// A mock node that replies to each request with `answer`.
     pub fn made_up(
         events: broadcast::Sender<Event>,
         mut answer: impl FnMut(Request) -> Result<Reply, RequestError> + Send + 'static,
@@ -210,7 +206,7 @@ impl NodeHandle {
         tokio::spawn(async move {
             while let Some(order) = ordered.recv().await {
                 match order {
-                    // Whoever asked may have gone.
+                    // The request may have been abandoned.
                     Order::Request { request, answer: reply, .. } => drop(reply.send(answer(request))),
                     Order::ShutDown => break,
                     Order::Abandon(_) | Order::Profile(_) | Order::Measure(_) => {}
@@ -244,7 +240,7 @@ fn busy(message: String) -> RequestError {
     }
 }
 
-/// Takes a question back when whoever asked goes away before the answer.
+/// Abandons a request if its future is dropped before the reply arrives.
 struct Question<'a> {
     id: RequestId,
     orders: &'a mpsc::UnboundedSender<Order>,

@@ -1,4 +1,4 @@
-//! A node's directory while the node does not run: what it knows, and how a new cluster begins with that.
+//! Offline access to a stopped node's directory, for recovery and restore: reads its state, or founds a cluster on it.
 
 use super::data_directory::{DataDirectory, DataError};
 use super::storage::{open_blocks, open_log};
@@ -17,16 +17,16 @@ use std::path::{Path, PathBuf};
 
 const SUCCESSION_FILE: &str = "succession.json";
 
-/// A cluster has taken the place of another. A relay that still knows the former one learns it from the node.
+/// Records that a cluster has replaced another. The node reports this to a relay that still knows the former one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Succession {
     pub cluster: ClusterId,
     pub former: ClusterId,
-    /// Of the former one.
+    /// The former cluster's voters.
     pub voters: BTreeSet<NodeId>,
 }
 
-/// A directory with what its node knew.
+/// A stopped node's locked directory, and the state read from it.
 #[derive(Debug)]
 pub struct IdleNode {
     directory: DataDirectory,
@@ -36,7 +36,6 @@ pub struct IdleNode {
     pub known: Knowledge,
 }
 
-/// Why a directory is no beginning.
 #[derive(Debug, thiserror::Error)]
 pub enum IdleError {
     #[error(transparent)]
@@ -48,13 +47,13 @@ pub enum IdleError {
 }
 
 impl IdleNode {
-    /// Opens what is there, and makes nothing.
+    /// Opens an existing directory with a non-empty log.
     pub fn open(path: &Path) -> Result<IdleNode, IdleError> {
         let idle = IdleNode::open_member(path)?;
         if idle.is_empty() { Err(IdleError::Nothing { path: path.to_owned() }) } else { Ok(idle) }
     }
 
-    /// The same, also of a node that has joined a cluster and received nothing of its log.
+    /// Like [`IdleNode::open`], but also accepts a node that has joined a cluster and received no entries.
     pub fn open_member(path: &Path) -> Result<IdleNode, IdleError> {
         let nothing = || IdleError::Nothing { path: path.to_owned() };
         if !DataDirectory::has_log(path) {
@@ -77,12 +76,12 @@ impl IdleNode {
         self.directory.path()
     }
 
-    /// What is here of texts and results.
+    /// The stored blocks and their sizes.
     pub fn blocks(&self) -> Result<BTreeMap<BlockName, u64>, DataError> {
         open_blocks(&self.directory.blocks_path()).map(|(_, inventory)| inventory)
     }
 
-    /// From now on it is the only member of a new cluster, which goes on with the state. The log as it was stays beside it.
+    /// Makes this node the only member of a new cluster with the same state. Keeps a copy of the old log.
     pub fn succeed(mut self, cluster: ClusterId) -> Result<(), DataError> {
         let voters = self.known.membership.all_voters();
         let succession = Succession { cluster, former: self.cluster, voters };
@@ -100,7 +99,7 @@ impl IdleNode {
         self.log.apply(&beginning).map_err(|source| DataError::Storage { path, source })
     }
 
-    /// The node joins anew when it is started. Its blocks stay, and so does the log, beside them.
+    /// Renames the log, so that the node joins as a new member on its next start. Its blocks stay.
     pub fn step_back(self) -> Result<(), DataError> {
         let copy = self.path_of_copy();
         let IdleNode { directory, log, .. } = self;
@@ -110,13 +109,13 @@ impl IdleNode {
             .map_err(|source| DataError::Unwritable { path: directory.path().to_owned(), source })
     }
 
-    /// One for each cluster that it was of.
+    /// Where the old log is kept: one file for each former cluster.
     fn path_of_copy(&self) -> PathBuf {
         self.path().join(format!("log-{}.journal", self.cluster))
     }
 }
 
-/// Makes a directory that is not there yet the first member of a new cluster. `fill` brings its blocks.
+/// Creates the directory of a new cluster's first member. `fill` stores its blocks.
 pub fn found<E: From<DataError>>(
     path: &Path,
     machine: StateMachine,
@@ -133,7 +132,7 @@ pub fn found<E: From<DataError>>(
     Ok(cluster)
 }
 
-/// What [`IdleNode::succeed`] has noted.
+/// Reads the record that [`IdleNode::succeed`] wrote.
 pub(super) fn succession(directory: &DataDirectory) -> Result<Option<Succession>, DataError> {
     let path = directory.path().join(SUCCESSION_FILE);
     let read = match fs::read(&path) {

@@ -1,7 +1,7 @@
-//! The native driver: carries out what a [`Node`](node::Node) asks for, with files, threads, timers and a relay.
+//! The native driver: performs the IO of a [`Node`](node::Node), with files, threads, timers and a relay connection.
 //!
-//! It decides nothing. Its parts mirror those of the worker in a tab and of the simulator: [`transport`], `storage`,
-//! `clock`, `compute`.
+//! It makes no decisions. Its modules mirror those of the browser's driver and the simulator: [`transport`], `storage`,
+//! `clock` and `compute`.
 
 mod clock;
 mod compute;
@@ -33,35 +33,35 @@ use runner::Runner;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// What a node that joins a relay over the network needs.
+/// Options for a node that joins a relay over the network.
 #[derive(Clone, Debug)]
 pub struct NodeOptions {
     pub relay: RelayAddress,
     /// `None`: the first free slot for this room in the user's data directory.
     pub data: Option<PathBuf>,
-    /// `None`: the machine's.
+    /// `None`: the host name.
     pub name: Option<String>,
-    /// Where others find this node's HTTP interface.
+    /// The advertised URL of this node's HTTP API.
     pub http: Option<String>,
-    /// Members with the same number are lost together: see [`crate::machine::domain`]. `None`: this one alone.
+    /// The failure domain: see [`crate::machine::domain`]. `None`: a domain of its own.
     pub domain: Option<u64>,
     /// Counting threads; `None`: as many as the machine has cores.
     pub threads: Option<usize>,
-    /// Everything that the node is told goes into a file.
+    /// Records all of the node's inputs in a file.
     pub record: Option<RecordingOptions>,
-    /// It may vote as soon as it is up to date, however long it has been here.
+    /// The node may vote as soon as it has caught up, without a trial period.
     pub voter: bool,
     pub config: NodeConfig,
 }
 
-/// A node of any kind, hosted or remote, about to start.
+/// Everything needed to start a hosted or remote node.
 #[derive(Debug)]
 pub struct Launch {
     pub directory: DataDirectory,
     pub way: Way,
     pub name: Option<String>,
     pub http: Option<String>,
-    /// Members with the same number are lost together. `None`: this one alone.
+    /// The failure domain. `None`: a domain of its own.
     pub domain: Option<u64>,
     /// This node's share of the pool.
     pub threads: usize,
@@ -74,7 +74,6 @@ pub struct Launch {
     pub observer: bool,
 }
 
-/// Why a node does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     #[error(transparent)]
@@ -171,14 +170,14 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     }))
 }
 
-/// A domain of its own.
+/// A failure domain that no other node shares.
 fn domain_of(node: NodeId) -> u64 {
     let mut bytes = [0; 8];
     bytes.copy_from_slice(&node.as_bytes()[..8]);
     u64::from_le_bytes(bytes)
 }
 
-/// Counting threads that make sense here.
+/// The default number of counting threads.
 pub fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }

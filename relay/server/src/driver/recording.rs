@@ -1,4 +1,4 @@
-//! Writes what a node is told into a file, on a thread of its own: a node waits for no recording.
+//! Writes the flight recording of a node's inputs. It has its own thread, so that the node never waits for it.
 
 use base::limits;
 use base::time::Time;
@@ -14,14 +14,12 @@ use std::thread::{self, JoinHandle};
 
 const LOG: &str = "relay::driver::recording";
 
-/// Where a recording goes, and how large it may get.
 #[derive(Clone, Debug)]
 pub struct RecordingOptions {
     pub path: PathBuf,
     pub bytes_max: u64,
 }
 
-/// Why a recording does not begin.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordingError {
     #[error("{} is there already: choose another file for the recording, or delete it", path.display())]
@@ -32,7 +30,7 @@ pub enum RecordingError {
     Start(#[from] recording::StartError),
 }
 
-/// Dropped, it says that the node has stopped, and lets the disk finish.
+/// Dropping it writes the end marker, and waits for the writer thread.
 #[derive(Debug)]
 pub(super) struct Recording {
     path: PathBuf,
@@ -67,7 +65,7 @@ impl Recording {
         Ok(Recording { path, recorder, queue: Some(queue), waiting_bytes, writer })
     }
 
-    /// Before the node handles `input`.
+    /// Call before the node handles `input`.
     pub fn input(&mut self, at: Time, input: &Input) {
         if self.queue.is_none() {
             return;
@@ -85,7 +83,7 @@ impl Recording {
         }
     }
 
-    /// After the node has handled it.
+    /// Call after the node has handled the input.
     pub fn output(&mut self, ready: &Ready) {
         if self.queue.is_some() {
             self.recorder.output(ready);
@@ -101,7 +99,7 @@ impl Recording {
     fn write(&mut self, record: Vec<u8>) {
         let Some(queue) = &self.queue else { return };
         self.waiting_bytes.fetch_add(record.len(), Ordering::Relaxed);
-        // The thread ends early only when the file cannot be written, and says so itself.
+        // The thread exits early only after a write error, which it logs.
         if queue.send(record).is_err() {
             self.queue = None;
         }
@@ -119,7 +117,7 @@ impl Drop for Recording {
     }
 }
 
-/// Texts are in a recording: it is for its owner alone.
+/// Only the owner may read a recording, because it contains texts.
 fn create(path: &std::path::Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.create_new(true).append(true);
@@ -142,7 +140,7 @@ impl Writer {
             if let Err(error) = self.file.write_all(&record) {
                 let path = self.path.display();
                 tracing::warn!(target: LOG, %path, "the recording has ended, and the node goes on: the file cannot be written: {error}");
-                // What the half record took is room enough for the mark, unless the disk is gone altogether.
+                // Truncating the partial record frees enough space for the end marker, unless the disk has failed.
                 let marked = self.file.set_len(self.whole_bytes);
                 let _ = marked.and_then(|()| self.file.write_all(&broken_off(End::DiskFailed)));
                 return;

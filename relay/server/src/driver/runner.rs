@@ -1,4 +1,4 @@
-//! The task that owns a node: takes inputs from everywhere, and carries out what each leads to.
+//! A node's event loop: one task owns the node, feeds it batches of inputs, and carries out each [`Ready`].
 
 use super::clock::Clock;
 use super::compute::{ComputePool, Switches};
@@ -25,12 +25,12 @@ use tokio::time::sleep_until;
 
 const LOG: &str = "relay::driver::runner";
 
-/// An idle node looks at its clocks this often: a process that stood still notices it.
+/// Even an idle node wakes this often, to detect that it was suspended.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 type Answer = oneshot::Sender<Result<Reply, RequestError>>;
 
-/// What handles ask of the task.
+/// A message from a [`NodeHandle`].
 #[derive(Debug)]
 pub(super) enum Order {
     Request { id: RequestId, request: Request, answer: Answer },
@@ -40,7 +40,7 @@ pub(super) enum Order {
     ShutDown,
 }
 
-/// What threads report.
+/// A message from a storage or compute thread.
 #[derive(Debug)]
 pub(super) enum Completion {
     Persisted(PersistSequence),
@@ -48,7 +48,6 @@ pub(super) enum Completion {
     Input(Input),
 }
 
-/// What a runner is put together from.
 pub(super) struct Parts {
     pub me: NodeId,
     pub profile: Profile,
@@ -73,25 +72,25 @@ pub(super) struct Runner {
     completions: mpsc::UnboundedSender<Completion>,
     completed: mpsc::UnboundedReceiver<Completion>,
     orders: mpsc::UnboundedReceiver<Order>,
-    /// Taken out while others were gathered, and next.
+    /// Received while batching, but not part of the batch. Handled next, like `event`.
     order: Option<Order>,
     event: Option<TransportEvent>,
     events: broadcast::Sender<Event>,
     profile: watch::Sender<Profile>,
     answers: BTreeMap<RequestId, Answer>,
-    /// Writes on their way to the disk, in order.
+    /// Writes that are not yet durable, in order.
     unwritten: VecDeque<Unwritten>,
     deadline: Option<Deadline>,
 }
 
-/// What has to wait for a write.
+/// Effects that are held back until a write is durable.
 struct Unwritten {
     sequence: PersistSequence,
     cluster: Option<ClusterId>,
     messages: Vec<Outgoing>,
 }
 
-/// What is taken in together: the more there is to do, the less each costs.
+/// Inputs that the node handles in one call, which lowers the cost of each under load.
 struct Gathered<T> {
     all: Vec<T>,
     bytes: usize,
@@ -106,7 +105,7 @@ impl<T: Serialize> Gathered<T> {
         self.all.len() < limits::INPUTS_AT_ONCE_MAX && self.bytes < limits::INPUTS_AT_ONCE_BYTES_MAX
     }
 
-    /// Gives back what is too large to join the others.
+    /// Returns `next` if it does not fit.
     fn add(&mut self, next: T) -> Result<(), T> {
         let bytes = self.bytes + codec::encoded_bytes(&next);
         if bytes > limits::INPUTS_AT_ONCE_BYTES_MAX {
@@ -169,7 +168,7 @@ impl Runner {
 
     async fn run(mut self, me: NodeId) -> NodeEnd {
         let mut ready = Ready::default();
-        // The first deadline: a node that nobody speaks to must come to its own.
+        // Lets the node set its first timer, even if no message ever arrives.
         let mut input = Some(Input::Deadline);
         let end = loop {
             if let Some(input) = input.take() {
@@ -180,7 +179,7 @@ impl Runner {
             }
             let now = self.clock.now();
             let latest = now + LOOK_INTERVAL;
-            // A deadline in the past means: at once.
+            // A deadline in the past is due now.
             let due = self.deadline.map_or(latest, |deadline| deadline.at.clamp(now, latest));
             match self.next_input(due).await {
                 Ok(next) => input = next,
@@ -196,7 +195,7 @@ impl Runner {
         };
         match &end {
             NodeEnd::ShutDown => tracing::info!(target: LOG, node = %me, "stopped"),
-            // The relay gets another one when it needs it.
+            // Not an error: the relay starts another observer when it needs one.
             failure if self.node.introduction().observer => {
                 tracing::info!(target: LOG, node = %me, %failure, "stopped")
             }
@@ -217,7 +216,7 @@ impl Runner {
         }
     }
 
-    /// Waits for something to happen. `None`: it concerned only the driver.
+    /// Waits for the next event. `None` if it concerns only the driver.
     async fn next_input(&mut self, due: Time) -> Result<Option<Input>, NodeEnd> {
         if let Some(order) = self.order.take() {
             return self.on_order(Some(order));
@@ -264,7 +263,7 @@ impl Runner {
                 Ok(Some(Input::Succeeded { cluster, by }))
             }
             TransportEvent::Said(RelayFrame::Reserved) => Ok(Some(Input::Reserved)),
-            // Only the beginning and the end of a connection have others, and the transport sees to both.
+            // The remaining frames open or close a connection, which the transport handles.
             TransportEvent::Said(_) => Ok(None),
             TransportEvent::Refused(refusal) => Err(NodeEnd::Refused(refusal)),
         }
@@ -286,7 +285,7 @@ impl Runner {
         }
     }
 
-    /// The frame, with those that wait behind it.
+    /// Batches this frame with those queued behind it.
     fn frames(&mut self, from: NodeId, frame: Frame) -> Input {
         let mut gathered = Gathered::new((from, frame));
         while gathered.has_room()
@@ -304,7 +303,7 @@ impl Runner {
         Input::Frames(gathered.all)
     }
 
-    /// The request, with those that wait behind it.
+    /// Batches this request with those queued behind it.
     fn requests(&mut self, id: RequestId, request: Request) -> Input {
         let mut gathered = Gathered::new((id, request));
         while gathered.has_room()
@@ -361,7 +360,7 @@ impl Runner {
         }
         call_off.drain(..).for_each(|task| self.switches.turn_off(task));
         for (id, result) in replies.drain(..) {
-            // Whoever asked may be gone.
+            // The request may have been abandoned.
             let _ = self.answers.remove(&id).map(|answer| answer.send(result));
         }
         let mut fatal = None;
@@ -395,11 +394,11 @@ impl Runner {
         }
     }
 
-    /// Leaves the room, then lets the disk finish.
+    /// Leaves the room, then waits for pending writes.
     async fn close(self) {
         let Runner { storage, transport, completed, recording, .. } = self;
         transport.close().await;
-        // Tasks that still wait in the pool see that nobody wants them, and let go of the stores.
+        // Makes the pool skip this node's queued tasks, which releases the stores.
         drop(completed);
         if tokio::task::spawn_blocking(move || drop((storage, recording))).await.is_err() {
             tracing::error!(target: LOG, "the node's files were not closed in order");

@@ -1,4 +1,4 @@
-//! The two stores on files, each behind a thread that groups writes into one sync.
+//! The log store and the block store on files. Each has a writer thread that batches writes (group commit).
 
 use super::data_directory::{DataDirectory, DataError};
 use super::disk::DiskMeter;
@@ -30,10 +30,10 @@ const LOG_GROUP_MAX: usize = 256;
 /// Bytes of blocks that share one sync.
 const BLOCK_GROUP_BYTES_MAX: usize = 8 << 20;
 
-/// Blocks of one node that are read at a time: what they take in memory is bounded.
+/// Concurrent block reads for one node, limited to bound memory.
 const READS_MAX: usize = 4;
 
-/// Everything of a node on disk. Dropped, it finishes what was asked for, then lets go of the directory.
+/// A node's stores. Dropping it finishes the pending writes, and then unlocks the directory.
 #[derive(Debug)]
 pub(super) struct Storage {
     log: Option<Sender<Persist>>,
@@ -45,7 +45,7 @@ pub(super) struct Storage {
     _directory: DataDirectory,
 }
 
-/// A node's blocks, for threads that may wait for the disk.
+/// Blocking access to a node's block store.
 #[derive(Clone, Debug)]
 pub(super) struct BlockAccess {
     file: Arc<BlockFile>,
@@ -80,8 +80,8 @@ enum BlockWrite {
     Delete { names: Vec<BlockName> },
 }
 
-/// Opens a node's directory: who it is, what it knew, and where it goes on writing. One that keeps nothing begins anew each time, in
-/// memory: it works beside a disk that is full.
+/// Opens a node's identity and stores, and starts the writer threads. With `in_memory`, the node starts empty under a
+/// new identity, and so works even on a full disk.
 pub(super) fn open(
     directory: DataDirectory,
     keeps_nothing: bool,
@@ -135,7 +135,7 @@ pub(super) fn open(
 
 fn file_backend(path: &Path) -> Result<FileBackend, StorageError> {
     let file = OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
-    // After a power failure, a new file without a durable name is lost, whatever was synced in it.
+    // A power failure loses a new file, however often it was synced, unless its folder was synced too.
     sync_folder(folder_of(path))?;
     Ok(FileBackend::new(file)?)
 }
@@ -149,7 +149,7 @@ pub(super) fn open_log(
         .map_err(|error| data_error(path, error, |path, source| DataError::DamagedLog { path, source }))
 }
 
-/// The bytes lie beside the database, in `blocks.data`.
+/// `path` is the index. The blocks themselves are next to it, in `blocks.data`.
 pub(super) fn open_blocks(path: &Path) -> Result<(BlockStore, BTreeMap<BlockName, u64>), DataError> {
     let open = || BlockStore::open(IndexPath(path.to_owned()), file_backend(&path.with_extension("data"))?);
     open().map_err(|error| {
@@ -157,7 +157,7 @@ pub(super) fn open_blocks(path: &Path) -> Result<(BlockStore, BTreeMap<BlockName
     })
 }
 
-/// Damage is told apart, because what to do about it depends on the store.
+/// `damaged` builds the error for corruption, whose remedy depends on the store.
 fn data_error(
     path: PathBuf,
     source: StorageError,
@@ -173,7 +173,7 @@ fn data_error(
 impl Storage {
     /// Answered with [`Completion::Persisted`] or [`Completion::StorageFailed`].
     pub fn persist(&self, persist: Persist) {
-        // The thread ends only after it has told of a failure.
+        // The thread exits only after reporting a failure.
         let _ = self.log.as_ref().map(|log| log.send(persist));
     }
 
@@ -233,12 +233,12 @@ impl BlockAccess {
         self.file.with(|store| store.get(name, offset, bytes_max))
     }
 
-    /// The same, piece by piece: see [`BlockStore::stream`].
+    /// Reads a block in pieces: see [`BlockStore::stream`].
     pub fn stream(&self, name: BlockName, mut take: impl FnMut(&[u8])) -> Result<(), BlockError> {
         self.file.with(|store| store.stream(name, |piece, _| take(piece)))
     }
 
-    /// The same, unverified: see [`BlockStore::get_part`].
+    /// Reads part of a block without verifying it: see [`BlockStore::get_part`].
     pub fn get_part(&self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, BlockError> {
         self.file.with(|store| store.get_part(name, offset, bytes_max))
     }
@@ -269,7 +269,7 @@ impl BlockFile {
     }
 }
 
-/// Writes whatever has gathered while the last sync was under way with the next one.
+/// Group commit: all writes that were queued during one sync share the next.
 fn write_log(
     log: &mut LogStore,
     queue: &Receiver<Persist>,
@@ -294,7 +294,7 @@ fn write_blocks(file: &BlockFile, queue: &Receiver<BlockWrite>) {
     let mut group: Vec<(BlockName, Bytes, Answer)> = Vec::new();
     let mut group_bytes = 0;
     loop {
-        // Whoever waits for a group is answered before this thread waits for more.
+        // Flushes the group before blocking on the queue.
         let next = match queue.try_recv() {
             Ok(next) => Some(next),
             Err(_) => {
@@ -338,7 +338,7 @@ fn put_group(file: &BlockFile, group: &mut Vec<(BlockName, Bytes, Answer)>) {
     let alone = group.len() == 1;
     for (name, bytes, answer) in group.drain(..) {
         match &together {
-            // One that is bad must not take the others with it.
+            // Retries one by one, so that a bad block does not fail the others.
             Err(_) if !alone => answer(file.with(|store| store.put(name, &bytes))),
             result => answer(result.clone()),
         }

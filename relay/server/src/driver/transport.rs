@@ -1,4 +1,4 @@
-//! A node's way to its relay: in this process or over a socket, and again and again when it breaks.
+//! A node's connection to its relay, in this process or over a WebSocket. A task reconnects with back-off.
 
 mod dial;
 
@@ -24,21 +24,21 @@ use relay::os::random_bytes;
 
 const LOG: &str = "relay::driver::transport";
 
-/// Frames that wait for the node. Those behind them wait in the relay, which drops bulk before it cuts.
+/// Frames queued for the node. Further ones wait in the relay, which drops bulk frames before it disconnects.
 const INBOUND_MAX: usize = 8;
 
-/// A room on a relay somewhere.
+/// A room on a remote relay.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RelayAddress {
     /// `http://HOST:PORT`, without a path.
     pub origin: String,
     pub room: RoomName,
     pub token: Option<Credential>,
-    /// Whose certificate to expect; `None`: one that this machine trusts already.
+    /// The certificate authority to pin. `None`: the usual roots.
     pub authority: Option<Fingerprint>,
 }
 
-/// How a node gets to its room.
+/// How a node connects to its room.
 #[derive(Clone, Debug)]
 pub enum Way {
     /// Hosted by the relay in this process: frames are handed over, never encoded.
@@ -49,7 +49,7 @@ pub enum Way {
     Remote(RelayAddress),
 }
 
-/// The runner's end. The other end is a task that keeps the connection.
+/// The runner's side of the connection. The other side is the [`Connector`] task.
 #[derive(Debug)]
 pub(super) struct Transport {
     room: RoomName,
@@ -65,16 +65,16 @@ pub(super) enum TransportEvent {
     Connected(Welcome),
     Disconnected,
     Said(RelayFrame),
-    /// For good: the transport has given up.
+    /// Refused permanently: the transport has stopped reconnecting.
     Refused(Refusal),
 }
 
-/// What both ends share.
+/// State shared by both sides.
 #[derive(Debug)]
 struct Uplink {
     outbox: Mailbox<ClientFrame>,
     introduction: Mutex<Introduction>,
-    /// The relay reads so slowly that the connection is better made anew.
+    /// Forces a reconnect when the relay reads too slowly.
     reset: Notify,
 }
 
@@ -85,7 +85,7 @@ struct Introduction {
     profile: Profile,
 }
 
-/// Why a connection was not made, or has ended.
+/// Why a connection failed or ended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 enum Trouble {
     #[error("the relay refused: {0}")]
@@ -102,14 +102,14 @@ enum Trouble {
     NoRelay(String),
 }
 
-/// The task's end.
+/// The task that maintains the connection.
 struct Keeper {
     way: Way,
     identity: Identity,
     link: Arc<Uplink>,
     events: mpsc::Sender<TransportEvent>,
     connection: watch::Sender<Connection>,
-    /// The relay has let this process in before.
+    /// The relay has admitted this process before.
     was_admitted: AtomicBool,
 }
 
@@ -121,7 +121,7 @@ impl Way {
         }
     }
 
-    /// What the relay will allow this node.
+    /// The voting eligibility that the relay will grant this node.
     pub(super) fn eligibility(&self, is_named: bool) -> Eligibility {
         match self {
             Way::Hosted { .. } => Eligibility::AtOnce,
@@ -131,7 +131,7 @@ impl Way {
 }
 
 impl RelayAddress {
-    /// A name for a directory that is this room's and nobody else's.
+    /// A directory name for this relay and room.
     pub(super) fn directory_name(&self) -> String {
         let host = self.origin.split_once("://").map_or(self.origin.as_str(), |(_, host)| host);
         let plain = |c: char| if c.is_ascii_alphanumeric() || matches!(c, '.' | '-') { c } else { '_' };
@@ -139,14 +139,14 @@ impl RelayAddress {
     }
 }
 
-/// What a node says about the cluster that its store belongs to.
+/// The cluster that a node claims to belong to in its handshake.
 pub(super) fn claim(cluster: Option<ClusterId>, succession: Option<Succession>) -> Claim {
     match (cluster, succession) {
         (Some(cluster), Some(Succession { cluster: own, former, voters })) if own == cluster => {
             Claim::Successor { cluster, former, voters }
         }
         (Some(cluster), _) => Claim::Member(cluster),
-        // One proposal for the whole run: a founder that is cut off before its store is durable comes back with the same.
+        // Chosen once, so a founder that disconnects before its store is durable proposes the same id again.
         (None, _) => Claim::Fresh { proposed: ClusterId::from_bytes(random_bytes()) },
     }
 }
@@ -186,13 +186,12 @@ impl Transport {
 
     pub async fn next(&mut self) -> TransportEvent {
         let Some(event) = self.events.recv().await else {
-            // The task has said why it ended, or the process is on its way out.
+            // The task has already reported why it ended, or the process is exiting.
             return std::future::pending().await;
         };
         self.noted(event)
     }
 
-    /// What has happened already.
     pub fn try_next(&mut self) -> Option<TransportEvent> {
         let event = self.events.try_recv().ok()?;
         Some(self.noted(event))
@@ -207,7 +206,7 @@ impl Transport {
         event
     }
 
-    /// Never waits. While there is no connection, what is sent is lost.
+    /// Never blocks. Drops the frame while disconnected.
     pub fn send(&self, frame: ClientFrame) {
         if !self.connected {
             return;
@@ -221,7 +220,7 @@ impl Transport {
         }
     }
 
-    /// The store holds the cluster: the next handshake says so.
+    /// Sets the cluster for future handshakes, once its id is durable.
     pub fn belongs_to(&self, cluster: ClusterId) {
         self.link.introduction().claim = Claim::Member(cluster);
     }
@@ -244,7 +243,7 @@ impl Uplink {
 }
 
 impl Keeper {
-    /// Connects until it is refused for good, or nobody listens any more.
+    /// Reconnects until the relay refuses permanently, or the runner stops.
     async fn run(self) {
         let mut backoff = Backoff::new(Rng::new(random_bytes()));
         loop {
@@ -281,7 +280,7 @@ impl Keeper {
         }
     }
 
-    /// One connection to the relay of this process. `Ok`: the runner is gone.
+    /// Runs one connection to the relay in this process. `Ok` if the runner has stopped.
     async fn stay_in(&self, hub: &Arc<Hub>, room: &RoomName, backoff: &mut Backoff) -> Result<(), Trouble> {
         let Introduction { claim, profile } = self.link.introduction().clone();
         let admitted = Admitted { node: self.identity.id(), claim, profile };
@@ -309,7 +308,7 @@ impl Keeper {
         self.left(trouble).await
     }
 
-    /// One connection over a socket. `Ok`: the runner is gone.
+    /// Runs one WebSocket connection. `Ok` if the runner has stopped.
     async fn stay_on(&self, address: &RelayAddress, backoff: &mut Backoff) -> Result<(), Trouble> {
         let introduction = self.link.introduction().clone();
         let (mut socket, welcome) = Socket::connect(address, &self.identity, introduction).await?;
@@ -335,7 +334,7 @@ impl Keeper {
         self.was_admitted.store(true, Ordering::Relaxed);
         let (node, cluster) = (self.identity.id(), welcome.cluster);
         match self.way {
-            // The relay of this process has said so.
+            // The relay in this process has already logged it.
             Way::Hosted { .. } => {}
             Way::Remote(_) => tracing::info!(target: LOG, %node, %cluster, "connected to the relay"),
         }
@@ -352,8 +351,8 @@ impl Keeper {
 }
 
 impl Trouble {
-    /// A process that has been let in before competes with its own former connection at most. One that has not runs on a copy
-    /// of another member's folder: with further attempts it would take that member's place, with old data.
+    /// The refusal, if it is permanent. A process that was admitted before can only collide with its own old connection. Any
+    /// other runs on a copy of a member's folder, and by retrying could replace that member with stale data.
     fn is_final(&self, was_admitted: bool) -> Option<Refusal> {
         match self {
             Trouble::Refused(refusal @ Refusal::InUse { .. }) if !was_admitted => Some(refusal.clone()),

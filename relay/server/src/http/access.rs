@@ -1,4 +1,4 @@
-//! Who may ask: the room in the path, and what its links allow. [`super::origin`] has looked at where a request comes from.
+//! Extractors that check a request's room and token against the route's permission. [`super::origin`] runs first.
 
 use super::client::Client;
 use super::error::{ApiError, ApiResult};
@@ -18,12 +18,12 @@ use std::ops::Deref;
 use std::str::FromStr;
 use words::{Mode, Summary};
 
-/// The cluster of a room whose members are all away: a node that starts looks for its data.
+/// Names the cluster of a room whose members are all offline, so that a starting node can look for its data.
 pub const CLUSTER_HEADER: HeaderName = HeaderName::from_static("wordraft-cluster");
 
 const WHOLE_LINK: &str = "use the whole link, with the part after #";
 
-/// What a route works with, and the permission that it needs.
+/// A route's state, and the permission that it requires.
 pub struct Scope {
     pub state: AppState,
     pub asks: Permission,
@@ -37,15 +37,15 @@ impl Deref for Scope {
     }
 }
 
-/// A request that may be carried out, with the node that does so.
+/// An authorised request, with the node that serves it.
 pub struct Access {
     pub node: NodeHandle,
     /// `/api/v1/rooms/ROOM`
     pub base: String,
     pub permission: Permission,
-    /// Who it is, if it says so.
+    /// The client, if it has identified itself.
     pub client: Option<Client>,
-    /// A proxy waits for the answer, and not for long.
+    /// The request came through a proxy, which will time out on a slow response.
     pub is_passed_on: bool,
 }
 
@@ -55,7 +55,7 @@ impl FromRequestParts<Shared> for Access {
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Access> {
         let room: RoomName = path_parameter(parts, state, "room").await?;
         let (node, permission) = admit(state, &room, &parts.headers).await?;
-        // Clients send a token to no other address than the one that they know, and are right: they would be refused there.
+        // Clients drop their token when redirected to another address, so the leader would refuse them.
         if state.token.is_none() {
             redirect::to_leader(&node, parts).await?;
         }
@@ -75,7 +75,7 @@ impl FromRequestParts<Shared> for Access {
 }
 
 impl Access {
-    /// Whether it may have texts counted, and not only read what is there.
+    /// Whether the client may start counts, rather than only view results.
     pub fn may_count(&self) -> bool {
         self.permission >= Permission::Contribute
     }
@@ -90,7 +90,7 @@ impl Access {
         Err(not_permitted(message))
     }
 
-    /// With phrases, and with sentences that count as a word, somebody could put a text together again.
+    /// Refuses n-grams and sentence-long tokens to view-only clients, who could reconstruct a text from them.
     pub fn check_passages(&self, are_shown: bool) -> ApiResult<()> {
         if !are_shown || self.may_count() {
             return Ok(());
@@ -100,7 +100,7 @@ impl Access {
         ))
     }
 
-    /// An option that makes two words the same would show by the other figures where they stand.
+    /// An option that merges two words would reveal their positions through the change in other figures.
     pub fn check_mode(&self, mode: Mode) -> ApiResult<()> {
         self.check_passages(!matches!(mode, Mode::Words | Mode::Unicode))
     }
@@ -114,13 +114,13 @@ impl Access {
     }
 }
 
-/// With the figures of a count of phrases, and none of them.
+/// Strips a result down to its totals if it would reveal passages.
 pub fn without_passages(mut job: Job) -> Job {
     let shows_passages = job.shows_passages();
     if let JobState::Done(result) = &mut job.state
         && shows_passages
     {
-        // The letters that phrases of two, three and four words begin with would spell the end of a text.
+        // Even the initial letters of 2-, 3- and 4-grams would reveal how a text ends.
         let totals = std::mem::take(&mut result.summary).totals;
         result.summary = Summary { totals, ..Summary::default() };
         result.table.clear();
@@ -129,7 +129,7 @@ pub fn without_passages(mut job: Job) -> Job {
     job
 }
 
-/// A request that may be carried out by the server itself.
+/// An authorised request that needs no node.
 pub struct Permit;
 
 impl FromRequestParts<Shared> for Permit {
@@ -160,7 +160,7 @@ impl FromRequestParts<Shared> for MetricsReader {
     }
 }
 
-/// The node that answers for a room, if this request may ask it.
+/// Authorises a request, and picks the node that serves it.
 async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<(NodeHandle, Permission)> {
     let permission = check(state, room, headers)?;
     node(state).await.map(|node| (node, permission)).ok_or_else(|| {
@@ -174,7 +174,7 @@ async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult
     })
 }
 
-/// The node that answers for the room here, if there is one.
+/// The first running node of this process, or else the observer.
 async fn node(state: &AppState) -> Option<NodeHandle> {
     let hosted = state.nodes.iter().find(|node| !node.has_ended()).cloned();
     match (hosted, &state.observer) {
@@ -194,7 +194,7 @@ fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permi
     }
 }
 
-/// What a request shows to be let in.
+/// The credential in the `Authorization` header.
 fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
     let Some(given) = headers.get(header::AUTHORIZATION) else {
         return Err(ApiError::new(StatusCode::UNAUTHORIZED, "secret_needed", "the room requires its secret")
@@ -206,13 +206,13 @@ fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
 
 fn credential(given: &HeaderValue) -> Option<Credential> {
     let (scheme, credential) = given.to_str().ok()?.split_once(' ')?;
-    // Schemes are the same in capitals (RFC 9110, 11.1), and one space or several stand behind them.
+    // The scheme is case-insensitive, and followed by one or more spaces (RFC 9110, 11.1).
     scheme
         .eq_ignore_ascii_case("Bearer")
         .then(|| Credential::from_text(credential.trim_start_matches(' ')))?
 }
 
-/// When the link ends with which somebody was let in who showed this.
+/// When the invitation in this `Authorization` header expires.
 pub fn end_of_link(given: &HeaderValue) -> Option<Time> {
     match credential(given)? {
         Credential::Member(_) => None,
@@ -220,7 +220,7 @@ pub fn end_of_link(given: &HeaderValue) -> Option<Time> {
     }
 }
 
-/// The permission that is shown, if it is enough for the route.
+/// The credential's permission, if it suffices for the route.
 fn check_permission(token: &RoomToken, shown: &Credential, scope: &Scope) -> ApiResult<Permission> {
     match token.permission_of(shown, &scope.room, os::now()) {
         Ok(permission) if permission >= scope.asks => Ok(permission),
@@ -242,7 +242,7 @@ fn not_permitted(message: &str) -> ApiError {
 }
 
 fn view_only(message: &str) -> ApiError {
-    // The code is older than the name.
+    // Clients depend on this code, which predates the term "view-only".
     ApiError::new(StatusCode::FORBIDDEN, "only_watches", message)
         .hint("ask the person who sent it for a link to contribute")
 }
@@ -251,7 +251,7 @@ fn wrong_secret() -> ApiError {
     ApiError::new(StatusCode::FORBIDDEN, "wrong_secret", "the secret is wrong").hint(WHOLE_LINK)
 }
 
-/// The part of the path that a route calls `name`.
+/// The path parameter `name`.
 pub async fn path_text(parts: &mut Parts, state: &Shared, name: &str) -> ApiResult<String> {
     let parameters = RawPathParams::from_request_parts(parts, state)
         .await
@@ -286,7 +286,7 @@ impl InPath for base::ids::NodeId {
     const PARAMETER: &'static str = "node";
 }
 
-/// An identifier in the path. What cannot be one names nothing that exists.
+/// An identifier in the path. A malformed one results in 404.
 pub struct Id<T>(pub T);
 
 impl<T: InPath> FromRequestParts<Shared> for Id<T>

@@ -13,13 +13,13 @@ use serde::Deserialize;
 use std::convert::Infallible;
 use utoipa::IntoParams;
 
-/// About how many bytes are to come.
+/// The estimated size of a backup.
 pub const BYTES_HEADER: HeaderName = HeaderName::from_static("wordraft-bytes");
 
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Parameters {
-    /// Leave out what no member has, and list it at the end, instead of giving up
+    /// Skip data that no member has, and list it in the manifest, instead of failing
     #[param(default = false)]
     #[serde(default)]
     incomplete: bool,
@@ -29,9 +29,9 @@ impl query::Parameters for Parameters {
     const NAMES: &'static [&'static str] = &["incomplete"];
 }
 
-/// A backup of the whole cluster
+/// Download a backup of the cluster
 ///
-/// One that cannot be finished says why at its end, and is refused by `wordraft restore`.
+/// If the backup cannot be finished, the file ends with the reason, and `wordraft restore` rejects it.
 #[utoipa::path(
     get, path = "/backup", tag = "cluster", operation_id = "take_backup",
     params(Parameters),

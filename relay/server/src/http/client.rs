@@ -1,4 +1,4 @@
-//! Who sends a request, as far as it says so: a name that the others see, and a key by which the relay knows the client again.
+//! Identifies a client by two optional headers: a display name, and a key that proves who it is.
 
 use super::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName};
@@ -7,25 +7,25 @@ use base::limits;
 use node::state_machine::Author;
 use percent_encoding::percent_decode_str;
 
-/// Percent-encoded, as headers have no other letters than English ones.
+/// The display name, percent-encoded because header values are ASCII.
 pub const NAME_HEADER: HeaderName = HeaderName::from_static("wordraft-client");
 
-/// Whoever has it can delete what was added with it.
+/// A secret that permits deleting whatever was added with it.
 pub const KEY_HEADER: HeaderName = HeaderName::from_static("wordraft-client-key");
 
 /// A shorter one could be guessed.
 const KEY_BYTES_MIN: usize = 16;
 
-/// A program that has said who it is.
+/// A client that has identified itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Client {
     pub author: Author,
-    /// Nobody else can say that it is this one.
+    /// It sent a key, so no other client can impersonate it.
     pub is_proven: bool,
 }
 
 impl Client {
-    /// `through`: the member that answers it. `None`: it says nothing, and what it does is that member's.
+    /// `None` for an anonymous client, whose changes are attributed to `through`, the member that serves it.
     pub fn read(headers: &HeaderMap, through: NodeId) -> ApiResult<Option<Client>> {
         let text = |name: &HeaderName| headers.get(name).map(|value| value.to_str().unwrap_or_default());
         let (name, key) = (text(&NAME_HEADER), text(&KEY_HEADER));
@@ -51,7 +51,7 @@ impl Client {
     }
 }
 
-/// As different from those of members as these are from each other.
+/// Derives an id from the key. A collision with a member's id is as unlikely as one between two members.
 fn id_of(key: &str) -> NodeId {
     let hash = Hash::of(format!("client of the HTTP API: {key}").as_bytes());
     let mut id = [0; 10];

@@ -1,4 +1,4 @@
-//! The members and their leader.
+//! Routes for the cluster as a whole: status, members, leadership, links and backups.
 
 use super::Shared;
 use super::access::{Access, Id};
@@ -16,7 +16,7 @@ use axum::http::StatusCode;
 use base::ids::NodeId;
 use node::api::{Problem, ProblemCode};
 
-/// The cluster as this node sees it
+/// Show the cluster as this node sees it
 #[utoipa::path(
     get, path = "/cluster", tag = "cluster", operation_id = "show_cluster",
     responses((status = 200, body = ClusterView)),
@@ -65,9 +65,9 @@ fn room_claimed() -> Problem {
     }
 }
 
-/// The cluster as each member sees it
+/// Show the cluster as each member sees it
 ///
-/// Every member that is connected is asked, and has two seconds to answer.
+/// Asks every connected member, and waits up to two seconds for the answers.
 #[utoipa::path(
     get, path = "/cluster/members", tag = "cluster", operation_id = "ask_members",
     responses((status = 200, body = MemberList)),
@@ -77,9 +77,9 @@ pub async fn members(access: Access, _: NoParameters) -> ApiResult<Json<MemberLi
     Ok(Json(MemberList::new(access.node.cluster().await?, &answers)))
 }
 
-/// Hand leadership over
+/// Transfer leadership
 ///
-/// Without a body, to the voter that knows most. Answers with the cluster under its new leader.
+/// Without a body, the most up-to-date voter takes over. Returns the cluster under its new leader.
 #[utoipa::path(
     post, path = "/cluster/transfer", tag = "cluster", operation_id = "transfer_leadership",
     params(IdempotencyKey),
@@ -115,7 +115,7 @@ pub async fn transfer(
 
 /// Pardon a member
 ///
-/// One that counted wrong gets tasks again.
+/// Ends the quarantine of a member that returned a wrong count.
 #[utoipa::path(
     delete, path = "/cluster/members/{node}/quarantine", tag = "cluster", operation_id = "pardon_member",
     params(("node" = NodeId, Path)),
@@ -129,10 +129,10 @@ pub async fn pardon(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Choose whether a member votes, or keep it out
+/// Set whether a member votes, or block it
 ///
-/// `voter`: it votes as soon as it has caught up, before others of its kind. `non_voter`: it never votes. `blocked`: it is removed, and
-/// cannot connect any more. `null`: the leader decides whether it votes, as at first.
+/// `voter`: it votes as soon as it has caught up, in preference to others of its kind. `non_voter`: it never votes.
+/// `blocked`: it is removed and cannot reconnect. `null` (the default): the leader decides.
 #[utoipa::path(
     put, path = "/cluster/members/{node}/policy", tag = "cluster", operation_id = "set_member_policy",
     params(("node" = NodeId, Path)),
@@ -157,7 +157,7 @@ pub async fn set_policy(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Remove a member that does not come back
+/// Remove a member that will not return
 #[utoipa::path(
     delete, path = "/cluster/members/{node}", tag = "cluster", operation_id = "remove_member",
     params(("node" = NodeId, Path)),

@@ -1,4 +1,4 @@
-//! The short way: a text in, its count out.
+//! `POST count`: uploads a file, counts it and returns the report, all in one request.
 
 use super::access::Access;
 use super::description::Binary;
@@ -28,31 +28,31 @@ use words::Mode;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Parameters {
-    /// What a word is
+    /// The rules for splitting text into words
     #[param(inline)]
     #[serde(default)]
     mode: Mode,
-    /// Most frequent words in the report
+    /// How many of the most frequent words to report
     #[param(maximum = 100_000, default = 10)]
     #[serde(default = "crate::api::top_default")]
     top: u32,
-    /// Members that count each part, and must agree
+    /// How many members count each part; their results must agree
     #[param(minimum = 1, maximum = 9, default = 1)]
     #[serde(default = "crate::api::verify_default")]
     verify: u8,
-    /// Words of each entry: with 3, how often which three words follow each other
+    /// The n-gram length: 3 counts phrases of three words
     #[param(minimum = 1, maximum = 5, default = 1)]
     #[serde(default = "crate::api::sequence_default")]
     sequence: u8,
-    /// Its ending helps to tell what kind of file it is
+    /// The file name. Its extension helps to detect the format
     #[param(max_length = 1024)]
     #[serde(default = "unnamed")]
     name: String,
-    /// How the file is encoded, as `windows-1251`. By default, what the file says or its letters tell
+    /// The character encoding, such as `windows-1251`. Detected by default
     encoding: Option<String>,
-    /// Only this column of a table
+    /// Read only this column of a table
     column: Option<String>,
-    /// `plain`: the bytes as they come, whatever they are
+    /// `plain`: use the bytes unchanged, without detecting format or encoding
     #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
 }
@@ -64,8 +64,8 @@ impl query::Parameters for Parameters {
 
 /// Count the words of a file
 ///
-/// Answers with the report when the count is done. The texts are kept for a day. Whoever goes away before the answer cancels the
-/// count, unless an `Idempotency-Key` was sent.
+/// Returns the report when the count is done. The texts are kept for a day. Disconnecting cancels the count, unless the
+/// request has an `Idempotency-Key`.
 #[utoipa::path(
     post, path = "/count", tag = "counts", operation_id = "count",
     params(Parameters, IdempotencyKey),
@@ -118,10 +118,10 @@ async fn counted(
         None => (vec![node.store_document(name, retention, id(0), text).await?.id], Vec::new()),
     };
     let submitted = node.submit_job(key.job("count"), documents, job_options, kind).await?;
-    // Whoever has a key may come back for the result.
+    // A client with an idempotency key may return for the result.
     let mut awaited = AwaitedJob { node, job: submitted.id, ended: key.is_given() };
     let found = node.await_job(submitted.id).await;
-    // A client that is told of the job may come back for it, too.
+    // So may a client that gets the job's id in an error.
     awaited.ended |= found.as_ref().map_or_else(is_down, |_| true);
     let job = found.map_err(|error| still_there(submitted.id, error))?;
     match &job.state {
@@ -146,7 +146,7 @@ fn is_down(error: &RequestError) -> bool {
     matches!(error.code, ErrorCode::NoQuorum | ErrorCode::NotReady)
 }
 
-/// Text and job are in the log: it must not look as if nothing had happened.
+/// The text and job are committed, so the error must not claim that nothing has changed.
 fn still_there(job: JobId, error: RequestError) -> ApiError {
     if !is_down(&error) {
         return error.into();
@@ -156,7 +156,7 @@ fn still_there(job: JobId, error: RequestError) -> ApiError {
         .hint(format!("ask for jobs/{job} later"))
 }
 
-/// Nobody else knows of this job: when its client goes away it is cancelled.
+/// Cancels the job if the only client that knows of it disconnects.
 struct AwaitedJob<'a> {
     node: &'a NodeHandle,
     job: JobId,
@@ -168,7 +168,7 @@ impl Drop for AwaitedJob<'_> {
         if !self.ended {
             let (node, job) = (self.node.clone(), self.job);
             tokio::spawn(async move {
-                // A job that cannot be cancelled now just ends by itself.
+                // If this fails, the job runs to completion.
                 let _cancelled = node.cancel_job(job).await;
             });
         }

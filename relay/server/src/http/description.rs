@@ -1,4 +1,4 @@
-//! The API's description (OpenAPI). It grows with the routes, so that none can be added without one.
+//! Builds the router and the OpenAPI description together, so that no route can be left undocumented.
 
 use super::access::Scope;
 use super::error::ErrorView;
@@ -19,12 +19,11 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement
 use utoipa::openapi::{ContentBuilder, HeaderBuilder, ObjectBuilder, OpenApi, Ref, RefOr, Required, Type};
 use utoipa_axum::router::UtoipaMethodRouter;
 
-/// Where the routes of a room are.
 const ROOM: &str = "/api/v1/rooms/{room}";
 
 const SECRET: &str = "secret";
 
-/// What any route of a room may answer in place of its own answer. What a route says of the same status comes first.
+/// Errors common to all routes of a room. A route's own description of a status takes precedence.
 const REFUSALS: [(u16, &str); 9] = [
     (307, "`not_leader`: another node leads, and `redirect=1` was given"),
     (400, "`bad_request`: a parameter, header or body that cannot be read, or that the route does not have"),
@@ -55,12 +54,12 @@ const REFUSALS: [(u16, &str); 9] = [
         (name = "cluster", description = "The members and their leader"),
         (name = "server", description = "This process, for whoever watches it"),
     ),
-    // What events carry: their streams are text to OpenAPI.
+    // Event payloads are listed explicitly, because OpenAPI treats an event stream as text.
     components(schemas(ErrorView, Happened, KeyEventView, ProgressView)),
 )]
 struct Frame;
 
-/// A body of any bytes.
+/// Arbitrary bytes.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 #[expect(dead_code, reason = "it only describes")]
@@ -89,17 +88,17 @@ impl Described {
         Described { routes: Router::new(), description, state: state.clone() }
     }
 
-    /// Routes of the server itself. They ask for no secret.
+    /// Adds server-wide routes that need no token.
     pub fn of_server(self, routes: UtoipaMethodRouter<Shared>) -> Described {
         self.add("", Permission::View, routes, |_, _, _| {})
     }
 
-    /// Those that ask for the secret of the room all the same.
+    /// Adds server-wide routes that need a token.
     pub fn of_server_with_secret(self, routes: UtoipaMethodRouter<Shared>) -> Described {
         self.add("", Permission::Contribute, routes, Described::guard)
     }
 
-    /// Routes of a room, for those who may do so much there.
+    /// Adds routes of a room that require this permission.
     pub fn of_room(self, asks: Permission, routes: UtoipaMethodRouter<Shared>) -> Described {
         self.add(ROOM, asks, routes, Described::complete)
     }
@@ -120,7 +119,7 @@ impl Described {
             let scope = Arc::new(Scope { state: self.state.clone(), asks });
             let methods = MethodRouter::clone(&methods).with_state(scope);
             self.routes = self.routes.route(&format!("{base}{path}"), methods);
-            // OpenAPI knows no parameter that takes several parts of a path: their slashes are percent-encoded.
+            // OpenAPI has no multi-segment path parameters, so its clients percent-encode the slashes.
             let path = format!("{base}{}", path.replace("{*", "{"));
             self.description.paths.paths.entry(path).or_default().merge_operations(item);
         }
@@ -140,7 +139,7 @@ impl Described {
         }
     }
 
-    /// Says what all routes of a room have in common.
+    /// Adds the parameters and errors that all routes of a room share.
     fn complete(&self, asks: Permission, operation: &mut Operation) {
         let parameters = operation.parameters.get_or_insert_default();
         parameters.insert(0, RefOr::T(room(&self.state.room)));
@@ -160,7 +159,7 @@ impl Described {
     }
 }
 
-/// Says at least what the status means.
+/// Defaults a response's description to the reason phrase of its status.
 fn name((status, answer): (&String, &mut RefOr<Response>)) {
     if let RefOr::T(answer) = answer
         && answer.description.is_empty()
@@ -200,7 +199,7 @@ fn is_refusal(status: &str) -> bool {
     status >= "400" || status == "307"
 }
 
-/// All refusals have one shape.
+/// Adds the error schema and headers to a response.
 fn refuse(status: &str, answer: &mut Response) {
     let json = ContentBuilder::new().schema(Some(Ref::from_schema_name("Error"))).build();
     let header = match status {

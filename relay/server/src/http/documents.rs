@@ -1,4 +1,4 @@
-//! Stored texts.
+//! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
 use super::access::{Access, Id};
 use super::description::Binary;
@@ -33,23 +33,23 @@ use utoipa::IntoParams;
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct AddParameters {
-    /// Its ending helps to tell what kind of file it is
+    /// The file name. Its extension helps to detect the format
     #[param(max_length = 1024)]
     #[serde(default = "unnamed")]
     name: String,
-    /// `false`: for a day, as a text that is only counted
+    /// `false`: delete the text after a day, like one uploaded only for a count
     #[param(default = true)]
     #[serde(default = "yes")]
     keep: bool,
-    /// How the file is encoded, as `windows-1251`. By default, what the file says or its letters tell
+    /// The character encoding, such as `windows-1251`. Detected by default
     encoding: Option<String>,
-    /// Only this column of a table
+    /// Read only this column of a table
     column: Option<String>,
-    /// Each row of the table is a text of its own, with the other columns as its fields
+    /// Store each row of a table as a separate text, with the other columns as its fields
     #[param(default = false)]
     #[serde(default)]
     rows: bool,
-    /// `plain`: the bytes as they come, whatever they are
+    /// `plain`: use the bytes unchanged, without detecting format or encoding
     #[param(value_type = Option<reading::TakenAs>, inline)]
     r#as: Option<String>,
 }
@@ -69,11 +69,11 @@ fn yes() -> bool {
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct ListParameters {
-    /// Only these, by id, by name, or by what is said about them: `author=Jane Austen & year<1815`. Commas part several
+    /// Select texts by id, name or fields (`author=Jane Austen & year<1815`). Separate several with commas
     #[serde(default)]
     documents: String,
-    /// Of texts that are stored several times: `false` for one of each, as questions take them; `true` for all, also copies with
-    /// another name or without what is asked for. By default those that `documents` stands for
+    /// How to list duplicates. `false`: one of each, as questions use them. `true`: all copies, even those whose name
+    /// or fields do not match. By default, exactly the texts that `documents` selects
     copies: Option<bool>,
 }
 
@@ -103,9 +103,9 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
     Ok(Json(DocumentList { documents: documents.iter().map(view).collect() }))
 }
 
-/// Say something about texts
+/// Set fields of texts
 ///
-/// Such as their authors, or the group that they belong to. Questions can then be asked of the texts that have it.
+/// Fields are metadata, such as author or year. Questions can select texts by them.
 #[utoipa::path(
     patch, path = "/documents", tag = "texts", operation_id = "describe_documents",
     request_body = Description,
@@ -126,10 +126,10 @@ pub async fn describe(
     Ok(Json(Described { described: access.node.describe_texts(texts.collect(), may_describe).await? }))
 }
 
-/// Keep the text of a file
+/// Store the text of a file
 ///
-/// It is on the disks of enough members when the answer arrives. Each text of an archive is a document of its own, and with `rows` each
-/// row of a table.
+/// Returns once enough members have the text on disk. Each text in an archive becomes a separate document, as does each
+/// row of a table with `rows`.
 #[utoipa::path(
     post, path = "/documents", tag = "texts", operation_id = "add_document",
     params(AddParameters, IdempotencyKey),
@@ -167,7 +167,7 @@ pub async fn add(
     Ok(keep_alive::answer_change(is_passed_on, add).await)
 }
 
-/// What is to become of a file.
+/// Validated [`AddParameters`].
 pub struct Adding {
     name: String,
     retention: Retention,
@@ -175,7 +175,7 @@ pub struct Adding {
 }
 
 enum Intake {
-    /// The bytes as they come.
+    /// The bytes are stored unchanged.
     Plain,
     /// Each text in it is a document.
     Texts(Options),
@@ -207,7 +207,7 @@ impl AddParameters {
     }
 }
 
-/// A text without a name could not be told from others.
+/// Validates a text's name, and replaces a blank one with the default.
 pub fn named(name: String) -> ApiResult<String> {
     if name.trim().is_empty() {
         return Ok(unnamed());
@@ -222,7 +222,7 @@ pub fn named(name: String) -> ApiResult<String> {
     }
 }
 
-/// `route`: whose keys these are.
+/// `route` is the namespace of the idempotency key.
 pub async fn store(
     node: &NodeHandle,
     Adding { name, retention, intake }: Adding,
@@ -286,7 +286,7 @@ pub async fn remove(access: Access, Id(document): Id<DocumentId>, _: NoParameter
 
 /// Read a text
 ///
-/// It comes as it is kept, which is the text of the file and not the file.
+/// Returns the extracted text, not the original file.
 #[utoipa::path(
     get, path = "/documents/{document}/content", tag = "texts", operation_id = "read_document",
     params(("document" = DocumentId, Path)),
@@ -295,7 +295,7 @@ pub async fn remove(access: Access, Id(document): Id<DocumentId>, _: NoParameter
 pub async fn content(access: Access, Id(document): Id<DocumentId>, _: NoParameters) -> ApiResult<Response> {
     let document = access.node.document(document).await?;
     let mut blocks = document.blocks.clone().into_iter();
-    // With the first one at hand, a document that cannot be read is told of by a status, not by a broken stream.
+    // Reads the first block up front, so that an unreadable document gets an error status, not a broken stream.
     let first = match blocks.next() {
         Some(block) => Some(access.node.read_block(block).await?),
         None => None,
@@ -313,7 +313,7 @@ pub async fn content(access: Access, Id(document): Id<DocumentId>, _: NoParamete
     Ok((headers, Body::from_stream(stream)).into_response())
 }
 
-/// Asks a browser to save what comes under this name (RFC 6266, RFC 8187).
+/// A `Content-Disposition` that makes a browser save the response under this name (RFC 6266, RFC 8187).
 pub fn attachment(name: &str) -> HeaderValue {
     HeaderValue::try_from(format!("attachment; filename*=UTF-8''{}", url_part(name)))
         .unwrap_or(HeaderValue::from_static("attachment"))

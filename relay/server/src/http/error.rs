@@ -1,4 +1,4 @@
-//! Errors in the one shape that every route answers with.
+//! The JSON error format of all routes, and the mapping from a node's errors to HTTP statuses.
 
 use axum::Json;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
@@ -7,7 +7,7 @@ use node::api::{ErrorCode, RequestError};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// The shape of every refusal.
+/// The body of every error response.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Error)]
 pub struct ErrorView {
@@ -17,11 +17,11 @@ pub struct ErrorView {
 
 #[derive(Debug, Serialize, ToSchema)]
 struct ErrorDetails {
-    /// For programs
+    /// A machine-readable code
     #[schema(example = "no_quorum")]
     code: &'static str,
     message: String,
-    /// What to do
+    /// How to fix the problem
     hint: String,
 }
 
@@ -32,11 +32,11 @@ pub struct ApiError {
     code: &'static str,
     message: String,
     hint: String,
-    /// Boxed, because few errors have one and each answer has room for an error.
+    /// Boxed to keep [`ApiResult`] small: few errors have a header.
     header: Option<Box<(HeaderName, HeaderValue)>>,
 }
 
-/// The code of an error, in the extensions of its answer: for the log.
+/// An error's code, attached to the response for the request log.
 #[derive(Clone, Copy, Debug)]
 pub struct Reason(pub &'static str);
 
@@ -63,7 +63,7 @@ impl ApiError {
         ApiError::new(StatusCode::NOT_FOUND, "not_found", message)
     }
 
-    /// A body that cannot be read as what a route takes.
+    /// The error for a request body that an extractor rejected.
     pub fn body(status: StatusCode, message: String) -> ApiError {
         match status {
             StatusCode::PAYLOAD_TOO_LARGE => ApiError::new(status, "too_large", message),
@@ -82,7 +82,7 @@ impl ApiError {
             .hint("this is a defect of wordraft: please report it")
     }
 
-    /// Whether the same request may be answered otherwise later, because what it asks for is not to blame.
+    /// Whether the same request may succeed later.
     pub fn may_pass(&self) -> bool {
         let is_for_now = matches!(
             self.status,
@@ -96,7 +96,6 @@ impl ApiError {
     }
 }
 
-/// What the node says, with the status that fits.
 impl From<RequestError> for ApiError {
     fn from(error: RequestError) -> ApiError {
         let (status, code) = match error.code {

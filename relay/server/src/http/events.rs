@@ -1,4 +1,4 @@
-//! What happens, as server-sent events.
+//! Streams a node's events: as server-sent events for programs, and in a binary format for view-only pages.
 
 use super::access::{Access, Id};
 use super::error::ApiResult;
@@ -22,8 +22,8 @@ type Told = Result<sse::Event, Infallible>;
 
 /// Follow a job
 ///
-/// The events are `job` at once (`JobView`), `progress` while it runs (`ProgressView`), `job` when other members are waited for,
-/// and when it has ended. Then the stream ends.
+/// Sends `job` (`JobView`) first, then `progress` (`ProgressView`) while the job runs. Sends `job` again when the
+/// members it waits for change, and when it ends. The stream then closes.
 #[utoipa::path(
     get, path = "/jobs/{job}/events", tag = "counts", operation_id = "follow_job",
     params(("job" = JobId, Path)),
@@ -35,7 +35,7 @@ pub async fn of_job(
     Id(job): Id<JobId>,
     _: NoParameters,
 ) -> ApiResult<Sse<impl Stream<Item = Told>>> {
-    // Listening begins before the job is looked at, so that its end is not missed in between.
+    // Subscribes before reading the job, so that its end cannot be missed.
     let events = access.node.events();
     let found = access.node.job(job).await?;
     let waiting_for = access.node.cluster().await?.waiting_for(&found);
@@ -81,7 +81,7 @@ impl JobWatch {
                     }
                 }
                 Ok(_) => {}
-                // The end may have been among what was missed.
+                // The job may have ended in one of the missed events.
                 Err(RecvError::Lagged(_)) => {
                     self.job = self.node.job(self.job.id).await.ok()?;
                     return Some(self.tell_job());
@@ -101,11 +101,11 @@ impl JobWatch {
     }
 }
 
-/// Follow everything that happens
+/// Follow the cluster's events
 ///
-/// The events are `cluster` at once and with every change (`ClusterView`), `progress` (a list of `ProgressView`),
-/// `job` (`JobView`), `forgotten`, `document` (`DocumentView`), `removed`, `fields` (of texts, by id), and `happened` for a time line
-/// (`Happened`). They have no end: `curl -N` shows them as they come.
+/// The events are `cluster` (`ClusterView`, first and on every change), `progress` (a list of `ProgressView`), `job`
+/// (`JobView`), `forgotten`, `document` (`DocumentView`), `removed`, `fields` (by text id), and `happened` (`Happened`,
+/// for a timeline). The stream stays open: use `curl -N` to see events as they arrive.
 #[utoipa::path(
     get, path = "/cluster/events", tag = "cluster", operation_id = "follow_cluster",
     responses((status = 200, body = String, content_type = "text/event-stream")),
@@ -122,7 +122,7 @@ pub async fn of_cluster(access: Access, _: NoParameters) -> ApiResult<Sse<impl S
                 }
                 next = match next_event(&node, &mut events).await {
                     Ok(event) => Some(event),
-                    // The whole picture makes up for what was missed.
+                    // A fresh view of the cluster replaces the missed events.
                     Err(RecvError::Lagged(_)) => {
                         node.cluster().await.ok().map(|view| Event::Cluster(Box::new(view)))
                     }
@@ -133,10 +133,10 @@ pub async fn of_cluster(access: Access, _: NoParameters) -> ApiResult<Sse<impl S
     Ok(Sse::new(stream).keep_alive(KeepAlive::default()))
 }
 
-/// Whoever listens holds the node's channel open, so that it does not close when the node ends.
+/// The next event, or `Closed` once the node has stopped. The channel itself stays open while any handle exists.
 pub async fn next_event(node: &NodeHandle, events: &mut Receiver<Event>) -> Result<Event, RecvError> {
     tokio::select! {
-        // What happened before the end is told.
+        // Delivers the remaining events first.
         biased;
         event = events.recv() => event,
         _ = node.ended() => Err(RecvError::Closed),

@@ -1,4 +1,4 @@
-//! Breaking links on purpose, where the relay was started with `--chaos`.
+//! Routes for fault injection, on a relay started with `--chaos`.
 
 use super::Shared;
 use super::access::Permit;
@@ -25,17 +25,17 @@ const LOG: &str = "relay::http::faults";
 
 const NO_CHAOS: &str = "`no_chaos`: only a relay with `--chaos` has faults; `wrong_secret`, `only_watches` or `expired`; `wrong_origin`";
 
-/// A healthy cluster needs some milliseconds.
+/// A healthy cluster commits within milliseconds.
 const REPORTED_WITHIN: Duration = Duration::from_millis(500);
 
-/// The faults in force: the answer of `GET cluster/faults`, and the body of `POST`, which replaces them.
+/// The active faults: the response of `GET cluster/faults`, and the body of `POST`, which replaces them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FaultList {
     pub faults: Vec<Fault>,
 }
 
-/// List the faults in force
+/// List the active faults
 #[utoipa::path(
     get, path = "/cluster/faults", tag = "cluster", operation_id = "show_faults",
     responses((status = 200, body = FaultList), (status = 403, description = NO_CHAOS)),
@@ -48,9 +48,9 @@ pub async fn show(
     Ok(Json(FaultList { faults: chaos(&state)?.of(&state.room) }))
 }
 
-/// Break links between members on purpose
+/// Inject faults into the links between members
 ///
-/// The given faults take the place of those before; an empty list heals.
+/// Replaces the active faults. An empty list heals all links.
 #[utoipa::path(
     post, path = "/cluster/faults", tag = "cluster", operation_id = "set_faults",
     request_body = FaultList,
@@ -86,7 +86,7 @@ pub async fn set(
         tokio::spawn(report);
         return Ok(Json(list));
     }
-    // Once links are cut, there may be no majority to record it. The task also ends if the client disconnects.
+    // Reports first, since the faults may break the quorum. A separate task finishes even if the client disconnects.
     let set = tokio::spawn(async move {
         let _late = timeout(REPORTED_WITHIN, tokio::spawn(report)).await;
         chaos.set(&room, faults);

@@ -13,7 +13,7 @@ use words::Mode;
 pub struct Sender {
     /// It has no `User-Agent`, so it may be from such a program.
     pub is_nameless: bool,
-    /// It is a command of ours, which reads tables back.
+    /// It is the wordraft command line, which parses the tables that it downloads.
     pub is_command: bool,
     /// It uploads a file exactly as such a program does, and expects one document for it.
     pub expects_one_text: bool,

@@ -1,4 +1,4 @@
-//! For whoever watches the process: whether it lives, and whether it can serve.
+//! Liveness and readiness probes, for supervisors and load balancers.
 
 use super::Shared;
 use axum::Json;
@@ -9,12 +9,12 @@ use serde::Serialize;
 use std::time::Duration;
 use utoipa::ToSchema;
 
-/// A node that does not say how it is within this time has a problem.
+/// A node that takes longer to report its status counts as unhealthy.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Whether the process lives
+/// Check that the process is alive
 ///
-/// A lost quorum is no reason to restart it.
+/// Succeeds even without a quorum, since a restart would not help.
 #[utoipa::path(
     get, path = "/livez", tag = "server", operation_id = "live",
     responses((status = 200, body = String)),
@@ -26,24 +26,24 @@ pub async fn live() -> &'static str {
 #[derive(Serialize, ToSchema)]
 pub struct Ready {
     ready: bool,
-    /// Of this process.
+    /// The number of nodes in this process.
     nodes: usize,
 }
 
 #[derive(Serialize, ToSchema)]
 pub struct NotReady {
     ready: bool,
-    /// In plain words.
+    /// Why the process is not ready, as a sentence.
     reason: String,
-    /// What restores it.
+    /// How to fix it.
     remedy: Option<String>,
     code: Option<TroubleCode>,
 }
 
-/// Whether the process can serve
+/// Check that the process is ready
 ///
-/// It can when each of its nodes knows a leader and a majority, and nothing keeps it from serving. A relay without
-/// nodes is always ready.
+/// It is ready when each of its nodes has a leader and a quorum, and no other problem prevents it from serving. A relay
+/// without nodes is always ready.
 #[utoipa::path(
     get, path = "/readyz", tag = "server", operation_id = "ready",
     responses((status = 200, body = Ready), (status = 503, body = NotReady)),
@@ -52,7 +52,7 @@ pub async fn ready(State(state): State<Shared>) -> Result<Json<Ready>, (StatusCo
     for node in &state.nodes {
         match tokio::time::timeout(ANSWER_TIMEOUT, node.cluster()).await {
             Ok(Ok(view)) => check(view)?,
-            // It says why it has stopped, and what to do.
+            // The message says why the node has stopped, and what to do.
             Ok(Err(error)) if node.has_ended() => return Err(not_ready(error.message, None, None)),
             _ => return Err(not_ready("a node of this process does not answer".to_owned(), None, None)),
         }

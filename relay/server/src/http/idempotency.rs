@@ -1,7 +1,7 @@
-//! `Idempotency-Key`: a request that is sent again makes what it made before, and nothing more.
+//! `Idempotency-Key`: makes a request safe to retry.
 //!
-//! Nobody remembers keys. What a request makes has an id that follows from its key, so a second request finds it, at whichever
-//! node and under whichever leader; the state machine tells whether it would have made the same.
+//! Keys are not stored. The ids of new documents and jobs are derived from the key, so a retry finds them on any node
+//! and under any leader. The state machine checks that the retry has the same content.
 
 use super::error::{ApiError, ApiResult};
 use axum::extract::FromRequestParts;
@@ -35,7 +35,7 @@ impl IntoParams for IdempotencyKey {
 pub const HEADER: &str = "idempotency-key";
 
 impl IdempotencyKey {
-    /// `what`: as an error calls it.
+    /// `what` names the key in the error message.
     pub fn new(what: &str, key: &str) -> ApiResult<IdempotencyKey> {
         if is_key(key) {
             return Ok(IdempotencyKey(Some(key.to_owned())));
@@ -49,8 +49,7 @@ impl IdempotencyKey {
         self.0.is_some()
     }
 
-    /// Routes do not share keys.
-    /// A request may make several documents.
+    /// The id of the request's document with this number. Each route has its own namespace.
     pub fn document(&self, route: &str, number: usize) -> Option<DocumentId> {
         let kind = if number == 0 { "document".to_owned() } else { format!("document{number}") };
         self.derived(route, &kind).map(DocumentId::from_bytes)
@@ -61,7 +60,7 @@ impl IdempotencyKey {
     }
 
     fn derived(&self, route: &str, kind: &str) -> Option<[u8; 10]> {
-        // None of them has a space in it.
+        // Unambiguous, because no part contains a space.
         let text = format!("{HEADER} {route} {kind} {}", self.0.as_deref()?);
         Hash::of(text.as_bytes()).as_bytes().first_chunk().copied()
     }
@@ -78,7 +77,7 @@ impl<S: Send + Sync> FromRequestParts<S> for IdempotencyKey {
     }
 }
 
-/// A string in quotes as in the draft of the IETF; most clients leave them out.
+/// The IETF draft requires quotes, but most clients omit them.
 fn unquoted(text: &str) -> &str {
     text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(text)
 }

@@ -1,4 +1,4 @@
-//! Counts that were asked for.
+//! Routes to submit, list, show and cancel counting jobs.
 
 use super::access::{Access, Id};
 use super::error::{ApiError, ApiResult};
@@ -50,7 +50,7 @@ pub fn check_top(top: u32) -> ApiResult<()> {
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct ShowParameters {
-    /// Most frequent words in the report
+    /// How many of the most frequent words to report
     #[param(maximum = 100_000, default = 10)]
     #[serde(default = "crate::api::top_default")]
     top: u32,
@@ -71,7 +71,7 @@ pub async fn list(access: Access, sender: Sender, _: NoParameters) -> ApiResult<
     Ok(Json(JobList { jobs: jobs.iter().map(view).collect() }))
 }
 
-/// Count texts that are there
+/// Count stored texts
 #[utoipa::path(
     post, path = "/jobs", tag = "counts", operation_id = "submit_job",
     params(IdempotencyKey),
@@ -137,7 +137,7 @@ impl query::Parameters for EndParameters {
 
 /// Cancel or delete a job
 ///
-/// One that has ended stays as it is, with its result, unless `forget` is `true`.
+/// A job that has already ended keeps its result, unless `forget` is `true`.
 #[utoipa::path(
     delete, path = "/jobs/{job}", tag = "counts", operation_id = "cancel_job",
     params(("job" = JobId, Path), EndParameters),

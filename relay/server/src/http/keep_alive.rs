@@ -25,14 +25,14 @@ const SILENCE_MAX_DIRECT: Duration = Duration::from_secs(5 * 60);
 
 const KEEP_ALIVE: Bytes = Bytes::from_static(b"\n");
 
-/// Before an answer is broken off, so that the connection still sends the error in it.
+/// Time for the error to be sent before the response is aborted.
 const FLUSH_TIME: Duration = Duration::from_millis(200);
 
 /// Dropped when the request has been read to its end: from then on, its client waits.
 pub type Reading = oneshot::Sender<()>;
 
-/// `work` with the status and headers that it has, if it is done in time. Otherwise the answer begins with `status` and white
-/// space; should the work fail then, the answer has the error and breaks off, so that no client takes it for a result.
+/// Returns the response of `work` if it finishes in time. Otherwise starts a response with `status` and white space. If
+/// `work` then fails, the error is sent and the response aborted, so that no client mistakes it for a result.
 pub async fn answer<F>(status: StatusCode, work: impl FnOnce(Reading) -> F) -> Response
 where
     F: Future<Output = ApiResult<Response>> + Send + 'static,
@@ -40,8 +40,7 @@ where
     answer_within(SILENCE_MAX, status, work).await
 }
 
-/// The same for a change. Its status is sent when the outcome is known. For a proxy that may be too late, so it gets 202 Accepted in
-/// time, which is true whatever the outcome.
+/// Like [`answer`], for a write. If the outcome takes too long, the status is 202 Accepted, which promises nothing.
 pub async fn answer_change<F>(is_passed_on: bool, work: impl FnOnce(Reading) -> F) -> Response
 where
     F: Future<Output = ApiResult<Response>> + Send + 'static,
@@ -82,7 +81,7 @@ enum Stage {
 }
 
 fn keep_alive(interval: Duration, work: Work) -> impl Stream<Item = Result<Bytes, io::Error>> {
-    // The first one goes at once.
+    // The first keep-alive is sent immediately.
     futures_util::stream::unfold((Duration::ZERO, Stage::Working(work)), move |(wait, stage)| async move {
         match stage {
             Stage::Working(mut work) => match timeout(wait, &mut work).await {
@@ -115,7 +114,7 @@ mod tests {
 
     const SHORT: Duration = Duration::from_millis(5);
 
-    /// What arrives, and whether it is whole.
+    /// The status, the body, and whether the body was complete.
     async fn read(response: Response) -> (StatusCode, String, bool) {
         let status = response.status();
         let (mut text, mut is_whole) = (String::new(), true);

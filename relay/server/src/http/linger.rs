@@ -8,7 +8,8 @@ use futures_util::{Stream, StreamExt as _};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-/// Makes the rest of a body that its handler drops be read, for a while, and thrown away.
+/// Drains the body for a while if its handler drops it (a lingering close). Otherwise a client that is still sending
+/// would see a reset connection instead of the error response.
 pub fn read_to_the_end(request: Request) -> Request {
     if request.body().is_end_stream() {
         return request;

@@ -10,7 +10,7 @@ use relay::entrance::Place;
 
 /// List the links to this room
 ///
-/// One for each address of the relay, the best first. What lets in is not in them: it belongs behind the `#`.
+/// One for each address of the relay, the best first. They contain no secret or invitation: add that after the `#`.
 #[utoipa::path(
     get, path = "/links", tag = "cluster", operation_id = "list_links",
     responses((status = 200, body = LinkList)),

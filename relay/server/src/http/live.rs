@@ -18,15 +18,15 @@ use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
 use tokio::time::timeout;
 
-/// Pages take a longer silence for the end.
+/// The page treats a longer silence as a lost connection.
 const SIGN_OF_LIFE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The stream has no end of its own.
+/// The content type of the endless stream for view-only pages.
 pub const CONTENT_TYPE: &str = "application/x-wordraft-events";
 
-/// What the page shows to those who watch
+/// Stream the data of a view-only page
 ///
-/// In a form that belongs to the page and changes with it. Programs follow `/cluster/events`.
+/// The format is internal to the page, and may change. Programs should use `/cluster/events`.
 #[utoipa::path(
     get, path = "/cluster/live", tag = "cluster", operation_id = "watch_page",
     responses((status = 200, body = Binary, content_type = "application/x-wordraft-events")),
@@ -34,7 +34,7 @@ pub const CONTENT_TYPE: &str = "application/x-wordraft-events";
 pub async fn watch(access: Access, _: NoParameters) -> ApiResult<Response> {
     let shows_passages = access.may_count();
     let node = access.node;
-    // Listening begins first, so that nothing is missed in between. What is told twice does no harm.
+    // Subscribes before reading the state, so that no event is missed. Duplicates are harmless.
     let events = node.events();
     let documents = node.documents().await?.into_iter().map(|it| Event::DocumentAdded(Box::new(it)));
     let jobs = node.jobs().await?.into_iter().map(|job| Event::Job(Box::new(job)));
@@ -46,10 +46,10 @@ pub async fn watch(access: Access, _: NoParameters) -> ApiResult<Response> {
     Ok(([(header::CONTENT_TYPE, CONTENT_TYPE)], Body::from_stream(pieces)).into_response())
 }
 
-/// A node, what it tells, and whether passages of texts are among it.
+/// A node, its events, and whether the client may see passages.
 type Watched = (NodeHandle, Receiver<Event>, bool);
 
-/// Ends with the node, and for a page that reads too slowly: it begins anew.
+/// Ends when the node stops or the page lags behind. The page then reconnects.
 async fn next((node, mut events, shows_passages): Watched) -> Option<(Bytes, Watched)> {
     let event = match timeout(SIGN_OF_LIFE_INTERVAL, next_event(&node, &mut events)).await {
         Ok(Err(_) | Ok(Event::Fatal(_))) => return None,
@@ -59,7 +59,7 @@ async fn next((node, mut events, shows_passages): Watched) -> Option<(Bytes, Wat
     Some((frame(event, shows_passages), (node, events, shows_passages)))
 }
 
-/// Without the hashes of a text's blocks, of which there may be many thousands.
+/// Encodes an event, omitting a text's block hashes, of which there may be many thousands.
 fn frame(event: Option<Event>, shows_passages: bool) -> Bytes {
     let event = event.map(|event| match event {
         Event::DocumentAdded(document) => {

@@ -1,7 +1,7 @@
-//! The HTTP interface: the same on the relay and on every `wordraft node --http`.
+//! The HTTP API, served by the relay and by every `wordraft node --http`.
 //!
-//! Handlers read what was asked, call a node of this process ([`crate::service`]), and answer with the types of [`crate::api`]. Any
-//! node answers for the whole cluster.
+//! Handlers parse the request, call a node of this process ([`crate::service`]), and respond with the types of
+//! [`crate::api`]. Any node answers for the whole cluster.
 
 pub(crate) mod access;
 mod backup;
@@ -72,30 +72,28 @@ pub use kv::{CHANGED_BY_HEADER, TTL_HEADER};
 pub use on_demand::OnDemandNode;
 pub use uploads::OpenUploads;
 
-/// What the routes work with.
+/// State shared by all routes.
 #[derive(Clone, Debug)]
 pub struct AppState {
     /// Nodes of this process in the room. Any of them answers.
     pub nodes: Vec<NodeHandle>,
-    /// Answers where `nodes` is empty.
+    /// Serves requests if `nodes` is empty.
     pub observer: Option<OnDemandNode>,
     pub room: RoomName,
-    /// Asked of every request; `None` where the room has no secret.
+    /// Verifies every request. `None` if the room has no secret.
     pub token: Option<RoomToken>,
-    /// Links may be broken on purpose, at a relay that was asked to allow it.
+    /// Set if the relay allows fault injection.
     pub chaos: Option<Arc<Chaos>>,
-    /// What carries messages, if that is done here.
+    /// Set if this process is the relay.
     pub hub: Option<Arc<Hub>>,
-    /// Where others get in.
     pub entrance: Entrance,
-    /// Files that come in parts.
     pub uploads: OpenUploads,
 }
 
 type Shared = Arc<access::Scope>;
 
-/// All routes but the peers' socket. What concerns every request and answer alike stands around the router
-/// ([`crate::host`]): each layer within it would cost every request several allocations.
+/// All routes except the members' WebSocket. The listener applies what is common to all requests, because each
+/// middleware layer would cost several allocations per request.
 pub fn router(state: AppState) -> Router {
     described(&state).routes.fallback(page::serve).method_not_allowed_fallback(wrong_method)
 }

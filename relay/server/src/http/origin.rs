@@ -1,23 +1,23 @@
-//! Who may come near a server, before anybody is asked for a secret.
+//! Checks where a request comes from, before authentication: guards against CSRF, DNS rebinding and unexpected proxies.
 
 use super::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName, Request, StatusCode, Version, header};
 use node::wire::host::{HOST_HEADER, is_loopback};
 pub use relay::entrance::{ParsePublicUrlError, PublicUrl};
 
-/// Asked by supervisors and load balancers, who have no secret and come in any way.
+/// Exempt, because supervisors and load balancers have no secret, and may connect by any route.
 const HEALTH: [&str; 2] = ["/livez", "/readyz"];
 
-/// What a server knows of those who come.
+/// The policy for the origins of requests.
 #[derive(Clone, Debug, Default)]
 pub struct Admission {
-    /// Whoever has no secret gets nowhere. Without one the server trusts this machine, and nobody else may reach it.
+    /// Without a secret, the server trusts this machine and must refuse all others.
     pub has_secret: bool,
     pub public_url: Option<PublicUrl>,
 }
 
 impl Admission {
-    /// Refuses pages of other sites, and where there is no secret everybody who does not come from this machine.
+    /// Refuses cross-site requests and, if the room has no secret, all requests from other machines.
     pub fn check<B>(&self, request: &Request<B>) -> ApiResult<()> {
         if HEALTH.contains(&request.uri().path()) {
             return Ok(());
@@ -27,7 +27,7 @@ impl Admission {
         if !self.has_secret && (!is_of_this_machine || is_passed_on(request.version(), headers)) {
             return Err(behind_proxy());
         }
-        // Reading is left to the browser's own rules. A socket opens with a GET and can do everything.
+        // The browser's same-origin policy protects reads. It does not cover WebSockets, which open with a GET.
         let changes = !request.method().is_safe() || headers.contains_key(header::UPGRADE);
         let origin = text(headers, header::ORIGIN).filter(|_| changes);
         if self.may_connect(origin, text(headers, header::HOST), opened_here(headers)) {
@@ -36,9 +36,8 @@ impl Admission {
         Err(ApiError::wrong_origin())
     }
 
-    /// Browsers say where a page comes from; other programs say nothing. Without a secret not even a foreign name that points
-    /// here may be used (DNS rebinding). `opened_at`: where a development server on this machine has the relay's page. Other pages cannot
-    /// say so: browsers let them set no such header.
+    /// Only browsers send `origin`. Without a secret, `host` must be a loopback name, to prevent DNS rebinding.
+    /// `opened_at` is the host of a local development server; browsers do not let other pages set that header.
     fn may_connect(&self, origin: Option<&str>, host: Option<&str>, opened_at: Option<&str>) -> bool {
         if !self.has_secret && !host.is_none_or(is_loopback) {
             return false;
@@ -61,7 +60,7 @@ fn text(headers: &HeaderMap, name: HeaderName) -> Option<&str> {
     headers.get(name).and_then(|value| value.to_str().ok())
 }
 
-/// Proxies add headers. nginx by itself adds none, and speaks HTTP/1.0, which no client of today does.
+/// Most proxies add headers. By default nginx adds none, but uses HTTP/1.0, which no current client does.
 pub fn is_passed_on(version: Version, headers: &HeaderMap) -> bool {
     let is_opened_here = opened_here(headers).is_some();
     version < Version::HTTP_11
@@ -79,8 +78,7 @@ fn behind_proxy() -> ApiError {
     )
 }
 
-/// Whether browsers give a disk to pages from there: to those that come with TLS or from the same computer. Early pages do not
-/// say that they have none.
+/// Whether a page from `origin` is a secure context, and so has a disk. Early pages do not report this themselves.
 pub fn gives_disk(origin: Option<&str>) -> bool {
     origin.and_then(|origin| origin.strip_prefix("http://")).is_none_or(is_loopback)
 }

@@ -1,4 +1,4 @@
-//! The page's files as they travel: a third of their size, compressed once when a browser first asks for them.
+//! Compresses the page's files with gzip, to a third of their size. Each is compressed on first use, and cached.
 
 use super::files::File;
 use axum::body::Bytes;
@@ -13,7 +13,7 @@ type Hash = [u8; 32];
 
 static PACKED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
 
-/// Whether whoever asks takes files in gzip (RFC 9110, 12.5.3).
+/// Whether the client accepts gzip (RFC 9110, 12.5.3).
 pub fn is_taken(request: &HeaderMap) -> bool {
     let accepted = request.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
     accepted.flat_map(|value| value.split(',')).any(|coding| {
@@ -23,7 +23,7 @@ pub fn is_taken(request: &HeaderMap) -> bool {
     })
 }
 
-/// The file in gzip; `None` if it could not be packed.
+/// `None` if compression fails.
 pub async fn gzip(file: File) -> Option<Bytes> {
     let known = || PACKED.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(packed) = known().get(&file.hash) {

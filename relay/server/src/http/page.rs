@@ -1,4 +1,4 @@
-//! The page, as it was built into `dist/`.
+//! Serves the page's files, with caching and security headers.
 
 use super::error::ApiError;
 use super::files::{File, file};
@@ -22,7 +22,7 @@ The API is here all the same, under /api/v1/rooms/lobby/, and so is the command 
 
 const NOT_BUILT_REFRESH_SECONDS: HeaderValue = HeaderValue::from_static("5");
 
-/// Everything that is no route of the API: files of the page, and the page itself for links to rooms.
+/// The fallback route: serves static files, and the page itself for links to rooms.
 pub async fn serve(request: Request) -> Response {
     let path = request.uri().path().trim_start_matches('/').to_owned();
     let of_docs = path.strip_prefix("api/docs/").and_then(|name| docs::file(name, request.headers()));
@@ -60,7 +60,7 @@ async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response 
     if let Ok(tag) = HeaderValue::try_from(&tag) {
         headers.insert(header::ETAG, tag);
     }
-    // A browser takes the policy of a 304 in place of the one it has stored.
+    // A 304 needs the policy too, because its headers replace the cached ones.
     if name == INDEX {
         headers.extend(policy_of(&file.data));
     }
@@ -111,7 +111,7 @@ fn cache_control(value: &'static str) -> HeaderMap {
     HeaderMap::from_iter([(header::CACHE_CONTROL, HeaderValue::from_static(value))])
 }
 
-/// The hashes by which a policy names the scripts that stand in the page itself: one starts it.
+/// The CSP hashes of the page's inline scripts.
 fn inline_scripts(html: &[u8]) -> Vec<String> {
     let html = String::from_utf8_lossy(html);
     let mut hashes = Vec::new();
@@ -125,7 +125,7 @@ fn inline_scripts(html: &[u8]) -> Vec<String> {
     hashes
 }
 
-/// The header with the policy of a page.
+/// The `Content-Security-Policy` header for a page.
 pub fn policy_of(html: &[u8]) -> HeaderMap {
     let policy = HeaderValue::try_from(content_security_policy(&inline_scripts(html)));
     policy.into_iter().map(|policy| (header::CONTENT_SECURITY_POLICY, policy)).collect()
@@ -141,15 +141,15 @@ fn content_security_policy(inline_scripts: &[String]) -> String {
     )
 }
 
-/// Browsers send it to addresses that they trust: those with TLS, and this machine's.
+/// Browsers send this header only to trustworthy origins: HTTPS and localhost.
 const SENT_TO_THE_TRUSTED: HeaderName = HeaderName::from_static("sec-fetch-site");
 
-/// Whether a page may be kept apart from the one that opened it. Elsewhere browsers complain about the wish.
+/// Whether to send `Cross-Origin-Opener-Policy`. Browsers warn about it on untrustworthy origins.
 pub fn can_be_kept_apart(request: &HeaderMap) -> bool {
     request.contains_key(SENT_TO_THE_TRUSTED)
 }
 
-/// What every answer says to a browser. The page's own policy names its inline scripts as well.
+/// Adds the security headers to a response. Keeps a page's own policy, which also allows its inline scripts.
 pub fn secure(mut response: Response, keep_apart: bool) -> Response {
     const PLAIN: [(HeaderName, &str); 3] = [
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
@@ -165,7 +165,7 @@ pub fn secure(mut response: Response, keep_apart: bool) -> Response {
         headers.insert(name, HeaderValue::from_static(value));
     }
     headers.extend(keep_apart.then_some(KEPT_APART));
-    // Texts must not stay on computers that others use, too.
+    // Texts must not stay in the caches of shared computers.
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     if let Some(policy) = &*POLICY {
         headers.entry(header::CONTENT_SECURITY_POLICY).or_insert_with(|| policy.clone());

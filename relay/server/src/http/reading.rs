@@ -5,7 +5,7 @@ use crate::intake::{ENCODINGS_HINT, Encoding, Options, Refusal, TextColumn};
 use axum::http::StatusCode;
 use utoipa::ToSchema;
 
-/// What `as` may be.
+/// The values of `as`.
 #[derive(ToSchema)]
 #[schema(rename_all = "lowercase")]
 pub enum TakenAs {
@@ -13,7 +13,7 @@ pub enum TakenAs {
     Plain,
 }
 
-/// What the parameters `encoding`, `column` and `as` ask for. `None`: the bytes are taken as they come.
+/// Parses the parameters `encoding`, `column` and `as`. `None`: store the bytes unchanged.
 pub fn options(
     encoding: Option<&str>,
     column: Option<String>,

@@ -1,4 +1,4 @@
-//! `?redirect=1`: for clients that would rather talk to the leader's node than have their request passed on.
+//! `?redirect=1`: redirects the client to the leader instead of forwarding its request.
 
 use super::error::{ApiError, ApiResult};
 use crate::driver::NodeHandle;
@@ -7,10 +7,10 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use node::api::ClusterView;
 use node::wire::host::is_loopback;
 
-/// Every route that a node answers has it.
+/// Accepted by every route that a node serves.
 pub const PARAMETER: &str = "redirect";
 
-/// Turns away with the leader's address, if that is wanted and another node leads that answers HTTP.
+/// Fails with a redirect if the client asked for one, and the leader is another node that serves HTTP.
 pub async fn to_leader(node: &NodeHandle, request: &Parts) -> ApiResult<()> {
     if is_wanted(&request.uri)
         && let Some(address) = leader_address(node).await
@@ -25,7 +25,7 @@ pub async fn to_leader(node: &NodeHandle, request: &Parts) -> ApiResult<()> {
     Ok(())
 }
 
-/// An address of this machine leads a client on another one astray: whether it is here shows the name that it asked for.
+/// A loopback address works only for a client on this machine, which its `Host` header reveals.
 fn is_reachable(address: &str, headers: &HeaderMap) -> bool {
     let host = address.split_once("://").map_or(address, |(_, host)| host);
     let host = host.split('/').next().unwrap_or_default();
@@ -41,7 +41,7 @@ fn is_wanted(uri: &Uri) -> bool {
     parameters(uri).any(|parameter| parameter == "redirect=1")
 }
 
-/// The leader may change on the way: whoever is asked next answers in any case.
+/// Removes the parameter, so that a change of leader cannot cause a redirect loop.
 fn without_redirect(uri: &Uri) -> String {
     let kept: Vec<&str> = parameters(uri).filter(|parameter| !parameter.starts_with("redirect=")).collect();
     if kept.is_empty() { uri.path().to_owned() } else { format!("{}?{}", uri.path(), kept.join("&")) }

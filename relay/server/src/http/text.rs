@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use base::limits;
 use futures_util::{Stream, StreamExt as _};
 
-/// Ends with an error where the text breaks off, or pauses for too long.
+/// Streams a body. Ends with an error if the connection breaks or stalls.
 pub fn text(body: Body, reading: Reading) -> impl Stream<Item = ApiResult<Bytes>> {
     futures_util::stream::unfold((body.into_data_stream(), reading), |(mut pieces, reading)| async move {
         Some((next_piece(&mut pieces).await?, (pieces, reading)))

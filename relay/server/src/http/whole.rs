@@ -1,4 +1,4 @@
-//! Bodies that are read as a whole, under the limits of [`crate::memory`].
+//! Reads request bodies with limits on time and memory ([`crate::memory`]), either buffered or as a stream.
 
 use super::error::{ApiError, ApiResult};
 use crate::memory::Unfinished;
@@ -11,10 +11,10 @@ use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-/// What axum's extractors accept at most.
+/// The body limit of axum's extractors.
 const BYTES_MAX: usize = 2 << 20;
 
-/// What an extractor makes of a body that has arrived.
+/// Buffers the body within the memory budget, and then runs the extractor `T`.
 pub struct Whole<T, R>(pub Result<T, R>);
 
 impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Whole<T, T::Rejection> {
@@ -27,14 +27,14 @@ impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Whole<T, T::Rejection
         let length = length.and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
         let announced = length.unwrap_or(BYTES_MAX);
         let mut unfinished = Unfinished::new(from, announced);
-        // Most are: they are not copied.
+        // Most bodies are small, and need no copy.
         if announced <= limits::UNFINISHED_BYTES_FREE {
             let extracted = unfinished.next(0, T::from_request(request, state)).await;
             return extracted.map(Whole).map_err(|error| broken_off(&error));
         }
         let (parts, body) = request.into_parts();
         if announced > BYTES_MAX {
-            // The extractor refuses it, in its own words.
+            // Lets the extractor produce its usual rejection.
             let request = Request::from_parts(parts, too_long());
             return Ok(Whole(T::from_request(request, state).await));
         }
@@ -50,7 +50,7 @@ impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Whole<T, T::Rejection
     }
 }
 
-/// More than any extractor takes, without memory of its own.
+/// A body over the extractors' limit, made of static bytes.
 fn too_long() -> Body {
     const PIECE: &[u8] = &[0; 64 << 10];
     let pieces =

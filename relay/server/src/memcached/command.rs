@@ -1,4 +1,4 @@
-//! Commands of memcached's text protocol, line by line.
+//! Parses the command lines of memcached's text protocol.
 
 use base::time::{Duration, Time};
 use node::state_machine::{Key, Until};
@@ -6,9 +6,9 @@ use std::str::FromStr;
 
 /// The prefix of memcached's keys in the key-value store, so that they cannot collide with other keys.
 pub const PREFIX: &str = "mc/";
-/// As memcached has it.
+/// The same limit as memcached's.
 const KEY_BYTES_MAX: usize = 250;
-/// Longer times are moments, in seconds since 1970.
+/// A larger expiry time is a Unix timestamp.
 const RELATIVE_SECONDS_MAX: i64 = 30 * 24 * 60 * 60;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -16,10 +16,10 @@ pub enum Command {
     Get {
         keys: Vec<Wanted>,
         with_versions: bool,
-        /// Their time is to end then.
+        /// The new expiry time, for `gat` and `gats`.
         touch: Option<Until>,
     },
-    /// So many bytes follow, and an end of line.
+    /// Followed by `bytes` bytes of data and a line ending.
     Store {
         how: How,
         key: Key,
@@ -33,18 +33,17 @@ pub enum Command {
     Decrease(Key, u64),
     Clear,
     Version,
-    /// Settings of a program that this is not: they are taken, and change nothing.
+    /// A memcached setting, which is accepted and ignored.
     Setting,
     Stats,
-    /// Begins to count anew.
     ResetStats,
-    /// Of parts of memory that only memcached has.
+    /// Statistics of memcached's internals, for which the response is empty.
     NoStats,
     Quit,
     Mistaken(Mistake),
 }
 
-/// A key by the name that the client has for it.
+/// A key as the client wrote it, and as it is stored.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Wanted {
     pub name: Vec<u8>,
@@ -58,18 +57,18 @@ pub enum How {
     Replace,
     Append,
     Prepend,
-    /// If it still has this version.
+    /// `cas`: only if the key still has this version.
     Swap(u64),
 }
 
-/// A line, and whether its client wants no answer.
+/// A command, and whether it has `noreply`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
     pub command: Command,
     pub is_quiet: bool,
 }
 
-/// What a line is answered that is no command, or not a whole one.
+/// The error response to a malformed line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mistake(pub &'static str);
 
@@ -88,7 +87,7 @@ impl Line {
             is_quiet: false,
         };
         let Some((&name, mut arguments)) = words.split_first() else { return loud(Err(UNKNOWN)) };
-        // A page of any site can make a browser send this, with commands behind it.
+        // Any website can make a browser send an HTTP request here, with commands in its body.
         let is_method = name.iter().all(u8::is_ascii_uppercase);
         if is_method && words.last().is_some_and(|last| last.starts_with(b"HTTP/")) {
             return loud(Ok(Command::Quit));
@@ -131,7 +130,7 @@ fn other(name: &[u8], arguments: &[&[u8]], is_quiet: bool) -> Result<Command, Mi
         (b"replace", rest) => store(How::Replace, rest)?,
         (b"append", rest) => store(How::Append, rest)?,
         (b"prepend", rest) => store(How::Prepend, rest)?,
-        // Old clients send a time, which has to be none.
+        // Old clients send a delay, which must be 0.
         (b"delete", [name] | [name, b"0"]) => Command::Delete(key(name)?),
         (b"delete", [_, ..]) => return Err(BAD_DELETE),
         (b"touch", [name, time]) => Command::Touch(key(name)?, until(time)?),
@@ -169,7 +168,7 @@ fn number<N: FromStr>(digits: &[u8]) -> Result<N, Mistake> {
     std::str::from_utf8(digits).ok().and_then(|digits| digits.parse().ok()).ok_or(BAD_LINE)
 }
 
-/// Any bytes without white space may name a key here; elsewhere it has to be a text.
+/// memcached allows keys that are not UTF-8. The store does not, so these are hex-encoded.
 fn key(name: &[u8]) -> Result<Key, Mistake> {
     if name.len() > KEY_BYTES_MAX || name.iter().any(|byte| byte.is_ascii_control()) {
         return Err(BAD_LINE);

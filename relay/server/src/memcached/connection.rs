@@ -1,4 +1,4 @@
-//! A client of memcached: what it asks, and what it is told.
+//! Serves one memcached client: reads its commands, runs them on a node, and responds in order.
 
 use super::Counters;
 use super::command::{Command, How, Line, Mistake, PREFIX, Wanted};
@@ -28,15 +28,15 @@ const KEYS_AT_ONCE: usize = 64;
 /// An answer is sent in pieces of about this size.
 const ANSWER_BYTES: usize = 64 << 10;
 
-/// Memory that is allocated for a value before its bytes are there.
+/// A value's buffer grows in steps of this size as its data arrives.
 const PIECE_BYTES: usize = 16 << 10;
 
 const TOO_LARGE: &str = "SERVER_ERROR object too large for cache";
 
-/// How a connection goes on after an answer.
+/// What to do with the connection after a response.
 enum Then {
     GoOn,
-    /// The client cannot know what has happened.
+    /// The outcome of a write is unknown.
     Close,
 }
 
@@ -56,7 +56,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
             if line.capacity() > LINE_BYTES_MAX {
                 line = Vec::new();
             }
-            // It has its memory until it is answered.
+            // The memory stays reserved until the command is answered.
             let mut unfinished = Unfinished::new(self.from, READ_BYTES_MAX);
             if !read_line(&mut self.reader, &mut unfinished, &mut line).await? {
                 return Ok(());
@@ -73,7 +73,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
             if matches!(then, Then::Close) {
                 return self.writer.flush().await;
             }
-            // Clients that send many commands at once get many answers at once.
+            // Responses to pipelined commands are flushed together.
             if self.reader.buffer().is_empty() {
                 self.writer.flush().await?;
             }
@@ -133,7 +133,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
         })
     }
 
-    /// The value behind a line. `None`: it does not end where it should.
+    /// Reads the data block of a storage command. `None` if no line ending follows it.
     async fn value(&mut self, bytes: usize) -> io::Result<Option<Bytes>> {
         let mut value = Vec::new();
         let mut unfinished = Unfinished::new(self.from, bytes);
@@ -273,7 +273,7 @@ fn failure(error: &RequestError, is_change: bool) -> (String, Then) {
             ("CLIENT_ERROR cannot increment or decrement non-numeric value".to_owned(), Then::GoOn)
         }
         ErrorCode::TooLarge => (TOO_LARGE.to_owned(), Then::GoOn),
-        // A client that sends `incr` again may count twice: it has to decide.
+        // Retrying `incr` could apply it twice, so the client has to decide.
         _ if is_change && is_unknown => ("SERVER_ERROR outcome unknown".to_owned(), Then::Close),
         _ => (format!("SERVER_ERROR {}", error.message.replace(['\r', '\n'], " ")), Then::GoOn),
     }
@@ -284,7 +284,7 @@ fn put_line(answer: &mut Vec<u8>, line: &str) {
     answer.extend_from_slice(b"\r\n");
 }
 
-/// Without its end, which may be a line feed alone. False: the client has left.
+/// Reads a line, and strips its CRLF or LF. Returns `false` if the client has disconnected.
 async fn read_line(
     reader: &mut (impl AsyncBufRead + Unpin),
     unfinished: &mut Unfinished,
@@ -301,7 +301,7 @@ async fn read_line(
         }
     }
     if line.pop_if(|byte| *byte == b'\n').is_none() {
-        // A client that is gone in the middle of a line, or that sends no lines.
+        // The client has disconnected, possibly in the middle of a line, or the line is too long.
         return if line.is_empty() { Ok(false) } else { Err(io::ErrorKind::InvalidData.into()) };
     }
     line.pop_if(|byte| *byte == b'\r');

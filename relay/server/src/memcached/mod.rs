@@ -1,7 +1,7 @@
-//! memcached's text protocol: programs that use a cache keep their values in the cluster instead, without a change.
+//! Serves memcached's text protocol, so that existing cache clients can use the cluster unchanged.
 //!
-//! Every change is one command of the state machine, and every read sees all that was acknowledged before it. The keys are those
-//! that all others see too, under `mc/`.
+//! Each write is one state machine command, and reads are linearizable. The keys are in the ordinary key-value store,
+//! under `mc/`.
 
 mod command;
 mod connection;
@@ -52,14 +52,14 @@ impl Drop for Listener {
 async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
     let counters = Arc::new(Counters::new());
     let places = Arc::new(Semaphore::new(limits::CONNECTIONS_MAX as usize));
-    // Their connections end with the listener.
+    // Dropping the set closes all connections.
     let mut clients = JoinSet::new();
     for node in nodes.iter().cycle() {
         let Ok(place) = places.clone().acquire_owned().await else { return };
         let (stream, from) = loop {
             match listener.accept().await {
                 Ok(accepted) => break accepted,
-                // Without a file for another one, some have to leave first.
+                // Probably out of file descriptors: wait for clients to disconnect.
                 Err(error) => {
                     tracing::debug!(target: LOG, %error, "a client of memcached was not taken in");
                     tokio::time::sleep(std::time::Duration::from_millis(50)).await;
@@ -110,7 +110,7 @@ impl Counters {
         }
     }
 
-    /// By the names that memcached gives them.
+    /// The response to `stats`, with memcached's names.
     fn stats(&self) -> String {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs());
         let of = |counter: &AtomicU64| counter.load(Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! The members and their leader.
+//! Typed wrappers for a node's requests about members and leadership.
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
@@ -41,7 +41,7 @@ impl NodeHandle {
         self.request(Request::SetPolicy { node, policy }).await.map(drop)
     }
 
-    /// A member that counted wrong gets tasks again.
+    /// Ends the quarantine of a member that returned a wrong count.
     pub async fn pardon(&self, node: NodeId) -> ServiceResult<()> {
         self.request(Request::Pardon { node }).await.map(drop)
     }

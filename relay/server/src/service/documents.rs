@@ -1,4 +1,4 @@
-//! Stored texts.
+//! Typed wrappers for a node's requests about stored texts.
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;

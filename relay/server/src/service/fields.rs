@@ -1,4 +1,4 @@
-//! What people say about texts.
+//! Sets the fields (metadata) of stored texts, resolving names and paths to documents.
 
 use super::ServiceResult;
 use super::chosen::{AllFields, refusal, unknown};
@@ -11,8 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization as _;
 
 impl NodeHandle {
-    /// Changes fields of texts that are named or have this id, and no others. An empty value takes one away. The answer says how
-    /// many texts there were.
+    /// Sets fields of the texts with these names or ids. An empty value removes a field. Returns the number of texts.
     pub async fn describe_texts<E: From<RequestError>>(
         &self,
         changes: Vec<(String, TextFields)>,
@@ -26,7 +25,7 @@ impl NodeHandle {
         Ok(without_copies(texts, &BTreeSet::new(), &AllFields::new()).len())
     }
 
-    /// Names are spelt as other texts have them: `year` stays `year` where somebody writes `Year`.
+    /// Field names keep their existing spelling: `Year` becomes `year` if other texts have that.
     pub async fn set_fields(&self, texts: AllFields) -> ServiceResult<()> {
         if texts.is_empty() {
             return Ok(());
@@ -55,15 +54,15 @@ impl NodeHandle {
     }
 }
 
-/// What the fields of several texts take in a command, which has room for several times as much.
+/// The target size of one command, well below the limit.
 const BATCH_BYTES: usize = 128 << 10;
 
-/// The same letters however they are encoded, without space around them.
+/// Trims the text and normalises it to NFC.
 pub fn neat(text: &str) -> String {
     text.trim().nfc().collect()
 }
 
-/// All texts of a name are described alike, and so are copies that nobody names. What is called otherwise is looked for by its path.
+/// Matches each name exactly, then as an id, then as a path. Copies that are not named get their original's fields.
 fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceResult<AllFields> {
     let (names, mut resolved, mut others) = (Names::of(texts), AllFields::new(), Vec::new());
     let by_id: BTreeMap<DocumentId, &Document> = texts.iter().map(|text| (text.id, text)).collect();
@@ -86,7 +85,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
     let mut missing = Vec::new();
     for (path, fields) in others {
         let mut found = names.by_path(path)?;
-        // Those are another's.
+        // Skips texts that another entry has matched.
         found.retain(|text| !resolved.contains_key(&text.id));
         if found.is_empty() {
             missing.push(path.as_str());

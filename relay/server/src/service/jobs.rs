@@ -1,4 +1,4 @@
-//! Counts that were asked for.
+//! Typed wrappers for a node's requests about counting jobs.
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
@@ -7,7 +7,7 @@ use node::api::{Reply, Request};
 use node::state_machine::{Job, JobKind, JobOptions};
 
 impl NodeHandle {
-    /// `job`: its id, where that must not be by chance.
+    /// `job`: the id to use instead of a random one.
     pub async fn submit_job(
         &self,
         job: Option<JobId>,
@@ -29,12 +29,12 @@ impl NodeHandle {
         expect_job(self.request(Request::GetJob { job }).await?)
     }
 
-    /// Returns when the job has ended, in whatever way.
+    /// Waits until the job has ended, successfully or not.
     pub async fn await_job(&self, job: JobId) -> ServiceResult<Job> {
         expect_job(self.request(Request::AwaitJob { job }).await?)
     }
 
-    /// Deletes one that has ended, with its result.
+    /// Deletes a finished job and its result.
     pub async fn forget_job(&self, job: JobId) -> ServiceResult<()> {
         self.request(Request::ForgetJob { job }).await.map(drop)
     }

@@ -1,4 +1,4 @@
-//! Keys and their values.
+//! Typed wrappers for a node's key-value requests.
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use node::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request, RequestError};
 use node::state_machine::{CacheOperation, Condition, Key, KeyChange, KeyEvent, KeyOperation, Version};
 
-/// `version`: a watch after it misses nothing that is not in here.
+/// A page of keys. Watch from `version` to get every later change.
 #[derive(Clone, Debug, PartialEq)]
 pub struct KeyPage {
     pub keys: Vec<KeyView>,
@@ -21,17 +21,17 @@ pub struct KeyPut {
     pub created: bool,
 }
 
-/// The condition did not hold, and nothing was changed: the version that the key has, if it is there.
+/// A failed precondition. `current` is the key's version, if it exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyConflict {
     pub current: Option<Version>,
 }
 
-/// What a change that only caches know came to.
+/// The outcome of a memcached operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CacheChange {
     Done,
-    /// The key has this number now.
+    /// The value after an increment or decrement.
     Counted(u64),
     Missing,
     Conflict {
@@ -41,9 +41,9 @@ pub enum CacheChange {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum KeyChanges {
-    /// Watch on after `next`.
+    /// Continue watching after `next`.
     Known { events: Vec<KeyEvent>, next: Version },
-    /// What happened is not known any more: list the keys, and watch on after `version`.
+    /// The changes are no longer available: list the keys, and continue after `version`.
     Missed { version: Version },
 }
 
@@ -102,7 +102,7 @@ impl NodeHandle {
         }
     }
 
-    /// Returns when something happened, after the change `after`, to keys that begin with `prefix`.
+    /// Waits until a key with `prefix` has a change later than `after`.
     pub async fn watch_keys(&self, prefix: String, after: Version) -> ServiceResult<KeyChanges> {
         match self.request(Request::WatchKeys { prefix, after: Some(after) }).await? {
             Reply::KeyEvents { events, next } => Ok(KeyChanges::Known { events, next }),

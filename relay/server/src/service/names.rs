@@ -1,4 +1,4 @@
-//! What texts are called, and which of them are the same text.
+//! Looks up texts by name or path suffix, and detects duplicates.
 
 use super::ServiceResult;
 use super::chosen::AllFields;
@@ -8,10 +8,10 @@ use node::state_machine::Document;
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-/// Names that a message has of many.
+/// The most names listed in one message.
 const NAMED_MAX: usize = 5;
 
-/// Longer names are not compared letter by letter.
+/// No edit distance is computed for longer names.
 const COMPARED_BYTES_MAX: usize = 64;
 
 /// Texts by the last part of their names, which are paths.
@@ -36,17 +36,17 @@ impl<'a> Names<'a> {
         self.with_end(name).any(|text| is_end(name, &text.name))
     }
 
-    /// Those of which somebody wrote the last parts of the path. Several that have them are an error.
+    /// The texts whose paths end with `written`. Fails if that is ambiguous.
     pub fn by_end(&self, written: &str) -> ServiceResult<Vec<&'a Document>> {
         one_of(written, self.with_end(written).filter(|text| is_end(written, &text.name)).collect())
     }
 
-    /// The same, also where the written path begins further up than the name.
+    /// Like [`Names::by_end`], but `written` may also have more leading folders than the name.
     pub fn by_path(&self, written: &str) -> ServiceResult<Vec<&'a Document>> {
         one_of(written, self.with_end(written).filter(|text| are_alike(written, &text.name)).collect())
     }
 
-    /// What somebody may have meant: this name with other capitals, without its ending, or misspelt.
+    /// The closest name, for a suggestion: tolerates case, a missing extension and typos.
     pub fn nearest(&self, written: &str) -> Option<&'a str> {
         let wanted = last_part(written).to_lowercase();
         let far = wanted.len() / 4;
@@ -68,7 +68,7 @@ fn last_part(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
 }
 
-/// Whether a path ends with these parts, or has no others.
+/// Whether `end` is a suffix of `path` in whole components.
 fn is_end(end: &str, path: &str) -> bool {
     path.strip_suffix(end).is_some_and(|before| before.is_empty() || before.ends_with('/'))
 }
@@ -100,7 +100,7 @@ pub fn some_of<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
     if more == 0 { named } else { format!("{named} and {more} more") }
 }
 
-/// The order of names as people number them: page 2 comes before page 10.
+/// Natural sort order: page 2 comes before page 10.
 pub fn by_name(one: &str, other: &str) -> Ordering {
     let (mut rest, mut other_rest) = (one.as_bytes(), other.as_bytes());
     loop {
@@ -120,14 +120,14 @@ pub fn by_name(one: &str, other: &str) -> Ordering {
     }
 }
 
-/// How many digits a text begins with, and those that count.
+/// The number of leading digits, and those digits without leading zeros.
 fn number(text: &[u8]) -> (usize, &[u8]) {
     let digits = text.iter().take_while(|byte| byte.is_ascii_digit()).count();
     let zeros = text[..digits].iter().take_while(|digit| **digit == b'0').count();
     (digits, &text[zeros..digits])
 }
 
-/// How many letters have to be added, left out or changed.
+/// The Levenshtein distance.
 fn distance(one: &str, other: &str) -> usize {
     let mut row: Vec<usize> = (0..=other.chars().count()).collect();
     for (above, letter) in one.chars().enumerate() {
@@ -141,7 +141,7 @@ fn distance(one: &str, other: &str) -> usize {
     row.last().copied().unwrap_or_default()
 }
 
-/// Texts of which others may be copies: equal, and called the same but for the folders before it.
+/// An index for finding copies: texts with the same content and, apart from leading folders, the same name.
 #[derive(Default)]
 pub struct Copies<'a>(HashMap<(&'a str, Vec<Hash>), Vec<&'a Document>>);
 
@@ -160,7 +160,7 @@ impl<'a> Copies<'a> {
     }
 }
 
-/// One of each text. What somebody counted and then stored is one, unless both are `named`. The one with fields is taken first.
+/// Removes copies, except `named` ones. Prefers permanent texts, then those with fields, then the newest.
 pub fn without_copies(
     mut texts: Vec<Document>,
     named: &BTreeSet<DocumentId>,
@@ -183,7 +183,7 @@ pub fn without_copies(
     texts
 }
 
-/// Copies that are stored besides `chosen` ones are chosen, too.
+/// Adds all copies of the `chosen` texts.
 pub fn with_copies(texts: &[Document], chosen: &mut BTreeSet<DocumentId>) {
     let mut copies = Copies::default();
     texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(text));

@@ -7,7 +7,7 @@ use node::api::{Reply, Request};
 use raft::Index;
 
 impl NodeHandle {
-    /// As a snapshot has it, with every change that was acknowledged before, and the entry after which it is this one.
+    /// A linearizable snapshot of the state, and the index of its last applied entry.
     pub async fn take_state(&self) -> ServiceResult<(Index, Bytes)> {
         match self.request(Request::TakeState).await? {
             Reply::State { applied, snapshot } => Ok((applied, snapshot)),

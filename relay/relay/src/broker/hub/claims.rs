@@ -1,5 +1,5 @@
-//! Rooms that servers of an earlier cluster are waiting for. Until its majority has returned, a new cluster there stores nothing: it
-//! would keep the room, and lock them out.
+//! Rooms that servers of an earlier cluster are waiting for. While its majority may still return, a new cluster must
+//! not store anything there: it would keep the room, and lock them out.
 
 use crate::broker::mailbox::lock;
 use base::ids::RoomName;
@@ -8,10 +8,10 @@ use std::sync::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A server that waits asks again within this time.
+/// A waiting server retries within this time.
 const ASKS_AGAIN_WITHIN: Duration = Duration::from_secs(5);
 
-/// Then the rest of the earlier cluster counts as lost, and the new one may store something.
+/// After this time the earlier cluster counts as lost, and the new one may store data.
 const KEPT_FOR: Duration = Duration::from_secs(5 * 60);
 
 #[derive(Debug, Default)]

@@ -1,5 +1,5 @@
-//! A second connection with the identity of a connected member. Either the member's old connection is dead, and nobody has noticed
-//! yet, or somebody has started a copy of its data folder. The relay answers once it knows which.
+//! Pending liveness checks. If a second connection has the identity of a connected member, either the old connection is
+//! dead, or the new node runs on a copy of the member's data folder. The relay answers once it knows which.
 
 use super::{Attachment, Hub};
 use crate::broker::mailbox::lock;
@@ -12,16 +12,15 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
-/// Connections of which somebody wants to know whether they are alive.
 #[derive(Debug, Default)]
 pub(super) struct Doubts {
-    /// Messages come often, and doubts hardly ever.
+    /// The length of `waiting`. Checks are rare, so most messages can skip the lock.
     count: AtomicUsize,
     waiting: Mutex<Vec<(ConnectionId, oneshot::Sender<()>)>>,
 }
 
 impl Doubts {
-    /// Resolves with the next sign of life, or with an error when the connection ends.
+    /// Resolves on the connection's next message, or with an error when it closes.
     fn next_sign_of_life(&self, connection: ConnectionId) -> oneshot::Receiver<()> {
         let (sender, receiver) = oneshot::channel();
         let mut waiting = lock(&self.waiting);
@@ -32,7 +31,7 @@ impl Doubts {
 
     pub fn heard(&self, connection: ConnectionId) {
         for sender in self.take(connection) {
-            // Whoever asked may have gone.
+            // The check may have been cancelled.
             let _ = sender.send(());
         }
     }
@@ -54,8 +53,8 @@ impl Doubts {
 }
 
 impl Hub {
-    /// Lets a node in, unless a process with the same identity is connected and alive. This takes up to
-    /// [`limits::SILENCE_MAX`], after which a dead connection has ended.
+    /// Admits a node, unless a live process with the same identity is connected. This takes up to
+    /// [`limits::SILENCE_MAX`], after which a dead connection has timed out.
     pub async fn attach_once(
         self: &Arc<Hub>,
         room: &RoomName,
@@ -73,7 +72,7 @@ impl Hub {
         }
     }
 
-    /// One sign is not enough: a process that has just ended may have left some behind, before the end of its connection.
+    /// Waits for two messages, since one may still have been in flight from a process that has just exited.
     async fn is_alive(&self, connection: ConnectionId) -> bool {
         for _ in 0..2 {
             let sign = self.doubts.next_sign_of_life(connection);

@@ -1,4 +1,4 @@
-//! What is recorded, and when.
+//! Tests of what the hub persists, and when.
 
 use super::*;
 use node::wire::session::{Claim, Kind, Profile};
@@ -8,7 +8,7 @@ fn admitted(number: u8, claim: Claim) -> Admitted {
     Admitted { node: NodeId::from_bytes([number; 10]), claim, profile }
 }
 
-/// What a member was said to have lost.
+/// Collects the logged numbers of dropped frames.
 #[derive(Clone, Default)]
 struct Lost(Arc<Mutex<Vec<u64>>>);
 

@@ -1,8 +1,8 @@
-//! Who gets a room whose cluster has stored nothing.
+//! Tests of rooms whose cluster has stored nothing.
 
 use super::*;
 
-/// As today's programs introduce themselves; `voters` are those of their cluster.
+/// The profile of a current server whose cluster has these `voters`.
 fn server(who: char, voters: &str) -> Profile {
     let (votes, voters) = (voters.contains(who), voters.chars().map(node).collect());
     Profile { reserves: true, votes, voters, kind: Kind::Server, ..profile(who) }

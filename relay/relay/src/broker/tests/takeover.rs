@@ -1,4 +1,4 @@
-//! Who goes on where most voters are gone for good.
+//! Tests of the takeover after most voters are permanently lost.
 
 use super::*;
 use raft::{Index, Position, Term};
@@ -9,7 +9,7 @@ fn who_is_left_of_a_cluster_without_a_disk_may_found_it_anew() {
     let mut scene = Scene::new();
     scene.enter('A', fresh(1)).founded('A').enter('B', fresh(2)).enter('C', fresh(3)).enter('D', fresh(4));
     let voters: BTreeSet<NodeId> = ['A', 'B', 'C'].map(node).into();
-    // Those who ask, and how long their logs are.
+    // Each candidate comes with the length of its log.
     let ask = |scene: &mut Scene, former: u8, candidates: &[(char, u64)]| {
         for (who, last) in candidates {
             let last = Position { term: Term::new(1), index: Index::new(*last) };
@@ -25,7 +25,7 @@ fn who_is_left_of_a_cluster_without_a_disk_may_found_it_anew() {
     scene.leave('A').log.clear();
     ask(&mut scene, 1, &[('C', 5)]);
     scene.expect(&[]);
-    // The end of an earlier sleep is not that of this one.
+    // The timeout of an earlier suspension must not end this one.
     let before = scene.desks[&'B'].0;
     assert!(scene.broker.fell_silent(before));
     scene.leave('B').enter('B', member(1));
@@ -41,7 +41,7 @@ fn who_is_left_of_a_cluster_without_a_disk_may_found_it_anew() {
     ask(&mut scene, 1, &[('C', 5), ('D', 4)]);
     let told = format!("{:?}", RelayFrame::Succeeded { cluster: cluster(b'C'), by: node('C') });
     scene.expect(&[&format!("C < {told}"), &format!("D < {told}")]);
-    // Whoever lost its connection just then has not heard of it, be it the founder.
+    // A member that was disconnected at that moment missed the announcement, even if it is the founder.
     scene.leave('C').enter('C', member(1)).leave('D').log.clear();
     scene.enter('D', member(1)).expect(&[
         "C < D joined",
@@ -60,7 +60,7 @@ fn who_is_left_of_a_cluster_without_a_disk_may_found_it_anew() {
     scene.expect(&[]);
 }
 
-/// Its machine was asleep while others took the place of the lost voter.
+/// The candidate was suspended while the lost voter was replaced.
 #[test]
 fn a_cluster_with_a_voter_that_has_a_leader_has_no_heir() {
     let mut scene = Scene::new();

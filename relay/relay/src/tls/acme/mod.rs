@@ -1,4 +1,4 @@
-//! A certificate for a public name, which is renewed in time: when to ask an authority, and what is kept of its answers.
+//! Keeps an ACME certificate for a public name valid: schedules renewals, backs off after failures, and saves it.
 
 mod order;
 
@@ -19,56 +19,55 @@ const LOG: &str = "relay::tls::acme";
 
 const FILE_NAME: &str = "acme-certificate.pem";
 
-/// Clocks are set, and machines sleep.
+/// Polling copes with clock changes and suspended machines, unlike one long sleep.
 const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 
-/// After a failure, and twice as long after each further one. Let's Encrypt takes five that it could not verify an hour.
+/// The first back-off, doubled after each failure. Let's Encrypt allows five failed validations an hour.
 const PAUSE_MIN: Duration = Duration::from_secs(5 * 60);
 const PAUSE_MAX: Duration = Duration::from_secs(12 * 60 * 60);
 
-/// Nobody counts attempts that do not arrive.
+/// Shorter, because attempts that never reach the authority do not count towards its rate limits.
 const PAUSE_MAX_UNREACHABLE: Duration = Duration::from_secs(15 * 60);
 
-/// What is wanted, and from whom.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AcmeOptions {
     pub name: String,
-    /// The URL at which the authority describes itself.
+    /// The URL of the authority's ACME directory.
     pub directory: String,
-    /// Where the authority can write to.
+    /// The account's contact address.
     pub email: Option<String>,
-    /// Who certifies the authority's own server, in PEM. `None`: those whom this machine trusts.
+    /// A PEM file with the root certificates for the authority's own server. `None`: the system's.
     pub root: Option<PathBuf>,
 }
 
 pub struct Acme {
     customer: Customer,
     directory: PathBuf,
-    /// In a row.
+    /// Consecutive failures.
     failures: u32,
 }
 
 impl Acme {
-    /// `directory` keeps the certificate, and the account with the authority.
+    /// The certificate and the ACME account are saved in `directory`.
     pub fn open(options: AcmeOptions, directory: &Path) -> Result<Acme, TlsError> {
         let customer = Customer::new(options, directory)?;
         Ok(Acme { customer, directory: directory.to_owned(), failures: 0 })
     }
 
-    /// The certificate of before, if it is for this name and by this authority.
+    /// The saved certificate, if it is for this name and from this authority.
     pub fn kept(&self) -> Option<Arc<CertifiedKey>> {
         let text = fs::read_to_string(self.directory.join(FILE_NAME)).ok()?;
         let pem = text.strip_prefix(&self.title())?;
         certified(pem).ok().map(Arc::new)
     }
 
-    /// The first line of the file. Others write texts around PEM too.
+    /// The first line of the file. PEM allows text outside its blocks.
     fn title(&self) -> String {
         let AcmeOptions { name, directory, .. } = self.customer.options();
         format!("{name} by {directory}\n")
     }
 
-    /// Asks for a certificate if it is time. Returns how long to wait before the next look.
+    /// Orders a certificate if one is due. Returns the time until the next check.
     pub async fn renew(&mut self, shown: &Shown) -> Duration {
         if let Some(left) = time_left(shown) {
             return left.min(LOOK_INTERVAL);
@@ -109,7 +108,7 @@ impl Acme {
         let pem = self.customer.order(shown).await?;
         shown.show(certified(&pem)?.into());
         self.keep(&pem);
-        // Else it would be asked for again and again.
+        // A new certificate that is already due would cause an endless loop of orders.
         time_left(shown).map(|_| ()).ok_or(OrderError::Clock)
     }
 
@@ -126,21 +125,21 @@ fn pause(failures: u32) -> Duration {
     PAUSE_MIN.saturating_mul(1 << failures.min(16)).min(PAUSE_MAX)
 }
 
-/// Certificates and key.
+/// Parses a certificate chain and its key.
 fn certified(pem: &str) -> Result<CertifiedKey, OrderError> {
     let chain = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>()?;
     let key = PrivateKeyDer::from_pem_slice(pem.as_bytes())?;
     Ok(CertifiedKey::from_der(chain, key, &provider())?)
 }
 
-/// Until another certificate is needed; `None`: now.
+/// The time until renewal. `None` if it is due.
 fn time_left(shown: &Shown) -> Option<Duration> {
     let certificate = shown.certificate()?;
     let renewal = renewal(certificate.cert.first()?)?;
     renewal.duration_since(SystemTime::now()).ok().filter(|left| !left.is_zero())
 }
 
-/// When a third of its time is left.
+/// A certificate is renewed when a third of its lifetime is left.
 fn renewal(certificate: &CertificateDer<'_>) -> Option<SystemTime> {
     let (_, certificate) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let validity = certificate.validity();

@@ -1,4 +1,4 @@
-//! How a certificate is ordered by ACME (RFC 8555): an account, an order, a proof that the name leads here.
+//! Orders a certificate by ACME (RFC 8555), with the TLS-ALPN-01 challenge, which needs no second port.
 
 use super::super::certificates::TlsError;
 use super::super::provider;
@@ -27,13 +27,12 @@ use std::time::Duration;
 const ACCOUNT_FILE_NAME: &str = "acme-account.json";
 const ORDER_FILE_NAME: &str = "acme-order.json";
 
-/// For a request.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// For what the authority does by itself: it looks from several places.
+/// Validation takes a while: the authority connects from several locations.
 const PATIENCE: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(120));
 
-/// The type of the problem of an authority that has forgotten its customers, as those for tests do.
+/// The problem type for an unknown account. Test authorities forget theirs.
 const NO_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
 
 #[derive(Debug, thiserror::Error)]
@@ -70,14 +69,13 @@ impl From<Error> for OrderError {
     }
 }
 
-/// Somebody who orders certificates for one name from one authority.
+/// Orders certificates for one name from one authority.
 pub struct Customer {
     options: AcmeOptions,
     directory: PathBuf,
     http: Http,
 }
 
-/// What is kept of an account.
 #[derive(Serialize, Deserialize)]
 struct Kept {
     directory: String,
@@ -105,7 +103,7 @@ impl Customer {
         &self.options
     }
 
-    /// Certificates and key, in PEM. The authority connects to the relay meanwhile, and finds the proof in `shown`.
+    /// Returns the chain and key in PEM. Meanwhile, `resolver` serves the challenge certificate to the authority.
     pub async fn order(&self, shown: &Shown) -> Result<String, OrderError> {
         let (mut order, key) = self.begin().await?;
         if order.state().status == OrderStatus::Pending {
@@ -124,7 +122,7 @@ impl Customer {
         let mut authorizations = order.authorizations();
         while let Some(authorization) = authorizations.next().await {
             let mut authorization = authorization?;
-            // It may remember the proof of an earlier order.
+            // The authorization of an earlier order may still be valid.
             if authorization.status != AuthorizationStatus::Pending {
                 continue;
             }
@@ -202,7 +200,7 @@ impl Customer {
         is_wanted.then_some(kept.credentials)
     }
 
-    /// Kept before it is used: authorities count how many somebody opens.
+    /// Saves the account before using it, because authorities rate-limit new accounts.
     async fn open_account(&self) -> Result<Account, OrderError> {
         let AcmeOptions { directory, email, .. } = &self.options;
         let contact = email.as_ref().map(|email| format!("mailto:{email}"));
@@ -218,18 +216,18 @@ impl Customer {
         Ok(account)
     }
 
-    /// A certificate that only somebody can show who is the authority's customer and has the name.
+    /// The self-signed challenge certificate, with the digest of the key authorization (RFC 8737).
     fn proof(&self, digest: &[u8]) -> Result<Arc<CertifiedKey>, OrderError> {
         let mut parameters = CertificateParams::new([self.options.name.clone()])?;
         parameters.custom_extensions = vec![CustomExtension::new_acme_identifier(digest)];
         let key = KeyPair::generate()?;
         let certificate = parameters.self_signed(&key)?;
         let key = PrivatePkcs8KeyDer::from(key.serialize_der()).into();
-        // rustls reads no certificate with such an extension: it is not made to be trusted.
+        // `CertifiedKey::from_der` would reject the certificate because of this extension.
         Ok(CertifiedKey::new(vec![certificate.into()], provider().key_provider.load_private_key(key)?).into())
     }
 
-    /// What the authority met when it looked for the relay.
+    /// The error that the authority reported for the challenge, if any.
     async fn not_found(&self, order: &mut Order) -> Option<OrderError> {
         let mut authorizations = order.authorizations();
         while let Some(Ok(mut authorization)) = authorizations.next().await {
@@ -252,24 +250,23 @@ fn unfinished(outcome: Result<OrderStatus, Error>) -> OrderError {
     }
 }
 
-/// In the words of the authority, if it has any.
 fn reason(problem: &Problem) -> String {
     problem.detail.clone().unwrap_or_else(|| problem.to_string())
 }
 
-/// What an error comes down to: that is what people can do something about.
+/// The root cause, which is the part that a user can act on.
 fn cause(error: &dyn std::error::Error) -> String {
     error.source().map_or_else(|| error.to_string(), cause)
 }
 
-/// The way to the authority.
+/// Adapts reqwest to the ACME library.
 #[derive(Clone)]
 struct Http(reqwest::Client);
 
 impl Http {
-    /// `root`: who certifies the authority's server, if the machine does not know them.
+    /// `root`: certificates to trust instead of the system's.
     fn new(root: Option<&Path>) -> Result<Http, TlsError> {
-        // Fails only when there is one already, which is as good.
+        // Fails only if a provider is already installed.
         let _installed = rustls::crypto::ring::default_provider().install_default();
         let mut builder = reqwest::Client::builder().https_only(true).timeout(ANSWER_TIME_MAX);
         if let Some(path) = root {
@@ -294,7 +291,7 @@ impl HttpClient for Http {
         let Http(client) = self.clone();
         Box::pin(async move {
             let (parts, body) = request.into_parts();
-            // Authorities want to know its length.
+            // Buffered, because authorities require a Content-Length.
             let body = body::to_bytes(Body::new(body), usize::MAX).await;
             let body = body.map_err(|error| Error::Other(error.into()))?;
             let other = |error: reqwest::Error| Error::Other(error.into());

@@ -1,4 +1,4 @@
-//! The socket to a relay: dialling, the handshake, reading, writing.
+//! The client side of the relay's WebSocket: connecting, the handshake, and the read and write loops.
 
 use super::{Introduction, RelayAddress, TransportEvent, Trouble, Uplink};
 use base::codec::DecodeError;
@@ -26,13 +26,12 @@ use tokio_tungstenite::{Connector, MaybeTlsStream, WebSocketStream, connect_asyn
 
 type Raw = WebSocketStream<MaybeTlsStream<TcpStream>>;
 
-/// Where frames of the relay come from.
 pub(super) struct Stream {
     socket: SplitStream<Raw>,
     joiner: Joiner,
 }
 
-/// Where frames to the relay go, in the version that it reads.
+/// The sending half, with the protocol version that the relay reads.
 pub(super) struct Sink {
     socket: SplitSink<Raw, Message>,
     version: u8,
@@ -44,7 +43,7 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    /// Dials, proves who the node is, and is welcomed.
+    /// Connects and authenticates.
     pub async fn connect(
         address: &RelayAddress,
         identity: &Identity,
@@ -132,7 +131,7 @@ async fn dial(address: &RelayAddress) -> Result<Raw, Trouble> {
     }
 }
 
-/// Passes on what the relay says. `Ok`: the runner is gone.
+/// Forwards the relay's frames to the runner. `Ok` if the runner has stopped.
 pub(super) async fn read(stream: &mut Stream, events: &mpsc::Sender<TransportEvent>) -> Result<(), Trouble> {
     loop {
         let said = match next(stream).await? {
@@ -145,7 +144,7 @@ pub(super) async fn read(stream: &mut Stream, events: &mpsc::Sender<TransportEve
     }
 }
 
-/// Sends what the node says; when it says nothing, its profile again, as a sign of life.
+/// Sends the node's frames. When idle, resends its profile as a keep-alive.
 pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> Trouble {
     let mut cutter = Cutter::new(sink.version);
     loop {
@@ -173,7 +172,7 @@ async fn next(stream: &mut Stream) -> Result<RelayFrame, Trouble> {
     }
 }
 
-/// The relay's pings are answered by the socket itself, and count as signs of life.
+/// The library answers the relay's pings. They reset the timeout, like any message.
 async fn next_message(stream: &mut Stream) -> Result<Bytes, Trouble> {
     loop {
         match timeout(limits::SILENCE_MAX, stream.socket.next()).await {

@@ -1,4 +1,4 @@
-//! Entity tags and the conditions that they make (RFC 9110, 8.8.3 and 13.1). A version between quotes is a key's tag.
+//! Conditional requests (RFC 9110, 8.8.3 and 13.1). A key's entity tag is its version in quotes.
 
 use crate::http::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
@@ -8,8 +8,7 @@ pub fn tag(version: Version) -> HeaderValue {
     HeaderValue::try_from(format!("\"{version}\"")).expect("digits between quotes")
 }
 
-/// What must hold for a change to happen: `If-Match` or `If-None-Match: *`, not both. A weak tag, or one that is none of ours,
-/// matches no version, so it cannot hold.
+/// The precondition of a write: `If-Match` or `If-None-Match: *`, not both. Weak and foreign tags never match.
 pub fn of_change(headers: &HeaderMap) -> ApiResult<Condition> {
     match (tags(headers, header::IF_MATCH)?, tags(headers, header::IF_NONE_MATCH)?) {
         (None, None) => Ok(Condition::Any),
@@ -33,7 +32,7 @@ fn impossible() -> ApiError {
         .hint("send If-Match: \"VERSION\", If-Match: *, or If-None-Match: *")
 }
 
-/// What a read comes to.
+/// The outcome of a read's preconditions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Read {
     Whole,
@@ -41,7 +40,7 @@ pub enum Read {
     Failed,
 }
 
-/// For a key that is there: `If-Match` first, then `If-None-Match`.
+/// Evaluates `If-Match`, then `If-None-Match`, for an existing key.
 pub fn of_read(headers: &HeaderMap, version: Version) -> ApiResult<Read> {
     let (wanted, known) = (tags(headers, header::IF_MATCH)?, tags(headers, header::IF_NONE_MATCH)?);
     Ok(match (wanted, known) {
@@ -60,7 +59,7 @@ enum Tags {
 #[derive(Debug, PartialEq)]
 struct Tag {
     weak: bool,
-    /// `None`: no tag of ours.
+    /// `None` for a tag that this server cannot have issued.
     version: Option<Version>,
 }
 
@@ -95,7 +94,7 @@ fn tags(headers: &HeaderMap, name: HeaderName) -> ApiResult<Option<Tags>> {
     })
 }
 
-/// A tag may have any character but a quote in it, a comma too.
+/// Parses a list of tags. A tag may contain commas, so splitting would not work.
 fn listed(mut rest: &[u8]) -> Option<Vec<Tag>> {
     let mut tags = Vec::new();
     loop {
@@ -111,7 +110,7 @@ fn listed(mut rest: &[u8]) -> Option<Vec<Tag>> {
         let end = opaque.iter().position(|byte| *byte == b'"')?;
         let text = std::str::from_utf8(&opaque[..end]).ok();
         let version = text.and_then(|text| text.parse().ok());
-        // Another spelling of the number is another tag.
+        // Tags compare as strings: "07" is not "7".
         let version = version.filter(|version: &Version| Some(version.to_string().as_str()) == text);
         tags.push(Tag { weak, version });
         rest = opaque[end + 1..].trim_ascii_start();

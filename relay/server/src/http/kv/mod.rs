@@ -1,4 +1,4 @@
-//! Keys: their versions are entity tags, so that HTTP's own conditions compare and set.
+//! Routes of the key-value store. Versions are entity tags, so conditional requests provide compare-and-set.
 
 mod conditions;
 mod watch;
@@ -25,17 +25,17 @@ use node::state_machine::{Key, Version};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-/// Seconds that a key has left, in the answer to a read.
+/// Seconds until the key expires.
 pub const TTL_HEADER: HeaderName = HeaderName::from_static("wordraft-ttl");
 
-/// Who put the value there, percent-encoded.
+/// Who set the value, percent-encoded.
 pub const CHANGED_BY_HEADER: HeaderName = HeaderName::from_static("wordraft-changed-by");
 
 const KEY: &str = "UTF-8, up to 512 bytes, percent-encoded; slashes too";
 const IF_MATCH: &str = "A version, such as `\"17\"`: only if the key has it. `*`: only if the key is there";
 const CONDITION: &str = "`conflict`: the condition does not hold";
 
-/// The rest of the path, with slashes in it: any UTF-8, percent-encoded.
+/// A key from the rest of the path: percent-encoded UTF-8, which may contain slashes.
 pub struct KeyInPath(Key);
 
 impl FromRequestParts<Shared> for KeyInPath {
@@ -118,7 +118,7 @@ pub async fn get(
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct PutParameters {
-    /// How long the key stays: seconds, or a number with `ms`, `s`, `m`, `h` or `d`. By default, for good
+    /// Time to live: seconds, or a number with `ms`, `s`, `m`, `h` or `d`. By default the key never expires
     #[param(value_type = Option<String>, pattern = "^0*[1-9][0-9]{0,8}(ms|s|m|h|d)?$")]
     ttl: Option<Ttl>,
 }
@@ -204,7 +204,7 @@ pub async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The version that the key has is the answer's tag, for the next attempt.
+/// The `ETag` has the current version, for the client's next attempt.
 fn precondition_failed(KeyConflict { current }: KeyConflict) -> ApiError {
     let message = match current {
         Some(version) => format!("the key has version {version}: the condition does not hold"),
@@ -221,24 +221,24 @@ fn precondition_failed(KeyConflict { current }: KeyConflict) -> ApiError {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct ListParameters {
-    /// Only keys that begin so
+    /// Only keys with this prefix
     #[serde(default)]
     prefix: String,
-    /// Keys of a page: 100 if nothing is said
+    /// Keys per page; 100 by default
     #[param(minimum = 1, maximum = 1000)]
     limit: Option<u32>,
-    /// Of the page before
+    /// The `cursor` of the previous page
     cursor: Option<Key>,
-    /// With their values
+    /// Include the values
     #[serde(default)]
     values: bool,
     #[param(inline)]
     #[serde(default)]
     consistency: Consistency,
-    /// Stream changes as events in place of a list
+    /// Stream changes as events instead of listing the keys
     #[serde(default)]
     watch: bool,
-    /// Where a watch begins: after this change. The `Last-Event-ID` of a stream that broke off comes first
+    /// Watch for changes after this version. `Last-Event-ID` takes precedence
     after: Option<Version>,
 }
 
@@ -249,8 +249,9 @@ impl Parameters for ListParameters {
 
 /// List keys, or watch them
 ///
-/// A watch tells `watching` at once, and then `put`, `delete` and `expire` (`KeyEventView`); `missed` where changes are
-/// not known any more, and `cut` to a client that does not read. It has no end: `curl -N` shows the events as they come.
+/// A watch sends `watching` first, then `put`, `delete` and `expire` (`KeyEventView`). It sends `missed` if changes are
+/// no longer available, and `cut` before disconnecting a slow client. The stream stays open: use `curl -N` to see
+/// events as they arrive.
 #[utoipa::path(
     get, path = "/kv", tag = "keys", operation_id = "list_keys",
     params(

@@ -1,4 +1,4 @@
-//! Changes of keys as server-sent events, each with its version as the id: whoever loses the connection goes on after it.
+//! Streams changes of keys as server-sent events. An event's id is its version, so a client can resume after it.
 
 use crate::api::KeyEventView;
 use crate::driver::NodeHandle;
@@ -16,8 +16,7 @@ use node::state_machine::Version;
 use std::convert::Infallible;
 use tokio::sync::mpsc;
 
-/// `watching` at once, then `put`, `delete` and `expire`; `missed` where changes are not known any more, to be followed by a look
-/// at the list; `cut` as the last to a client that does not read.
+/// Starts a watch, with the events described at [`super::list`]. After `missed`, a client should list the keys again.
 pub async fn stream(
     node: NodeHandle,
     prefix: String,
@@ -29,7 +28,7 @@ pub async fn stream(
         Some(after) => known(&node, after).await?,
         None => version_now(&node, consistency).await?,
     };
-    // One event waits here, and the rest of a page with whoever feeds.
+    // Back-pressure: one event is buffered here, and the rest of its page in the feeding task.
     let (reader, events) = mpsc::channel(1);
     let watch =
         Watch { node, prefix, values, after, told: after, stall_max: limits::WATCH_STALL_MAX, reader };
@@ -41,8 +40,8 @@ fn as_stream(events: mpsc::Receiver<sse::Event>) -> impl Stream<Item = Result<ss
     futures_util::stream::unfold(events, |mut events| async move { Some((Ok(events.recv().await?), events)) })
 }
 
-/// A change that a client says it has seen. A node that lags behind it asks the leader; one that never happened is of another
-/// cluster: the room was founded anew.
+/// Validates the version to resume from, asking the leader if this node lags. A version that does not exist comes from
+/// an earlier cluster in this room.
 async fn known(node: &NodeHandle, after: Version) -> ApiResult<Version> {
     let mut latest = version_now(node, Consistency::Stale).await?;
     if after > latest {
@@ -56,7 +55,7 @@ async fn known(node: &NodeHandle, after: Version) -> ApiResult<Version> {
         .hint("list the keys, and watch from the version of the list"))
 }
 
-/// A linearizable read, so that a watch sees whatever is acknowledged after it began.
+/// The current version. If the read is linearizable, a watch sees every write acknowledged after it began.
 async fn version_now(node: &NodeHandle, consistency: Consistency) -> ApiResult<Version> {
     let query = KeyQuery { limit: 1, ..KeyQuery::default() };
     Ok(node.keys(query, consistency).await?.version)
@@ -71,20 +70,20 @@ struct Watch {
     node: NodeHandle,
     prefix: String,
     values: bool,
-    /// What comes next is asked for after this.
+    /// The version to poll from.
     after: Version,
-    /// The latest that the reader was told.
+    /// The last version sent to the client.
     told: Version,
     stall_max: Duration,
     reader: mpsc::Sender<sse::Event>,
 }
 
-/// Why a stream ends. Its client comes back.
+/// Why a stream ends.
 #[derive(Debug, PartialEq)]
 enum End {
     Gone,
     TooSlow,
-    /// The node has stopped, or has too much to do.
+    /// The node has stopped or is overloaded.
     NoAnswer,
 }
 
@@ -118,7 +117,7 @@ impl Watch {
         }
     }
 
-    /// Waits until the event before has been taken, but not for ever: what waits behind it takes memory.
+    /// Sends an event. Times out if the client stalls, because the pending events hold memory.
     async fn tell(&mut self, name: &str, version: Version, data: &impl serde::Serialize) -> Result<(), End> {
         match tokio::time::timeout(self.stall_max, self.reader.reserve()).await {
             Ok(Ok(place)) => place.send(event(name, data).id(version.to_string())),
@@ -129,7 +128,7 @@ impl Watch {
         Ok(())
     }
 
-    /// `cut` has no id: who comes back goes on after the last change that it was told.
+    /// `cut` has no id, so the client resumes after the last change that it received.
     async fn say(self, end: End) {
         if end == End::TooSlow {
             let _gone = self.reader.send(event("cut", &At { version: self.told })).await;

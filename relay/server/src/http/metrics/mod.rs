@@ -1,4 +1,4 @@
-//! What Prometheus asks for: the relay and the nodes of this process, in numbers. No name, no room and no key is in it.
+//! Prometheus metrics of the relay and this process's nodes. They contain no names, rooms or keys.
 
 mod text;
 
@@ -76,7 +76,7 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
         of.node.lost_entries.into()
     }),
     gauge("trouble", "1 while the node is in trouble, with the code of it.", |of| {
-        // A text in JSON has the quotes that a label needs.
+        // A JSON string has the quotes that a label needs.
         of.node.trouble.map_or(Value::None, |trouble| Value::Labelled(format!("code={}", json!(trouble))))
     }),
     gauge("clock_difference_seconds", "How far the clock of some member is from most others.", |of| {
@@ -103,10 +103,9 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
     }),
 ];
 
-/// How relay and nodes are, for Prometheus
+/// Get metrics for Prometheus
 ///
-/// Nodes are numbered as their folders are, from 1. A room with a secret asks for a token: that of its members, or one for
-/// metrics alone.
+/// Nodes are numbered from 1, like their folders. If the room has a secret, send the member token or the metrics token.
 #[utoipa::path(
     get, path = "/metrics", tag = "server", operation_id = "measure",
     responses(

@@ -7,7 +7,7 @@ pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 const PREFIX: &str = "wordraft";
 
-/// A metric that every `T` has.
+/// A metric, and how to read it from a `T`.
 pub struct Metric<T> {
     name: &'static str,
     kind: &'static str,
@@ -17,9 +17,9 @@ pub struct Metric<T> {
 
 pub enum Value<'a> {
     Number(u64),
-    /// There is nothing to tell now.
+    /// No sample.
     None,
-    /// Something is so, and a label says what: `name="value"`.
+    /// The value 1 with a label: `name="value"`.
     Labelled(String),
     Times(&'a Histogram),
 }
@@ -61,7 +61,7 @@ pub const fn histogram<T>(name: &'static str, help: &'static str, value: fn(&T) 
     Metric { name, kind: "histogram", help, value }
 }
 
-/// Writes each metric with one sample for each of `all`, which come with their labels: none, or `name="value"`.
+/// Writes each metric with one sample for each item of `all`. An item's label is empty or `name="value"`.
 pub fn write<T>(text: &mut String, metrics: &[Metric<T>], all: &[(String, T)]) {
     for Metric { name, kind, help, value } in metrics.iter().filter(|_| !all.is_empty()) {
         line(text, format_args!("# HELP {PREFIX}_{name} {help}"));
@@ -97,6 +97,6 @@ fn sample(text: &mut String, name: &str, labels: &str, value: Value<'_>) {
 }
 
 fn line(text: &mut String, line: std::fmt::Arguments<'_>) {
-    // A string takes everything.
+    // Writing to a string cannot fail.
     let _ = writeln!(text, "{line}");
 }

@@ -1,4 +1,4 @@
-//! The description says what the routes do.
+//! Checks the OpenAPI description against the routes.
 
 use super::{Server, entrance, error_of, fake};
 use crate::http::{AppState, OpenUploads, described, router};
@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Method, path and all else of each operation.
+/// The method, path and description of each operation.
 pub fn operations(description: &Value) -> impl Iterator<Item = (&str, &str, &Value)> {
     let paths = description["paths"].as_object().unwrap().iter();
     paths.flat_map(|(path, item)| {
@@ -20,7 +20,7 @@ pub fn operations(description: &Value) -> impl Iterator<Item = (&str, &str, &Val
     })
 }
 
-/// A path that can be asked for.
+/// Fills in a path's parameters.
 pub fn filled(path: &str) -> String {
     let path = path.replace("{room}", "lobby").replace("{key}", "a%2Fb");
     path.split('/')
@@ -49,7 +49,7 @@ fn every_route_is_described() {
         uploads: OpenUploads::open(PathBuf::new(), RoomName::default()),
     };
     let described: BTreeSet<String> = described(&state).description.paths.paths.into_keys().collect();
-    // A router tells its paths only so. The last two are those of the page.
+    // A router exposes its paths only through `Debug`. The last two are the page's.
     let routes = format!("{:?}", router(state)).replace("{*", "{");
     let routes = routes.split('"').filter(|text| text.starts_with('/'));
     let undescribed: BTreeSet<&str> = routes.filter(|path| !described.contains(*path)).collect();

@@ -1,4 +1,4 @@
-//! A cluster of one that keeps everything in memory and counts at once: what the routes need of a node, and no more.
+//! A fake single-node cluster for route tests. It keeps everything in memory, and counts synchronously.
 
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::broadcast;
 use words::{Entry, NgramCounter, Partial, Summary, Table, is_landmark};
 
-/// Tables are cut into blocks as small as this, so that every reader has to put entries together.
+/// Tiny blocks, so that every reader has to handle entries that span blocks.
 const TABLE_BLOCK_BYTES: usize = 100;
 
 type Answer = Result<Reply, RequestError>;
@@ -41,7 +41,7 @@ struct Upload {
     chunks: BTreeMap<u32, BlockRef>,
 }
 
-/// A node that answers from memory. Without a quorum it answers that there is none.
+/// Unless `healthy`, the node reports that it has no quorum.
 pub fn node(healthy: bool) -> NodeHandle {
     let (events, _) = broadcast::channel(64);
     let mut cluster = FakeCluster {
@@ -212,7 +212,7 @@ impl FakeCluster {
         Ok(Reply::Document(Box::new(document)))
     }
 
-    /// A job runs when it is asked for the first time after its submission: so there is something to await.
+    /// A job runs only when it is first queried, so that tests have something to await.
     fn submit(
         &mut self,
         job: Option<JobId>,
@@ -247,7 +247,7 @@ impl FakeCluster {
             let result = self.count(&job);
             let done = Job { state: JobState::Done(Box::new(result)), ..job.clone() };
             self.jobs.insert(id, done.clone());
-            // Nobody has to listen.
+            // There may be no subscriber.
             let _heard = self.events.send(Event::Progress(vec![progress(&job)]));
             let _heard = self.events.send(Event::Job(Box::new(done)));
         }
@@ -287,7 +287,7 @@ impl FakeCluster {
         JobResult { summary, documents, table, ranges, workers: vec![worker], micros: 1_500_000 }
     }
 
-    /// In as many ranges as there can be.
+    /// Stores a table in as many ranges as possible.
     fn store(&mut self, table: &Table) -> (Vec<BlockRef>, Vec<TableRange>) {
         let (mut blocks, mut ranges) = (Vec::new(), Vec::new());
         let (mut from, mut begun) = (Vec::new(), 0);

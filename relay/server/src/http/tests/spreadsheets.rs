@@ -1,4 +1,4 @@
-//! Tables that people open in spreadsheets, and programs read.
+//! Tests of table exports for spreadsheets and programs.
 
 use super::Server;
 use reqwest::Method;

@@ -1,4 +1,4 @@
-//! Files that come in parts.
+//! Tests of resumable uploads.
 
 use super::{PATIENCE, Server, error_of, fake, long_text};
 use crate::driver::NodeHandle;
@@ -17,7 +17,7 @@ async fn put(server: &Server, name: &str, range: &str, body: impl Into<Body>) ->
     request.body(body).send().await.unwrap()
 }
 
-/// A part that is not the last one.
+/// Checks the response to a part other than the last.
 async fn received(response: Response) -> u64 {
     assert_eq!(response.status(), StatusCode::ACCEPTED);
     response.json::<Value>().await.unwrap()["received"].as_u64().unwrap()
@@ -39,7 +39,7 @@ async fn parts_make_one_text_however_often_they_are_sent() {
     assert_eq!(received(put(&server, "a", &first, text[..middle].to_owned()).await).await, middle as u64);
     assert_eq!(received(put(&server, "a", &first, text[..middle].to_owned()).await).await, middle as u64);
     assert_eq!(server.json("uploads/a").await["received"], middle);
-    // Some of the last part is here already. Its answer may be lost.
+    // The last part overlaps the previous one, and is sent twice, as if its response were lost.
     let last = format!("bytes {}-{}/{end}", middle - 10, end - 1);
     for _ in 0..2 {
         let stored = put(&server, "a", &last, text[middle - 10..].to_owned()).await;
@@ -72,7 +72,7 @@ async fn parts_that_do_not_fit_are_refused_and_nothing_is_lost() {
     ] {
         assert_eq!(code(range, body).await, (400, "bad_request".to_owned()), "{range}");
     }
-    // What came of a part that broke off counts.
+    // The received bytes of an interrupted part are kept.
     assert_eq!(code("bytes 3-5/6", "t").await, (400, "bad_request".to_owned()));
     assert_eq!(content(&server, put(&server, "a", "bytes 3-5/6", "two").await).await, "onetwo");
     assert_eq!(code("bytes 6-8/9", "end").await, (409, "conflict".to_owned()));
@@ -116,14 +116,14 @@ async fn one_upload_more_than_there_may_be_is_told_to_wait() {
 }
 
 impl Server {
-    /// Another process with the same folder.
+    /// Restarts the server with the same folder.
     async fn again(self, node: &NodeHandle) -> Server {
         let Server { folder, .. } = self;
         Server::start_in(folder, None, Some(node.clone())).await
     }
 }
 
-/// A part whose connection breaks off in the end.
+/// A body that ends with a connection error.
 fn broken(part: &str) -> Body {
     let pieces = [Ok(part.to_owned()), Err(std::io::Error::other("the cable was pulled"))];
     Body::wrap_stream(futures_util::stream::iter(pieces))
@@ -154,12 +154,12 @@ async fn however_parts_are_cut_and_the_server_is_started_again_the_text_is_the_s
                 server = server.again(&node).await;
             }
             match is_stored {
-                // The answer may be lost with the server.
+                // A restart may lose the response.
                 Some(answer) if !goes_on => break answer,
                 _ => {}
             }
             let here = server.get("uploads/a").await;
-            // Nothing of the first part may have come so far.
+            // Possibly no byte of the first part has arrived.
             let here = if here.status() == StatusCode::NOT_FOUND { 0 } else { received_of(here).await };
             assert!(breaks_off || here == to, "seed {seed}: {here} of {to} bytes are here");
             assert!((from..=to).contains(&here), "seed {seed}: {here}");

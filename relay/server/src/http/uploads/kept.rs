@@ -1,7 +1,7 @@
-//! What has come of an upload, on disk: a server that was killed and started again goes on where it was.
+//! Spools an upload to disk, so that it can resume after a server crash.
 //!
-//! `UPLOAD.bytes` has the bytes. `UPLOAD.log` tells of them in lines: what is to be made of them, then how many are durable, each
-//! time that there are more, and in the end what they became.
+//! `UPLOAD.bytes` holds the data. `UPLOAD.log` has one JSON record per line: the parameters, the durable length after
+//! each sync, and finally the stored documents.
 
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
@@ -15,28 +15,27 @@ use std::time::Duration;
 
 const LOG: &str = "relay::http::uploads::kept";
 
-/// Length of a file in parts. Texts may have half of it, and some encodings take twice the bytes.
+/// The largest upload: twice the largest text, since some encodings need twice as many bytes.
 pub const BYTES_MAX: u64 = 32 << 30;
 
-/// What has come is kept for so long after the last part.
+/// How long an upload is kept after its most recent part.
 pub const KEPT_TIME: Duration = Duration::from_secs(10 * 60);
 
-/// What a long part may lose when the power goes.
+/// The most that a power failure can lose of a long part.
 const UNSYNCED_BYTES_MAX: u64 = 64 << 20;
 
-/// The two files of an upload, while something may be added to them. Its methods wait for the disk.
+/// The two files of an upload. All methods block on the disk.
 #[derive(Debug)]
 pub struct Kept {
     path: PathBuf,
-    /// `None`: nothing will be told any more. A server has few files that may be open.
+    /// Closed once the upload is finished, to save file descriptors.
     log: Option<Growing>,
-    /// `None`: nobody needs them any more.
     bytes: Option<Growing>,
     written: u64,
     durable: u64,
 }
 
-/// What was found of an upload that an earlier process took in.
+/// An upload left by an earlier process.
 #[derive(Debug)]
 pub struct Found {
     pub kept: Kept,
@@ -52,7 +51,7 @@ enum Line {
     Stored(Box<AddedFile>),
 }
 
-/// A file with an end of its own: what a write that failed has left behind it is written over.
+/// A file that tracks its own end, so that the remains of a failed write are overwritten.
 #[derive(Debug)]
 struct Growing {
     file: File,
@@ -69,7 +68,7 @@ impl Growing {
 }
 
 impl Kept {
-    /// Where nothing is any more.
+    /// Creates both files. The caller has removed any earlier ones.
     pub fn begin(path: &Path, parameters: &AddParameters) -> io::Result<Kept> {
         let folder = folder_of(path);
         if !folder.exists() {
@@ -82,11 +81,11 @@ impl Kept {
         Ok(kept)
     }
 
-    /// `None`: nothing is there that could be gone on with.
+    /// Reopens an upload. `None` if there is nothing to resume.
     pub fn find(path: &Path) -> Option<Found> {
         let text = fs::read_to_string(path.with_extension("log")).ok()?;
         let mut end = 0;
-        // One that was cut off has no end.
+        // Skips a torn last line.
         let lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n')).map_while(|line| {
             let read = serde_json::from_str(line).ok()?;
             end += line.len() as u64;
@@ -116,9 +115,9 @@ impl Kept {
         self.written
     }
 
-    /// Adds what is new of a piece that begins with byte `at`.
+    /// Appends a piece that starts at offset `at`, skipping bytes that are already written.
     pub fn add(&mut self, at: u64, piece: &[u8]) -> io::Result<()> {
-        // What came before may have been taken back, because the disk does not have it.
+        // A failed sync may have rolled back earlier bytes.
         if at > self.written {
             return Err(io::ErrorKind::InvalidInput.into());
         }
@@ -135,7 +134,7 @@ impl Kept {
         if self.written - self.durable >= UNSYNCED_BYTES_MAX { self.commit().map(drop) } else { Ok(()) }
     }
 
-    /// Makes what was written durable. Returns how much that is.
+    /// Syncs the written bytes, and returns the durable length.
     pub fn commit(&mut self) -> io::Result<u64> {
         if self.written == self.durable {
             return Ok(self.durable);
@@ -143,7 +142,7 @@ impl Kept {
         let committed = self.try_commit();
         match (&committed, &mut self.bytes) {
             (Ok(()), _) => self.durable = self.written,
-            // After a sync that failed, a system may take for written what the disk does not have.
+            // Rolls back: after a failed sync, the kernel may treat unwritten pages as clean.
             (Err(_), Some(bytes)) => (self.written, bytes.end) = (self.durable, self.durable),
             (Err(_), None) => {}
         }
@@ -164,7 +163,7 @@ impl Kept {
         os::sync_folder(folder_of(folder))
     }
 
-    /// The bytes have become texts, or never will: then nothing is to be found here any more.
+    /// Records the stored documents, if any, and discards the data.
     pub fn finish(&mut self, added: Option<&AddedFile>) -> io::Result<()> {
         if let Some(added) = added {
             self.commit()?;
@@ -187,13 +186,13 @@ impl Kept {
     }
 }
 
-/// For whoever reads the bytes while they come.
+/// Opens the data for reading while it is still being written.
 pub fn reader(path: &Path) -> io::Result<File> {
     File::open(path.with_extension("bytes"))
 }
 
-/// Both files. What cannot be removed now is tried again after the next start. The disk has its room back when the file that
-/// this returns is closed: with many bytes that takes long.
+/// Unlinks both files; failures are retried after the next start. The disk space is freed when the returned file is
+/// closed, which is slow for a large one.
 #[must_use = "it is to be closed where that may take long"]
 pub fn remove(path: &Path) -> Option<File> {
     let bytes = reader(path).ok();
@@ -208,7 +207,7 @@ pub fn remove(path: &Path) -> Option<File> {
     bytes
 }
 
-/// All that are in a folder.
+/// The uploads in a folder.
 pub fn all(folder: &Path) -> Vec<PathBuf> {
     let files = fs::read_dir(folder).into_iter().flatten().flatten();
     files.map(|file| file.path().with_extension("")).collect()
@@ -218,7 +217,7 @@ fn folder_of(path: &Path) -> &Path {
     path.parent().unwrap_or(path)
 }
 
-/// One that only its owner looks into.
+/// Creates a folder that only its owner can enter.
 fn make_folder(folder: &Path) -> io::Result<()> {
     let mut builder = fs::DirBuilder::new();
     #[cfg(unix)]
@@ -249,7 +248,7 @@ mod tests {
         assert_eq!(kept.commit().unwrap(), 3);
         kept.add(1, &TEXT[1..7]).unwrap();
         drop(kept);
-        // The power goes while a line is written.
+        // Simulates a power failure in the middle of a line.
         let log = path.with_extension("log");
         fs::write(&log, [fs::read(&log).unwrap(), b"{\"received\":7".to_vec()].concat()).unwrap();
 

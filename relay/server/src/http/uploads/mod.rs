@@ -1,4 +1,4 @@
-//! A file in several requests, for proxies that let no long ones through, and for servers that are started again meanwhile.
+//! Resumable uploads: a file is sent in several requests, to fit the limits of proxies and to survive server restarts.
 
 mod kept;
 mod open;
@@ -31,18 +31,18 @@ use tokio::sync::oneshot;
 use upload::File;
 use utoipa::ToSchema;
 
-/// How far a file has come
+/// The progress of an upload
 #[derive(Serialize, ToSchema)]
 pub struct Received {
-    /// Bytes that are here: the next part may begin with any of them, or right behind
+    /// Bytes received so far. The next part may start at this offset or earlier
     received: u64,
 }
 
-/// Send a file in parts
+/// Upload a file in parts
 ///
-/// You choose the name of the upload, best a random UUID. Parts come one after the other; `Content-Range` says which bytes each has.
-/// One that may not have arrived is sent again. The parameters are those of the first part, and the last part is answered as
-/// `POST documents` answers. What came is kept while the server is away, and for ten minutes in which nothing comes.
+/// Choose a name for the upload, ideally a random UUID, and send the parts in order, each with a `Content-Range`. It is
+/// safe to resend a part. The first part's parameters apply, and the last part gets the response of `POST documents`.
+/// An upload survives server restarts, and expires after ten minutes without a new part.
 #[utoipa::path(
     put, path = "/uploads/{upload}", tag = "texts", operation_id = "upload_part",
     params(
@@ -97,7 +97,7 @@ pub async fn put(
     Ok(keep_alive::answer_change(is_passed_on, outcome).await)
 }
 
-/// See how far an upload has come
+/// Show the progress of an upload
 #[utoipa::path(
     get, path = "/uploads/{upload}", tag = "texts", operation_id = "show_upload",
     params(("upload" = String, Path, max_length = 255, pattern = r#"^[!#-\[\]-~]+$"#)),
@@ -112,7 +112,7 @@ pub async fn show(
     Ok(Json(Received { received: state.uploads.received(&name).await? }))
 }
 
-/// What a client calls its upload.
+/// The name that a client chose for its upload.
 pub struct Name(String);
 
 impl FromRequestParts<Shared> for Name {

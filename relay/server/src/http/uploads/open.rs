@@ -1,4 +1,4 @@
-//! Files of which parts have come.
+//! The registry of open uploads: starts, resumes and expires them.
 
 use super::kept::{self, Found, Kept};
 use super::upload::{File, Upload, lock, may_pass, not_kept};
@@ -16,17 +16,16 @@ use tokio::time::sleep;
 
 const LOG: &str = "relay::http::uploads::open";
 
-/// All uploads to one server. Each is on disk, and goes on after the next start of the server.
+/// All uploads to one server. They are on disk, and can resume after a restart.
 #[derive(Clone, Debug)]
 pub struct OpenUploads {
     folder: Arc<Path>,
     room: RoomName,
-    /// By their files.
     all: Arc<Mutex<HashMap<PathBuf, Arc<Upload>>>>,
 }
 
 impl OpenUploads {
-    /// What an earlier process has left in the folder is kept for a while.
+    /// Uploads left by an earlier process are deleted after a while, unless they are resumed.
     pub fn open(folder: PathBuf, room: RoomName) -> OpenUploads {
         let left = kept::all(&folder);
         let uploads = OpenUploads { folder: folder.into(), room, all: Arc::default() };
@@ -40,12 +39,12 @@ impl OpenUploads {
         uploads
     }
 
-    /// Names come from clients, and rooms have their own.
+    /// Hashes the name, which is untrusted, together with the room.
     fn path(&self, name: &str) -> PathBuf {
         self.folder.join(Hash::of(format!("{} {name}", self.room).as_bytes()).to_string())
     }
 
-    /// How much of an upload is here, for good.
+    /// The durable length of an upload.
     pub async fn received(&self, name: &str) -> ApiResult<u64> {
         let path = self.path(name);
         let open = lock(&self.all).get(&path).cloned();
@@ -55,7 +54,7 @@ impl OpenUploads {
         }
     }
 
-    /// In the place of an earlier one of that name: a first part that is sent again begins anew. `store` gets the file.
+    /// Starts an upload, replacing any with the same name. `store` consumes the file as it arrives.
     pub fn begin<F>(
         &self,
         name: &str,
@@ -78,8 +77,7 @@ impl OpenUploads {
         Ok(upload)
     }
 
-    /// One of which something is here. Where nobody stores it, because the server was started again or something came between,
-    /// `store` gets all of it once more.
+    /// Continues an upload. If a restart or a transient error interrupted it, `store` gets the file from the start.
     pub async fn go_on<F>(
         &self,
         name: &str,
@@ -129,14 +127,14 @@ impl OpenUploads {
                     tracing::warn!(target: LOG, ?error, "an upload leaves its bytes behind");
                 }
             }
-            // The answer to the last part may have been lost, or its client may come back.
+            // Keeps the upload for a client that missed the last response, or wants to resume.
             sleep(kept::KEPT_TIME).await;
             uploads.forget(&path, |upload| upload.is_told_by(&told));
         });
         Ok(())
     }
 
-    /// Unless somebody has gone on with it.
+    /// Deletes an upload, unless it has been resumed.
     fn forget(&self, path: &Path, is_over: impl FnOnce(&Upload) -> bool) {
         let mut all = lock(&self.all);
         if all.get(path).is_none_or(|upload| is_over(upload)) {
@@ -149,13 +147,13 @@ async fn find(path: PathBuf) -> Option<Found> {
     spawn_blocking(move || Kept::find(&path)).await.ok().flatten()
 }
 
-/// Nobody waits until the disk has its room back, least of all those who want the lock.
+/// Closes the files in the background: freeing their space is slow, and the caller holds the lock.
 fn remove(all: &mut HashMap<PathBuf, Arc<Upload>>, path: &Path) {
     let gone = (all.remove(path), kept::remove(path));
     spawn_blocking(move || drop(gone));
 }
 
-/// One upload more than there may be waits.
+/// Enforces the limit on open uploads.
 fn check_number(all: &HashMap<PathBuf, Arc<Upload>>, path: &Path) -> ApiResult<()> {
     let is_open = |upload: &&Arc<Upload>| upload.is_open();
     if all.contains_key(path) || all.values().filter(is_open).count() < limits::UPLOADS_MAX {

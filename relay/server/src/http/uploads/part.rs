@@ -8,9 +8,9 @@ use axum::http::request::Parts;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
     pub first: u64,
-    /// `None`: up to the end of the file, wherever that is.
+    /// Exclusive. `None`: up to the end of the file.
     pub end: Option<u64>,
-    /// Of the file, if it is known.
+    /// The file's length, if known.
     pub total: Option<u64>,
 }
 
@@ -19,7 +19,7 @@ impl Part {
         Part { first: 0, end: None, total: None }
     }
 
-    /// From `bytes FIRST-LAST/TOTAL` (RFC 9110, 14.4), or `bytes */TOTAL` for the end of a file whose length was not known before.
+    /// Parses `bytes FIRST-LAST/TOTAL` (RFC 9110, 14.4), or `bytes */TOTAL`, which ends a file of unknown length.
     pub fn parse(range: &str) -> Option<Part> {
         let (positions, total) = range.strip_prefix("bytes ")?.split_once('/')?;
         if positions == "*" {

@@ -1,4 +1,4 @@
-//! One upload: parts are written to the disk, and whoever stores the file reads them from there as they come.
+//! One upload. Requests append parts to the spool, while a storing task reads it and sends the text to the cluster.
 
 use super::kept::{self, BYTES_MAX, Kept};
 use super::part::Part;
@@ -18,23 +18,21 @@ use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-/// Pieces that are written to the disk at once, if they are there.
+/// The most body chunks in one write.
 const PIECES_AT_ONCE: usize = 16;
 
-/// Read at once by whoever stores a file.
 const READ_BYTES: usize = 256 << 10;
 
-/// One file.
 #[derive(Debug)]
 pub struct Upload {
     parameters: AddParameters,
     kept: Mutex<Kept>,
     arrived: watch::Sender<Arrived>,
-    /// Whoever has the lock adds to the file.
+    /// Held by the request that is appending.
     turn: tokio::sync::Mutex<()>,
-    /// Counts the requests. One that stands still behind a proxy gives way to the next.
+    /// Numbers the requests. A new one preempts its predecessor, which may be stalled behind a proxy.
     requests: watch::Sender<u64>,
-    /// Of whoever stores the file at present, or did so last.
+    /// The outcome of the current or most recent storing task.
     outcome: Mutex<watch::Receiver<Outcome>>,
 }
 
@@ -50,7 +48,7 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Whether the file may become a text yet: what came between has nothing to do with it.
+/// Whether storing failed for a reason that a retry may fix.
 pub fn may_pass(outcome: &ApiResult<AddedFile>) -> bool {
     outcome.as_ref().is_err_and(ApiError::may_pass)
 }
@@ -75,7 +73,6 @@ fn check_length(bytes: u64) -> ApiResult<()> {
 }
 
 impl Upload {
-    /// Nobody stores it yet.
     pub fn new(kept: Kept, parameters: AddParameters, stored: Option<AddedFile>) -> Arc<Upload> {
         let arrived = Arrived { bytes: kept.written(), is_complete: stored.is_some() };
         let outcome = stored.map(Ok);
@@ -93,7 +90,7 @@ impl Upload {
         self.parameters.clone()
     }
 
-    /// All of it for whoever stores it from now on, who tells what became of it. `path`: where it is kept.
+    /// Sets up a new storing task: returns a reader for the spool at `path`, and a sender for the outcome.
     pub fn hand_out(&self, path: &Path) -> ApiResult<(File, watch::Sender<Outcome>)> {
         let bytes = kept::reader(path).map_err(|error| not_kept(&error))?;
         let (told, outcome) = watch::channel(None);
@@ -101,20 +98,20 @@ impl Upload {
         Ok((File { bytes: bytes.into(), at: 0, arrived: self.arrived.subscribe() }, told))
     }
 
-    /// Whether somebody stores it.
+    /// Whether a storing task is running.
     pub fn is_open(&self) -> bool {
         let outcome = lock(&self.outcome);
         let is_told = outcome.borrow().is_some();
         !is_told && outcome.has_changed().is_ok()
     }
 
-    /// Whether nobody stores it, and it may still become a text.
+    /// Whether the upload needs a new storing task.
     pub fn is_interrupted(&self) -> bool {
         let told = lock(&self.outcome).borrow().as_ref().map(may_pass);
         told.unwrap_or_else(|| self.is_left_alone())
     }
 
-    /// Whether nobody has stored it since the server was started, or will forget it.
+    /// Whether no task is storing the upload, or waiting to expire it.
     pub fn is_left_alone(&self) -> bool {
         lock(&self.outcome).has_changed().is_err()
     }
@@ -123,12 +120,12 @@ impl Upload {
         lock(&self.outcome).same_channel(&told.subscribe())
     }
 
-    /// Ends the request that feeds it.
+    /// Aborts the request that is appending.
     pub fn give_way(&self) {
         self.requests.send_modify(|requests| *requests += 1);
     }
 
-    /// What is asked of the disk is carried out, also when nobody waits for it any more.
+    /// Runs `work` on a blocking thread. It completes even if the future is dropped.
     pub async fn on_disk<T: Send + 'static>(
         self: &Arc<Upload>,
         work: impl FnOnce(&mut Kept) -> io::Result<T> + Send + 'static,
@@ -153,7 +150,7 @@ impl Upload {
         self.on_disk(Kept::commit).await
     }
 
-    /// Adds what is new in a part, and says how much of the file is here.
+    /// Appends the new bytes of a part, and returns the durable length.
     pub async fn take(
         self: &Arc<Upload>,
         part: &Part,
@@ -181,7 +178,7 @@ impl Upload {
     ) -> ApiResult<u64> {
         let _turn = self.turn.lock().await;
         let added = self.add(part, text).await;
-        // What came of a part that broke off counts, too.
+        // Commits the received bytes even if the part was interrupted.
         let received = self.received().await;
         added?;
         if received.is_ok() && part.is_last() {
@@ -230,7 +227,7 @@ impl Upload {
     }
 
     async fn write(self: &Arc<Upload>, mut from: u64, end: u64, pieces: Vec<Bytes>) -> ApiResult<()> {
-        // Whoever stores the file may have failed, or found that it cannot be read.
+        // The storing task may have failed, or found the file unreadable.
         if let Some(Err(error)) = &*lock(&self.outcome).borrow() {
             return Err(error.clone());
         }
@@ -248,7 +245,7 @@ impl Upload {
         .await
     }
 
-    /// What became of the file.
+    /// Waits for the storing task.
     pub async fn outcome(&self) -> ApiResult<AddedFile> {
         let mut outcome = lock(&self.outcome).clone();
         let told = outcome.wait_for(Option::is_some).await.ok().and_then(|outcome| outcome.clone());
@@ -256,7 +253,7 @@ impl Upload {
     }
 }
 
-/// The parts as one file, from its first byte on.
+/// Reads an upload from its first byte, waiting for parts as needed.
 #[derive(Debug)]
 pub struct File {
     bytes: tokio::fs::File,
@@ -265,7 +262,7 @@ pub struct File {
 }
 
 impl File {
-    /// Ends with an error where no further part comes.
+    /// Ends with an error if the next part does not arrive in time.
     pub fn into_stream(self) -> impl Stream<Item = ApiResult<Bytes>> {
         futures_util::stream::unfold(
             self,
