@@ -1,8 +1,9 @@
 //! Divides a limited resource fairly among IP addresses: when it runs out, the heaviest user is evicted first.
 
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::sync::oneshot;
 
 /// A pool of `max` units.
@@ -37,7 +38,7 @@ impl FairShare {
     /// `None` if the pool is exhausted, and no other address holds more than this one would.
     pub fn take(&self, from: IpAddr, units: usize) -> Option<Share> {
         let from = network_of(from);
-        let mut taken = lock(&self.taken);
+        let mut taken = self.taken.lock();
         let ended = taken.makes_room(self.max, from, units)?;
         ended.into_iter().for_each(|number| taken.remove(number));
         taken.next += 1;
@@ -89,12 +90,8 @@ impl Share {
 
 impl Drop for Share {
     fn drop(&mut self) {
-        lock(&self.taken).remove(self.number);
+        self.taken.lock().remove(self.number);
     }
-}
-
-fn lock(taken: &Mutex<Taken>) -> MutexGuard<'_, Taken> {
-    taken.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Groups IPv6 addresses by /64, because one client usually controls the whole prefix.

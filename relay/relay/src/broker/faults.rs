@@ -5,9 +5,9 @@
 
 use base::ids::{NodeId, RoomName};
 use base::rng::{Rng, Seed};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use utoipa::ToSchema;
 
@@ -70,7 +70,7 @@ impl Chaos {
 
     /// Replaces the room's faults. An empty list heals all links.
     pub fn set(&self, room: &RoomName, faults: Vec<Fault>) {
-        let rooms = &mut self.faults().rooms;
+        let rooms = &mut self.0.lock().rooms;
         if faults.is_empty() {
             rooms.remove(room);
         } else {
@@ -86,11 +86,11 @@ impl Chaos {
     }
 
     pub fn of(&self, room: &RoomName) -> Vec<Fault> {
-        self.faults().rooms.get(room).cloned().unwrap_or_default()
+        self.0.lock().rooms.get(room).cloned().unwrap_or_default()
     }
 
     pub fn fate(&self, room: &RoomName, from: NodeId, to: NodeId) -> Fate {
-        let Faults { rooms, rng } = &mut *self.faults();
+        let Faults { rooms, rng } = &mut *self.0.lock();
         let mut delay = Duration::ZERO;
         for fault in rooms.get(room).into_iter().flatten() {
             match fault {
@@ -112,10 +112,6 @@ impl Chaos {
             }
         }
         if delay.is_zero() { Fate::Delivered } else { Fate::Late(delay) }
-    }
-
-    fn faults(&self) -> MutexGuard<'_, Faults> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

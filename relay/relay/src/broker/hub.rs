@@ -4,7 +4,7 @@ mod claims;
 mod duplicates;
 
 use crate::broker::faults::{Chaos, Fate};
-use crate::broker::mailbox::{Mailbox, lock};
+use crate::broker::mailbox::Mailbox;
 use crate::broker::rooms::RoomRecords;
 use crate::broker::{
     Admitted, Broker, ConnectionId, Gate, Link, Offered, TakeoverCandidate, Traffic, Unreserved,
@@ -15,8 +15,9 @@ use claims::Claims;
 use duplicates::Doubts;
 use node::wire::cutter::Cutter;
 use node::wire::session::{Class, ClientFrame, Frame, Kind, Refusal, RelayFrame};
+use parking_lot::{Mutex, MutexGuard};
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
@@ -118,7 +119,7 @@ impl Hub {
         let (name, kind) = (profile.name.clone(), profile.kind);
         let settles = || self.broker().settles(room, node, &claim, &profile);
         // The records stay locked while the room changes owner, so that they agree with the broker.
-        let mut records = settles().map(|_| lock(&self.records));
+        let mut records = settles().map(|_| self.records.lock());
         if let (Some(records), Some(cluster)) = (&mut records, settles()) {
             record(records, room.clone(), cluster)?;
         }
@@ -143,7 +144,7 @@ impl Hub {
 
     /// Durably reserves the room for this connection's cluster, which stores nothing until then.
     fn reserve(&self, room: &RoomName, connection: ConnectionId) -> Result<(), Refusal> {
-        let mut records = lock(&self.records);
+        let mut records = self.records.lock();
         let Some(unreserved) = self.broker().unreserved(connection) else { return Ok(()) };
         let Unreserved { cluster, is_on_disk } = unreserved;
         if is_on_disk {
@@ -197,7 +198,7 @@ impl Hub {
         if self.broker().is_recorded() {
             return;
         }
-        let records = lock(&self.records);
+        let records = self.records.lock();
         let Some(in_memory) = self.broker().in_memory() else { return };
         if let Err(error) = records.write_in_memory(&in_memory) {
             self.broker().not_recorded();
@@ -214,7 +215,7 @@ impl Hub {
     }
 
     fn broker(&self) -> MutexGuard<'_, Broker<Mailbox<RelayFrame>>> {
-        lock(&self.broker)
+        self.broker.lock()
     }
 }
 
@@ -235,7 +236,7 @@ impl Attachment {
                 }
             }
             ClientFrame::Founded => {
-                let mut records = lock(&self.hub.records);
+                let mut records = self.hub.records.lock();
                 let founds = self.hub.broker().founds(self.connection);
                 if let Some(cluster) = founds {
                     if self.hub.broker().is_recorded_at_once(self.connection) {
@@ -254,7 +255,7 @@ impl Attachment {
             ClientFrame::Profile(profile) => {
                 let vouches = || self.hub.broker().vouches(self.connection, &profile);
                 if vouches().is_some() {
-                    let mut records = lock(&self.hub.records);
+                    let mut records = self.hub.records.lock();
                     if let Some(cluster) = vouches() {
                         record(&mut records, self.room.clone(), cluster)?;
                         self.hub.broker().keep(self.connection);

@@ -7,8 +7,9 @@ use futures_util::{Sink, SinkExt as _};
 use node::wire::cutter::Cutter;
 use node::wire::outbox::Wanted;
 use node::wire::session::{Carrier, Class, Refusal};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use tokio::sync::Notify;
 
@@ -51,7 +52,7 @@ impl<T> Default for Mailbox<T> {
 
 impl<T> Mailbox<T> {
     pub fn put(&self, class: Class, bytes: usize, frame: T) -> Offered {
-        let offered = lock(&self.0.content).outbox.offer(class, bytes, frame);
+        let offered = self.0.content.lock().outbox.offer(class, bytes, frame);
         if offered == Offered::Dropped {
             self.0.dropped.fetch_add(1, Ordering::Relaxed);
         }
@@ -74,7 +75,7 @@ impl<T> Mailbox<T> {
 
     async fn until<R>(&self, mut look: impl FnMut() -> Option<R>) -> Result<R, Refusal> {
         loop {
-            if let Some(reason) = &lock(&self.0.content).cut {
+            if let Some(reason) = &self.0.content.lock().cut {
                 return Err(reason.clone());
             }
             if let Some(found) = look() {
@@ -85,7 +86,7 @@ impl<T> Mailbox<T> {
     }
 
     fn take(&self, wanted: Wanted) -> Option<(Class, T)> {
-        lock(&self.0.content).outbox.take(wanted)
+        self.0.content.lock().outbox.take(wanted)
     }
 
     /// The number of bulk frames dropped since the last call.
@@ -97,15 +98,15 @@ impl<T> Mailbox<T> {
     }
 
     pub fn is_empty(&self) -> bool {
-        lock(&self.0.content).outbox.is_empty()
+        self.0.content.lock().outbox.is_empty()
     }
 
     pub fn clear(&self) {
-        lock(&self.0.content).outbox.clear();
+        self.0.content.lock().outbox.clear();
     }
 
     pub fn cut(&self, reason: Refusal) {
-        let mut content = lock(&self.0.content);
+        let mut content = self.0.content.lock();
         content.outbox.clear();
         content.cut = Some(reason);
         self.0.changed.notify_one();
@@ -115,17 +116,12 @@ impl<T> Mailbox<T> {
     /// Waits until the connection is cut, even if the reader is blocked in a send. One waiter at a time.
     pub async fn until_cut(&self) -> Refusal {
         loop {
-            if let Some(reason) = lock(&self.0.content).cut.clone() {
+            if let Some(reason) = self.0.content.lock().cut.clone() {
                 return reason;
             }
             self.0.ended.notified().await;
         }
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // What is behind these locks is valid between any two statements: a panic elsewhere does not spoil it.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Sends a message from [`Mailbox::next_message`]. Small messages are buffered until the last one. Large ones are

@@ -1,9 +1,10 @@
 //! What those see who connect with TLS.
 
+use parking_lot::RwLock;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use std::fmt;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 /// The ALPN protocol of an ACME challenge (RFC 8737). The authority offers no other with it.
 pub const PROOF_PROTOCOL: &[u8] = b"acme-tls/1";
@@ -17,27 +18,23 @@ pub struct Shown {
 
 impl Shown {
     pub fn show(&self, certificate: Arc<CertifiedKey>) {
-        *self.certificate.write().unwrap_or_else(PoisonError::into_inner) = Some(certificate);
+        *self.certificate.write() = Some(certificate);
     }
 
     /// Sets or clears the certificate for an ACME challenge.
     pub fn prove(&self, proof: Option<Arc<CertifiedKey>>) {
-        *self.proof.write().unwrap_or_else(PoisonError::into_inner) = proof;
+        *self.proof.write() = proof;
     }
 
     pub fn certificate(&self) -> Option<Arc<CertifiedKey>> {
-        read(&self.certificate)
+        self.certificate.read().clone()
     }
-}
-
-fn read(shown: &RwLock<Option<Arc<CertifiedKey>>>) -> Option<Arc<CertifiedKey>> {
-    shown.read().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
 impl ResolvesServerCert for Shown {
     fn resolve(&self, client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let asks_for_proof = client.alpn().is_some_and(|offered| offered.eq([PROOF_PROTOCOL]));
-        read(if asks_for_proof { &self.proof } else { &self.certificate })
+        if asks_for_proof { self.proof.read().clone() } else { self.certificate() }
     }
 }
 

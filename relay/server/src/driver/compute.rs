@@ -7,12 +7,13 @@ use base::time::Time;
 use bytes::Bytes;
 use node::compute::{self, Blocks, Function, TaskOutput};
 use node::{BlockError, BlockName, ComputeError, ComputeTask, Input, Ticket};
+use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeMap;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::thread;
 use tokio::sync::mpsc::UnboundedSender;
 
@@ -46,16 +47,16 @@ struct Turn<'a>(&'a Turns);
 
 impl Turns {
     fn next(&self) -> Turn<'_> {
-        let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
-        let free = self.given_back.wait_while(free, |free| *free == 0);
-        *free.unwrap_or_else(PoisonError::into_inner) -= 1;
+        let mut free = self.free.lock();
+        self.given_back.wait_while(&mut free, |free| *free == 0);
+        *free -= 1;
         Turn(self)
     }
 }
 
 impl Drop for Turn<'_> {
     fn drop(&mut self) {
-        *self.0.free.lock().unwrap_or_else(PoisonError::into_inner) += 1;
+        *self.0.free.lock() += 1;
         self.0.given_back.notify_one();
     }
 }
@@ -135,7 +136,7 @@ fn work(queue: &Mutex<Receiver<Job>>, turns: &Turns, run_task: RunTask) {
     }
     loop {
         let turn = turns.next();
-        let job = queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
+        let job = queue.lock().recv();
         match job {
             // The node has stopped.
             Ok(job) if job.completions.is_closed() => {}

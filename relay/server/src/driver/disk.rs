@@ -4,9 +4,10 @@ use super::runner::Completion;
 use base::histogram::Histogram;
 use base::limits;
 use node::Input;
+use parking_lot::Mutex;
 use relay::os::free_bytes;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 
@@ -35,20 +36,20 @@ impl DiskMeter {
     }
 
     pub fn synced(&self, took: Duration) {
-        lock(&self.syncs).record(took);
+        self.syncs.lock().record(took);
     }
 
     pub fn syncs(&self) -> Histogram {
-        lock(&self.syncs).clone()
+        self.syncs.lock().clone()
     }
 
     /// The space available for blocks, in bytes. May block.
     pub fn room(&self) -> Option<u64> {
-        if let Ok(_alone) = self.asking.try_lock() {
+        if let Some(_alone) = self.asking.try_lock() {
             let room = free_bytes(&self.path).map(|free| free.saturating_sub(limits::DISK_SPARE_BYTES));
-            *lock(&self.room) = room;
+            *self.room.lock() = room;
         }
-        *lock(&self.room)
+        *self.room.lock()
     }
 }
 
@@ -64,9 +65,4 @@ pub(super) async fn tell_free(meter: Arc<DiskMeter>, completions: UnboundedSende
         told = free;
         tokio::time::sleep(LOOK_INTERVAL).await;
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Numbers are whole between any two statements: a panic elsewhere does not spoil them.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

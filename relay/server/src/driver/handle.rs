@@ -13,9 +13,10 @@ use node::storage::StorageError;
 use node::wire::session::Kind;
 use node::wire::session::{Profile, Refusal};
 use node::{Measures, RequestId};
+use parking_lot::Mutex;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit, broadcast, mpsc, oneshot, watch};
 
@@ -148,7 +149,7 @@ impl NodeHandle {
 
     /// Like [`NodeHandle::events`], but the first caller also gets the events since the node started.
     pub fn events_from_start(&self) -> broadcast::Receiver<Event> {
-        let mut first = self.first_events.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut first = self.first_events.lock();
         first.take().unwrap_or_else(|| self.events())
     }
 

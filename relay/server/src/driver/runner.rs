@@ -16,10 +16,11 @@ use node::wire::session::{ClientFrame, Frame, Profile, RelayFrame};
 use node::{
     Deadline, Input, Measures, Node, Outgoing, PersistOp, PersistSequence, Ready, RelayNotice, RequestId,
 };
+use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
 use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
 use tokio::time::sleep_until;
 

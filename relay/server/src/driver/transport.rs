@@ -10,11 +10,12 @@ use node::wire::fragment::Fingerprint;
 use node::wire::identity::Identity;
 use node::wire::invitation::{Credential, Permission};
 use node::wire::session::{Claim, Class, ClientFrame, Eligibility, Profile, Refusal, RelayFrame, Welcome};
+use parking_lot::Mutex;
 use relay::broker::hub::Hub;
 use relay::broker::mailbox::Mailbox;
 use relay::broker::{Admitted, Offered};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::task::JoinHandle;
 
@@ -222,23 +223,17 @@ impl Transport {
 
     /// Sets the cluster for future handshakes, once its id is durable.
     pub fn belongs_to(&self, cluster: ClusterId) {
-        self.link.introduction().claim = Claim::Member(cluster);
+        self.link.introduction.lock().claim = Claim::Member(cluster);
     }
 
     pub fn introduce(&self, profile: Profile) {
-        self.link.introduction().profile = profile;
+        self.link.introduction.lock().profile = profile;
     }
 
     /// Leaves the room.
     pub async fn close(self) {
         self.task.abort();
         let _ = self.task.await;
-    }
-}
-
-impl Uplink {
-    fn introduction(&self) -> MutexGuard<'_, Introduction> {
-        self.introduction.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -282,7 +277,7 @@ impl Keeper {
 
     /// Runs one connection to the relay in this process. `Ok` if the runner has stopped.
     async fn stay_in(&self, hub: &Arc<Hub>, room: &RoomName, backoff: &mut Backoff) -> Result<(), Trouble> {
-        let Introduction { claim, profile } = self.link.introduction().clone();
+        let Introduction { claim, profile } = self.link.introduction.lock().clone();
         let admitted = Admitted { node: self.identity.id(), claim, profile };
         let attachment = hub.attach(room, admitted).map_err(Trouble::Refused)?;
         self.link.outbox.clear();
@@ -310,7 +305,7 @@ impl Keeper {
 
     /// Runs one WebSocket connection. `Ok` if the runner has stopped.
     async fn stay_on(&self, address: &RelayAddress, backoff: &mut Backoff) -> Result<(), Trouble> {
-        let introduction = self.link.introduction().clone();
+        let introduction = self.link.introduction.lock().clone();
         let (mut socket, welcome) = Socket::connect(address, &self.identity, introduction).await?;
         self.link.outbox.clear();
         if !self.welcomed(welcome, backoff).await {

@@ -5,9 +5,10 @@ use axum::body::Bytes;
 use axum::http::{HeaderMap, header};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io::Write as _;
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::sync::LazyLock;
 
 type Hash = [u8; 32];
 
@@ -25,8 +26,7 @@ pub fn is_taken(request: &HeaderMap) -> bool {
 
 /// `None` if compression fails.
 pub async fn gzip(file: File) -> Option<Bytes> {
-    let known = || PACKED.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(packed) = known().get(&file.hash) {
+    if let Some(packed) = PACKED.lock().get(&file.hash) {
         return Some(packed.clone());
     }
     let data = file.data;
@@ -36,7 +36,7 @@ pub async fn gzip(file: File) -> Option<Bytes> {
         packed.finish()
     };
     let packed = Bytes::from(tokio::task::spawn_blocking(pack).await.ok()?.ok()?);
-    known().insert(file.hash, packed.clone());
+    PACKED.lock().insert(file.hash, packed.clone());
     Some(packed)
 }
 

@@ -1,10 +1,9 @@
 //! Rooms that servers of an earlier cluster are waiting for. While its majority may still return, a new cluster must
 //! not store anything there: it would keep the room, and lock them out.
 
-use crate::broker::mailbox::lock;
 use base::ids::RoomName;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -26,13 +25,13 @@ struct Claim {
 impl Claims {
     pub fn ask(&self, room: &RoomName) {
         let now = Instant::now();
-        let mut claims = lock(&self.0);
+        let mut claims = self.0.lock();
         claims.retain(|_, claim| claim.last.elapsed() < ASKS_AGAIN_WITHIN);
         claims.entry(room.clone()).or_insert(Claim { first: now, last: now }).last = now;
     }
 
     pub fn is_claimed(&self, room: &RoomName) -> bool {
-        let claim = lock(&self.0).get(room).copied();
+        let claim = self.0.lock().get(room).copied();
         claim.is_some_and(|Claim { first, last }| {
             last.elapsed() < ASKS_AGAIN_WITHIN && first.elapsed() < KEPT_FOR
         })

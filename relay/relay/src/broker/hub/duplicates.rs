@@ -2,13 +2,13 @@
 //! dead, or the new node runs on a copy of the member's data folder. The relay answers once it knows which.
 
 use super::{Attachment, Hub};
-use crate::broker::mailbox::lock;
 use crate::broker::{Admitted, ConnectionId};
 use base::ids::RoomName;
 use base::limits;
 use node::wire::session::Refusal;
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
@@ -23,7 +23,7 @@ impl Doubts {
     /// Resolves on the connection's next message, or with an error when it closes.
     fn next_sign_of_life(&self, connection: ConnectionId) -> oneshot::Receiver<()> {
         let (sender, receiver) = oneshot::channel();
-        let mut waiting = lock(&self.waiting);
+        let mut waiting = self.waiting.lock();
         waiting.push((connection, sender));
         self.count.store(waiting.len(), Ordering::Release);
         receiver
@@ -44,7 +44,7 @@ impl Doubts {
         if self.count.load(Ordering::Acquire) == 0 {
             return Vec::new();
         }
-        let mut waiting = lock(&self.waiting);
+        let mut waiting = self.waiting.lock();
         let taken = waiting.extract_if(.., |(doubted, _)| *doubted == connection);
         let senders = taken.map(|(_, sender)| sender).collect();
         self.count.store(waiting.len(), Ordering::Release);

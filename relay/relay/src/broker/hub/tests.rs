@@ -21,7 +21,7 @@ impl<S: tracing::Subscriber> tracing_subscriber::Layer<S> for Lost {
 impl tracing::field::Visit for Lost {
     fn record_u64(&mut self, field: &tracing::field::Field, value: u64) {
         if field.name() == "frames" {
-            lock(&self.0).push(value);
+            self.0.lock().push(value);
         }
     }
 
@@ -47,7 +47,7 @@ async fn operators_read_how_much_a_slow_reader_has_lost() {
     for _ in 0..3 {
         slow.next().await.unwrap();
     }
-    let lost = lock(&lost.0).clone();
+    let lost = lost.0.lock().clone();
     assert!(matches!(lost.as_slice(), [10 | 11]), "{lost:?}");
 }
 

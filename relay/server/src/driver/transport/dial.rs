@@ -152,7 +152,7 @@ pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> Trouble {
         let message = match next {
             Ok(Ok(message)) => message,
             Ok(Err(refusal)) => return Trouble::Refused(refusal),
-            Err(_) => ClientFrame::Profile(link.introduction().profile.clone()).encode_as(sink.version),
+            Err(_) => ClientFrame::Profile(link.introduction.lock().profile.clone()).encode_as(sink.version),
         };
         let is_last = link.outbox.is_empty();
         if pass(&mut sink.socket, message, Message::Binary, &mut cutter, is_last).await.is_err() {

@@ -1,16 +1,17 @@
 //! The registry of open uploads: starts, resumes and expires them.
 
 use super::kept::{self, Found, Kept};
-use super::upload::{File, Upload, lock, may_pass, not_kept};
+use super::upload::{File, Upload, may_pass, not_kept};
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
 use axum::http::{HeaderValue, StatusCode, header};
 use base::ids::{Hash, RoomName};
 use base::limits;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
@@ -47,7 +48,7 @@ impl OpenUploads {
     /// The durable length of an upload.
     pub async fn received(&self, name: &str) -> ApiResult<u64> {
         let path = self.path(name);
-        let open = lock(&self.all).get(&path).cloned();
+        let open = self.all.lock().get(&path).cloned();
         match open {
             Some(upload) => upload.received().await,
             None => find(path).await.map(|found| found.kept.written()).ok_or_else(unknown),
@@ -64,7 +65,7 @@ impl OpenUploads {
     where
         F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
     {
-        let (path, mut all) = (self.path(name), lock(&self.all));
+        let (path, mut all) = (self.path(name), self.all.lock());
         check_number(&all, &path)?;
         if let Some(before) = all.get(&path) {
             before.give_way();
@@ -87,9 +88,9 @@ impl OpenUploads {
         F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
     {
         let path = self.path(name);
-        let is_known = lock(&self.all).contains_key(&path);
+        let is_known = self.all.lock().contains_key(&path);
         let found = if is_known { None } else { find(path.clone()).await };
-        let mut all = lock(&self.all);
+        let mut all = self.all.lock();
         let upload = match all.get(&path) {
             Some(upload) => upload.clone(),
             None => {
@@ -136,7 +137,7 @@ impl OpenUploads {
 
     /// Deletes an upload, unless it has been resumed.
     fn forget(&self, path: &Path, is_over: impl FnOnce(&Upload) -> bool) {
-        let mut all = lock(&self.all);
+        let mut all = self.all.lock();
         if all.get(path).is_none_or(|upload| is_over(upload)) {
             remove(&mut all, path);
         }

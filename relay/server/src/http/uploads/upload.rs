@@ -9,10 +9,11 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use base::limits;
 use futures_util::{Stream, StreamExt as _};
+use parking_lot::Mutex;
 use std::io;
 use std::path::Path;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::io::AsyncReadExt as _;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
@@ -42,10 +43,6 @@ type Outcome = Option<ApiResult<AddedFile>>;
 struct Arrived {
     bytes: u64,
     is_complete: bool,
-}
-
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Whether storing failed for a reason that a retry may fix.
@@ -94,30 +91,30 @@ impl Upload {
     pub fn hand_out(&self, path: &Path) -> ApiResult<(File, watch::Sender<Outcome>)> {
         let bytes = kept::reader(path).map_err(|error| not_kept(&error))?;
         let (told, outcome) = watch::channel(None);
-        *lock(&self.outcome) = outcome;
+        *self.outcome.lock() = outcome;
         Ok((File { bytes: bytes.into(), at: 0, arrived: self.arrived.subscribe() }, told))
     }
 
     /// Whether a storing task is running.
     pub fn is_open(&self) -> bool {
-        let outcome = lock(&self.outcome);
+        let outcome = self.outcome.lock();
         let is_told = outcome.borrow().is_some();
         !is_told && outcome.has_changed().is_ok()
     }
 
     /// Whether the upload needs a new storing task.
     pub fn is_interrupted(&self) -> bool {
-        let told = lock(&self.outcome).borrow().as_ref().map(may_pass);
+        let told = self.outcome.lock().borrow().as_ref().map(may_pass);
         told.unwrap_or_else(|| self.is_left_alone())
     }
 
     /// Whether no task is storing the upload, or waiting to expire it.
     pub fn is_left_alone(&self) -> bool {
-        lock(&self.outcome).has_changed().is_err()
+        self.outcome.lock().has_changed().is_err()
     }
 
     pub fn is_told_by(&self, told: &watch::Sender<Outcome>) -> bool {
-        lock(&self.outcome).same_channel(&told.subscribe())
+        self.outcome.lock().same_channel(&told.subscribe())
     }
 
     /// Aborts the request that is appending.
@@ -132,7 +129,7 @@ impl Upload {
     ) -> ApiResult<T> {
         let upload = self.clone();
         let done = spawn_blocking(move || {
-            let mut kept = lock(&upload.kept);
+            let mut kept = upload.kept.lock();
             let done = work(&mut kept);
             upload.arrived.send_if_modified(|arrived| {
                 let before = std::mem::replace(&mut arrived.bytes, kept.written());
@@ -228,7 +225,7 @@ impl Upload {
 
     async fn write(self: &Arc<Upload>, mut from: u64, end: u64, pieces: Vec<Bytes>) -> ApiResult<()> {
         // The storing task may have failed, or found the file unreadable.
-        if let Some(Err(error)) = &*lock(&self.outcome).borrow() {
+        if let Some(Err(error)) = &*self.outcome.lock().borrow() {
             return Err(error.clone());
         }
         let arrived = *self.arrived.borrow();
@@ -247,7 +244,7 @@ impl Upload {
 
     /// Waits for the storing task.
     pub async fn outcome(&self) -> ApiResult<AddedFile> {
-        let mut outcome = lock(&self.outcome).clone();
+        let mut outcome = self.outcome.lock().clone();
         let told = outcome.wait_for(Option::is_some).await.ok().and_then(|outcome| outcome.clone());
         told.unwrap_or_else(|| Err(ApiError::defect("an upload ended without an outcome")))
     }
