@@ -1,8 +1,5 @@
 //! Drives the [`Broker`]: adds a lock, timers, a mailbox for each connection, and the room records on disk.
 
-mod claims;
-mod duplicates;
-
 use crate::broker::faults::{Chaos, Fate};
 use crate::broker::mailbox::Mailbox;
 use crate::broker::rooms::RoomRecords;
@@ -11,15 +8,15 @@ use crate::broker::{
 };
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
-use claims::Claims;
-use duplicates::Doubts;
 use node::wire::cutter::Cutter;
 use node::wire::session::{Class, ClientFrame, Frame, Kind, Refusal, RelayFrame};
 use parking_lot::{Mutex, MutexGuard};
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::{Notify, Semaphore, oneshot};
 use tokio::time::Instant;
 
 const LOG: &str = "relay::broker::hub";
@@ -140,6 +137,37 @@ impl Hub {
             Attachment { hub: self.clone(), room: room.clone(), node, name, connection, mailbox };
         attachment.reserve_for_earlier_program()?;
         Ok(attachment)
+    }
+
+    /// Admits a node, unless a live process with the same identity is connected. This takes up to
+    /// [`limits::SILENCE_MAX`], after which a dead connection has timed out.
+    pub async fn attach_once(
+        self: &Arc<Hub>,
+        room: &RoomName,
+        admitted: Admitted,
+    ) -> Result<Attachment, Refusal> {
+        loop {
+            match self.attach(room, admitted.clone()) {
+                Err(Refusal::AlreadyConnected) => {}
+                attached => return attached,
+            }
+            let Some((connection, name)) = self.broker().seat_of(room, admitted.node) else { continue };
+            if self.is_alive(connection).await {
+                return Err(Refusal::InUse { name });
+            }
+        }
+    }
+
+    /// Waits for two messages, since one may still have been in flight from a process that has just exited.
+    async fn is_alive(&self, connection: ConnectionId) -> bool {
+        for _ in 0..2 {
+            let sign = self.doubts.next_sign_of_life(connection);
+            if !self.broker().is_connected(connection) || sign.await.is_err() {
+                return false;
+            }
+            tokio::time::sleep(limits::KEEP_ALIVE_INTERVAL / 2).await;
+        }
+        self.broker().is_connected(connection)
     }
 
     /// Durably reserves the room for this connection's cluster, which stores nothing until then.
@@ -378,6 +406,81 @@ fn record(records: &mut RoomRecords, room: RoomName, cluster: ClusterId) -> Resu
 fn not_recorded(room: &RoomName, error: &std::io::Error) -> Refusal {
     tracing::error!(target: LOG, %room, %error, "whose the room is could not be recorded");
     Refusal::NotRecorded
+}
+
+/// A waiting server retries within this time.
+const ASKS_AGAIN_WITHIN: Duration = Duration::from_secs(5);
+
+/// After this time the earlier cluster counts as lost, and the new one may store data.
+const KEPT_FOR: Duration = Duration::from_secs(5 * 60);
+
+/// Rooms that servers of an earlier cluster are waiting for. While its majority may still return, a new cluster must
+/// not store anything there: it would keep the room, and lock them out.
+#[derive(Debug, Default)]
+struct Claims(Mutex<BTreeMap<RoomName, ClaimTimes>>);
+
+#[derive(Clone, Copy, Debug)]
+struct ClaimTimes {
+    first: Instant,
+    last: Instant,
+}
+
+impl Claims {
+    fn ask(&self, room: &RoomName) {
+        let now = Instant::now();
+        let mut claims = self.0.lock();
+        claims.retain(|_, claim| claim.last.elapsed() < ASKS_AGAIN_WITHIN);
+        claims.entry(room.clone()).or_insert(ClaimTimes { first: now, last: now }).last = now;
+    }
+
+    fn is_claimed(&self, room: &RoomName) -> bool {
+        let claim = self.0.lock().get(room).copied();
+        claim.is_some_and(|ClaimTimes { first, last }| {
+            last.elapsed() < ASKS_AGAIN_WITHIN && first.elapsed() < KEPT_FOR
+        })
+    }
+}
+
+/// Pending liveness checks. If a second connection has the identity of a connected member, either the old connection is
+/// dead, or the new node runs on a copy of the member's data folder. The relay answers once it knows which.
+#[derive(Debug, Default)]
+struct Doubts {
+    /// The length of `waiting`. Checks are rare, so most messages can skip the lock.
+    count: AtomicUsize,
+    waiting: Mutex<Vec<(ConnectionId, oneshot::Sender<()>)>>,
+}
+
+impl Doubts {
+    /// Resolves on the connection's next message, or with an error when it closes.
+    fn next_sign_of_life(&self, connection: ConnectionId) -> oneshot::Receiver<()> {
+        let (sender, receiver) = oneshot::channel();
+        let mut waiting = self.waiting.lock();
+        waiting.push((connection, sender));
+        self.count.store(waiting.len(), Ordering::Release);
+        receiver
+    }
+
+    fn heard(&self, connection: ConnectionId) {
+        for sender in self.take(connection) {
+            // The check may have been cancelled.
+            let _ = sender.send(());
+        }
+    }
+
+    fn ended(&self, connection: ConnectionId) {
+        drop(self.take(connection));
+    }
+
+    fn take(&self, connection: ConnectionId) -> Vec<oneshot::Sender<()>> {
+        if self.count.load(Ordering::Acquire) == 0 {
+            return Vec::new();
+        }
+        let mut waiting = self.waiting.lock();
+        let taken = waiting.extract_if(.., |(doubted, _)| *doubted == connection);
+        let senders = taken.map(|(_, sender)| sender).collect();
+        self.count.store(waiting.len(), Ordering::Release);
+        senders
+    }
 }
 
 #[cfg(test)]
