@@ -2,8 +2,7 @@
 
 use super::acme::{Acme, AcmeOptions};
 use super::authority::{self, Authority, Certified};
-use super::provider;
-use super::shown::{PROOF_PROTOCOL, Shown};
+use super::{PROOF_PROTOCOL, Shown, provider};
 use bytes::Bytes;
 use node::wire::fragment::Fingerprint;
 use rustls::ServerConfig;

@@ -5,7 +5,6 @@ mod acme;
 mod addresses;
 mod authority;
 mod certificates;
-mod shown;
 pub mod trust;
 
 pub use acme::AcmeOptions;
@@ -13,9 +12,52 @@ pub use addresses::is_local;
 pub use authority::covers as own_authority_covers;
 pub use certificates::{Certificates, Source, TlsError};
 
+use parking_lot::RwLock;
 use rustls::crypto::{CryptoProvider, ring};
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use std::fmt;
 use std::sync::Arc;
 
 fn provider() -> Arc<CryptoProvider> {
     ring::default_provider().into()
+}
+
+/// The ALPN protocol of an ACME challenge (RFC 8737). The authority offers no other with it.
+const PROOF_PROTOCOL: &[u8] = b"acme-tls/1";
+
+/// Picks the certificate for each handshake. Both can be replaced while the relay runs.
+#[derive(Default)]
+pub(crate) struct Shown {
+    certificate: RwLock<Option<Arc<CertifiedKey>>>,
+    proof: RwLock<Option<Arc<CertifiedKey>>>,
+}
+
+impl Shown {
+    fn show(&self, certificate: Arc<CertifiedKey>) {
+        *self.certificate.write() = Some(certificate);
+    }
+
+    /// Sets or clears the certificate for an ACME challenge.
+    fn prove(&self, proof: Option<Arc<CertifiedKey>>) {
+        *self.proof.write() = proof;
+    }
+
+    fn certificate(&self) -> Option<Arc<CertifiedKey>> {
+        self.certificate.read().clone()
+    }
+}
+
+impl ResolvesServerCert for Shown {
+    fn resolve(&self, client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let asks_for_proof = client.alpn().is_some_and(|offered| offered.eq([PROOF_PROTOCOL]));
+        if asks_for_proof { self.proof.read().clone() } else { self.certificate() }
+    }
+}
+
+/// Omits the keys.
+impl fmt::Debug for Shown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Shown").finish_non_exhaustive()
+    }
 }

@@ -3,8 +3,7 @@
 mod order;
 
 use super::certificates::TlsError;
-use super::provider;
-use super::shown::Shown;
+use super::{Shown, provider};
 use crate::os;
 use order::{Customer, OrderError};
 use rustls::pki_types::pem::PemObject as _;

@@ -1,8 +1,7 @@
 //! Orders a certificate by ACME (RFC 8555), with the TLS-ALPN-01 challenge, which needs no second port.
 
 use super::super::certificates::TlsError;
-use super::super::provider;
-use super::super::shown::Shown;
+use super::super::{Shown, provider};
 use super::AcmeOptions;
 use crate::os;
 use axum::body::{self, Body};
@@ -17,12 +16,11 @@ use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use rustls::pki_types::{PrivatePkcs8KeyDer, pem};
 use rustls::sign::CertifiedKey;
 use serde::{Deserialize, Serialize};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, io};
 
 const ACCOUNT_FILE_NAME: &str = "acme-account.json";
 const ORDER_FILE_NAME: &str = "acme-order.json";
