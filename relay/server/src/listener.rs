@@ -2,7 +2,7 @@
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
-use crate::http::{Reason, access, linger, live, page};
+use crate::http::{Reason, access, body, live, page};
 use crate::keep_alive;
 use axum::Router;
 use axum::body::Body;
@@ -220,7 +220,7 @@ async fn answer(
     let keep_apart = page::can_be_kept_apart(request.headers());
     let shown = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
     request.extensions_mut().insert(ConnectInfo(from));
-    let request = linger::read_to_the_end(request.map(Body::new));
+    let request = body::read_to_the_end(request.map(Body::new));
     let response = match admission.check(&request) {
         Ok(()) => routes.oneshot(request).await?,
         Err(refused) => refused.into_response(),

@@ -2,10 +2,10 @@
 
 use super::Shared;
 use super::access::{Access, Id};
+use super::body::Whole;
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::query::NoParameters;
-use super::whole::Whole;
 use crate::api::{ClusterView, MemberList, PolicyChange, Transfer};
 use crate::driver::NodeHandle;
 use axum::Json;

@@ -1,6 +1,7 @@
 //! `POST count`: uploads a file, counts it and returns the report, all in one request.
 
 use super::access::Access;
+use super::body::text;
 use super::description::Binary;
 use super::documents::{named, unnamed};
 use super::error::{ApiError, ApiResult};
@@ -8,7 +9,6 @@ use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{self, Query};
 use super::reading::{self, TakenAs};
-use super::text::text;
 use crate::api::{CountedFile, Options, RefusedFile};
 use crate::driver::NodeHandle;
 use crate::service::{deleted_result, report};

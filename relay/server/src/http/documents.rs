@@ -1,6 +1,8 @@
 //! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
 use super::access::{Access, Id};
+use super::body::Whole;
+use super::body::text;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
@@ -8,8 +10,6 @@ use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{self, NoParameters, Query};
 use super::reading;
-use super::text::text;
-use super::whole::Whole;
 use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
 };

@@ -2,10 +2,10 @@
 
 use super::Shared;
 use super::access::Permit;
+use super::body::Whole;
 use super::client::Client;
 use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
-use super::whole::Whole;
 use crate::driver::NodeHandle;
 use axum::Json;
 use axum::body::Bytes;

@@ -1,11 +1,11 @@
 //! Routes to submit, list, show and cancel counting jobs.
 
 use super::access::{Access, Id};
+use super::body::Whole;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::query::{self, NoParameters, Query};
-use super::whole::Whole;
 use crate::api::{JobList, JobView, Options, Submission, Submitted};
 use crate::service::report;
 use axum::Json;

@@ -5,6 +5,7 @@
 
 pub(crate) mod access;
 mod backup;
+pub(crate) mod body;
 mod client;
 mod cluster;
 mod compare;
@@ -24,7 +25,6 @@ mod idempotency;
 mod jobs;
 pub(crate) mod keep_alive;
 mod kv;
-pub(crate) mod linger;
 mod links;
 pub(crate) mod live;
 mod metrics;
@@ -38,11 +38,9 @@ mod redirect;
 mod search;
 #[cfg(test)]
 mod tests;
-mod text;
 pub(crate) mod tls_onboarding;
 mod uploads;
 mod variety;
-mod whole;
 mod words;
 
 use crate::driver::NodeHandle;

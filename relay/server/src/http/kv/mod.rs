@@ -5,10 +5,10 @@ mod watch;
 
 use super::Shared;
 use super::access::{Access, path_text};
+use super::body::Whole;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::query::{NoParameters, Parameters, Query};
-use super::whole::Whole;
 use crate::api::{KeyChanged, KeyList, KeyRow, Ttl, url_part};
 use crate::service::{KeyConflict, KeyPage, KeyPut};
 use axum::Json;

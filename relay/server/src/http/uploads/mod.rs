@@ -11,13 +11,13 @@ pub use open::OpenUploads;
 
 use super::Shared;
 use super::access::{Access, path_text};
+use super::body::text;
 use super::description::Binary;
 use super::documents::{self, AddParameters};
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
-use super::text::text;
 use crate::api::AddedFile;
 use axum::Json;
 use axum::body::Body;

@@ -1,15 +1,18 @@
 //! Reads request bodies with limits on time and memory ([`crate::memory`]), either buffered or as a stream.
 
 use super::error::{ApiError, ApiResult};
+use super::keep_alive::Reading;
 use crate::memory::Unfinished;
-use axum::body::{Body, Bytes};
+use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
 use axum::extract::{ConnectInfo, FromRequest, Request};
 use axum::http::{HeaderValue, StatusCode, header};
 use base::limits;
-use futures_util::StreamExt as _;
+use futures_util::{Stream, StreamExt as _};
 use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::pin::Pin;
+use std::task::{Context, Poll};
 
 /// The body limit of axum's extractors.
 const BYTES_MAX: usize = 2 << 20;
@@ -66,5 +69,58 @@ fn broken_off(error: &io::Error) -> ApiError {
         _ => ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", error.to_string())
             .hint("try again in a moment")
             .header(header::RETRY_AFTER, HeaderValue::from_static("1")),
+    }
+}
+
+/// Streams a body. Ends with an error if the connection breaks or stalls.
+pub fn text(body: Body, reading: Reading) -> impl Stream<Item = ApiResult<Bytes>> {
+    futures_util::stream::unfold((body.into_data_stream(), reading), |(mut pieces, reading)| async move {
+        Some((next_piece(&mut pieces).await?, (pieces, reading)))
+    })
+}
+
+async fn next_piece(pieces: &mut BodyDataStream) -> Option<ApiResult<Bytes>> {
+    match tokio::time::timeout(limits::UPLOAD_IDLE_MAX, pieces.next()).await {
+        Ok(piece) => Some(piece?.map_err(|error| {
+            ApiError::bad_request(format!("the text broke off: {error}")).hint("send it again")
+        })),
+        Err(_elapsed) => {
+            let message = format!("nothing of the text came for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
+            let error = ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", message);
+            Some(Err(error.hint("send it again, and without long pauses")))
+        }
+    }
+}
+
+/// Drains the body for a while if its handler drops it (a lingering close). Otherwise a client that is still sending
+/// would see a reset connection instead of the error response.
+pub fn read_to_the_end(request: Request) -> Request {
+    if request.body().is_end_stream() {
+        return request;
+    }
+    request.map(|body| Body::from_stream(Lingering(Some(body.into_data_stream()))))
+}
+
+struct Lingering(Option<BodyDataStream>);
+
+impl Stream for Lingering {
+    type Item = Result<Bytes, axum::Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        let Some(body) = &mut self.0 else { return Poll::Ready(None) };
+        let piece = body.poll_next_unpin(context);
+        if let Poll::Ready(None | Some(Err(_))) = piece {
+            self.0 = None;
+        }
+        piece
+    }
+}
+
+impl Drop for Lingering {
+    fn drop(&mut self) {
+        if let (Some(mut body), Ok(runtime)) = (self.0.take(), tokio::runtime::Handle::try_current()) {
+            let rest = async move { while let Some(Ok(_)) = body.next().await {} };
+            runtime.spawn(tokio::time::timeout(limits::LINGER_TIME_MAX, rest));
+        }
     }
 }
