@@ -3,12 +3,11 @@
 use super::access::Access;
 use super::body::text;
 use super::description::Binary;
-use super::documents::{named, unnamed};
+use super::documents::{TakenAs, named, read_options, unnamed};
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{self, Query};
-use super::reading::{self, TakenAs};
 use crate::api::{CountedFile, Options, RefusedFile};
 use crate::driver::NodeHandle;
 use crate::service::{deleted_result, report};
@@ -110,7 +109,7 @@ async fn counted(
     let name = named(name)?;
     let retention = Retention::Transient;
     let id = |number| key.document("count", number);
-    let (documents, refused) = match reading::options(encoding.as_deref(), column, taken_as.as_deref())? {
+    let (documents, refused) = match read_options(encoding.as_deref(), column, taken_as.as_deref())? {
         Some(options) => {
             let taken = node.store_file(name, options, retention, id, text).await?;
             (taken.texts.iter().map(|text| text.document.id).collect(), RefusedFile::all(&taken))

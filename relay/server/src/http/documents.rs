@@ -1,20 +1,18 @@
 //! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
 use super::access::{Access, Id};
-use super::body::Whole;
-use super::body::text;
+use super::body::{Whole, text};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{self, NoParameters, Query};
-use super::reading;
 use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
 };
 use crate::driver::NodeHandle;
-use crate::intake::Options;
+use crate::intake::{ENCODINGS_HINT, Encoding, Options, Refusal, TextColumn};
 use crate::service::Stored;
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -28,7 +26,7 @@ use node::api::{ClusterView, RequestError};
 use node::state_machine::{Document, Retention};
 use node::wire::invitation::Permission;
 use serde::{Deserialize, Serialize};
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -50,7 +48,7 @@ pub struct AddParameters {
     #[serde(default)]
     rows: bool,
     /// `plain`: use the bytes unchanged, without detecting format or encoding
-    #[param(value_type = Option<reading::TakenAs>, inline)]
+    #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
 }
 
@@ -195,7 +193,7 @@ impl AddParameters {
         let AddParameters { name, keep, encoding, column, rows, r#as: taken_as } = self;
         let name = named(name)?;
         let retention = if keep { Retention::Keep } else { Retention::Transient };
-        let mut options = reading::options(encoding.as_deref(), column, taken_as.as_deref())?;
+        let mut options = read_options(encoding.as_deref(), column, taken_as.as_deref())?;
         if rows {
             let column = options.as_mut().and_then(|options| options.column.as_mut()).ok_or_else(|| {
                 ApiError::bad_request("nothing says which column has the texts of the rows")
@@ -317,4 +315,51 @@ pub async fn content(access: Access, Id(document): Id<DocumentId>, _: NoParamete
 pub fn attachment(name: &str) -> HeaderValue {
     HeaderValue::try_from(format!("attachment; filename*=UTF-8''{}", url_part(name)))
         .unwrap_or(HeaderValue::from_static("attachment"))
+}
+
+/// The values of `as`.
+#[derive(ToSchema)]
+#[schema(rename_all = "lowercase")]
+pub enum TakenAs {
+    #[expect(dead_code, reason = "it only describes")]
+    Plain,
+}
+
+/// Parses the parameters `encoding`, `column` and `as`. `None`: store the bytes unchanged.
+pub fn read_options(
+    encoding: Option<&str>,
+    column: Option<String>,
+    taken_as: Option<&str>,
+) -> ApiResult<Option<Options>> {
+    match taken_as {
+        None => {}
+        Some("plain") if encoding.is_none() && column.is_none() => return Ok(None),
+        Some("plain") => {
+            let error = ApiError::bad_request(
+                "as=plain takes the bytes as they come, in no encoding and with all columns",
+            );
+            return Err(error.hint("leave out one of them"));
+        }
+        Some(other) => {
+            let error = ApiError::bad_request(format!("a file cannot be taken as \"{other}\""));
+            return Err(error.hint("leave `as` out, or send as=plain to have the bytes taken as they come"));
+        }
+    }
+    let named = |name: &str| {
+        Encoding::for_label(name.as_bytes()).ok_or_else(|| {
+            ApiError::bad_request(format!("no encoding is called \"{name}\"")).hint(ENCODINGS_HINT)
+        })
+    };
+    let column = column.map(|name| TextColumn { name, by_row: false });
+    Ok(Some(Options { encoding: encoding.map(named).transpose()?, column }))
+}
+
+impl From<Refusal> for ApiError {
+    fn from(refusal: Refusal) -> ApiError {
+        let status = match refusal {
+            Refusal::TooLarge { .. } | Refusal::TooManyRows { .. } => StatusCode::PAYLOAD_TOO_LARGE,
+            _ => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+        };
+        ApiError::new(status, "unreadable_file", refusal.to_string()).hint(refusal.hint())
+    }
 }

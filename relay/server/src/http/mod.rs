@@ -33,7 +33,6 @@ pub mod origin;
 mod packed;
 pub(crate) mod page;
 mod query;
-mod reading;
 mod redirect;
 mod search;
 #[cfg(test)]
