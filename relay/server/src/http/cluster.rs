@@ -1,20 +1,28 @@
 //! Routes for the cluster as a whole: status, members, leadership, links and backups.
 
 use super::Shared;
-use super::access::{Access, Id};
+use super::access::{Access, Id, Permit};
 use super::body::Whole;
+use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
-use super::query::NoParameters;
-use crate::api::{ClusterView, MemberList, PolicyChange, Transfer};
+use super::query::{self, NoParameters, Query};
+use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, Transfer};
+use crate::backup::{Backup, collect};
 use crate::driver::NodeHandle;
 use axum::Json;
-use axum::body::Bytes;
+use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
+use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
+use relay::entrance::Place;
+use serde::Deserialize;
+use std::convert::Infallible;
+use utoipa::IntoParams;
 
 /// Show the cluster as this node sees it
 #[utoipa::path(
@@ -169,4 +177,55 @@ pub async fn set_policy(
 pub async fn remove(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> ApiResult<StatusCode> {
     access.node.remove_member(node).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// List the links to this room
+///
+/// One for each address of the relay, the best first. They contain no secret or invitation: add that after the `#`.
+#[utoipa::path(
+    get, path = "/links", tag = "cluster", operation_id = "list_links",
+    responses((status = 200, body = LinkList)),
+)]
+pub async fn links(_permit: Permit, _: NoParameters, State(state): State<Shared>) -> Json<LinkList> {
+    let public = matches!(state.entrance.place, Place::Known(_));
+    Json(LinkList { links: state.entrance.links(None), public })
+}
+
+/// The estimated size of a backup.
+pub const BYTES_HEADER: HeaderName = HeaderName::from_static("wordraft-bytes");
+
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct BackupParameters {
+    /// Skip data that no member has, and list it in the manifest, instead of failing
+    #[param(default = false)]
+    #[serde(default)]
+    incomplete: bool,
+}
+
+impl query::Parameters for BackupParameters {
+    const NAMES: &'static [&'static str] = &["incomplete"];
+}
+
+/// Download a backup of the cluster
+///
+/// If the backup cannot be finished, the file ends with the reason, and `wordraft restore` rejects it.
+#[utoipa::path(
+    get, path = "/backup", tag = "cluster", operation_id = "take_backup",
+    params(BackupParameters),
+    responses((
+        status = 200, body = Binary, content_type = "application/octet-stream",
+        headers(("wordraft-bytes" = u64, description = "About how many bytes are to come")),
+    )),
+)]
+pub async fn backup(access: Access, Query(parameters): Query<BackupParameters>) -> ApiResult<Response> {
+    let Backup { bytes, pieces } = collect(access.node, parameters.incomplete).await?;
+    let mut headers = HeaderMap::new();
+    headers.insert(BYTES_HEADER, HeaderValue::from(bytes));
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
+    headers.insert(
+        header::CONTENT_DISPOSITION,
+        HeaderValue::from_static("attachment; filename=\"wordraft.backup\""),
+    );
+    Ok((headers, Body::from_stream(pieces.map(Ok::<_, Infallible>))).into_response())
 }

@@ -4,7 +4,6 @@
 //! [`crate::api`]. Any node answers for the whole cluster.
 
 pub(crate) mod access;
-mod backup;
 pub(crate) mod body;
 mod client;
 mod cluster;
@@ -25,7 +24,6 @@ mod idempotency;
 mod jobs;
 pub(crate) mod keep_alive;
 mod kv;
-mod links;
 pub(crate) mod live;
 mod metrics;
 mod on_demand;
@@ -59,8 +57,8 @@ pub use crate::api::{
     Options, StateView, Submission, Transfer, Ttl, ValueView, WordList, key_path, url_part,
 };
 pub use access::CLUSTER_HEADER;
-pub use backup::BYTES_HEADER;
 pub use client::{KEY_HEADER, NAME_HEADER};
+pub use cluster::BYTES_HEADER;
 pub(crate) use error::ApiResult;
 pub use error::{ApiError, Reason};
 pub use faults::FaultList;
@@ -123,7 +121,7 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(search::dispersion))
         .of_room(View, routes!(variety::variety))
         .of_room(View, routes!(hiding::stop_words))
-        .of_room(Manage, routes!(backup::take))
+        .of_room(Manage, routes!(cluster::backup))
         .of_room(Contribute, routes!(kv::list))
         .of_room(Contribute, routes!(kv::get))
         .of_room(Manage, routes!(kv::put, kv::remove))
@@ -131,7 +129,7 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(cluster::members))
         .of_room(View, routes!(events::of_cluster))
         .of_room(View, routes!(live::watch))
-        .of_room(Contribute, routes!(links::list))
+        .of_room(Contribute, routes!(cluster::links))
         .of_room(Manage, routes!(faults::show, faults::set))
         .of_room(Manage, routes!(cluster::transfer))
         .of_room(Manage, routes!(cluster::remove))
