@@ -2,7 +2,7 @@
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
-use crate::http::{Reason, access, body, live, page};
+use crate::http::{Reason, access, body, events, page};
 use crate::keep_alive;
 use axum::Router;
 use axum::body::Body;
@@ -252,7 +252,7 @@ fn end_streams(
     shown: Option<HeaderValue>,
     mut response: Response,
 ) -> Response {
-    let is_endless = |kind: &HeaderValue| kind == "text/event-stream" || kind == live::CONTENT_TYPE;
+    let is_endless = |kind: &HeaderValue| kind == "text/event-stream" || kind == events::PAGE_STREAM_TYPE;
     if !response.headers().get(CONTENT_TYPE).is_some_and(is_endless) {
         return response;
     }

@@ -1,20 +1,26 @@
 //! Streams a node's events: as server-sent events for programs, and in a binary format for view-only pages.
 
-use super::access::{Access, Id};
+use super::access::{Access, Id, without_passages};
+use super::description::Binary;
 use super::error::ApiResult;
 use super::first_release::Sender;
 use super::query::NoParameters;
 use crate::api::{ClusterView, DocumentView, Happened, JobView, ProgressView, StateView};
 use crate::driver::NodeHandle;
+use axum::body::{Body, Bytes};
+use axum::http::header;
 use axum::response::sse::{self, KeepAlive, Sse};
+use axum::response::{IntoResponse as _, Response};
 use base::ids::JobId;
-use futures_util::Stream;
-use node::api::Event;
-use node::state_machine::Job;
+use futures_util::{Stream, StreamExt as _, stream};
+use node::api::{Event, stream as frames};
+use node::state_machine::{Document, Job};
 use serde::Serialize;
 use std::convert::Infallible;
+use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
+use tokio::time::timeout;
 
 const LOG: &str = "relay::http::events";
 
@@ -168,4 +174,58 @@ pub fn event(name: &str, data: &impl Serialize) -> sse::Event {
             named.data("null")
         }
     }
+}
+
+/// The page treats a longer silence as a lost connection.
+const SIGN_OF_LIFE_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The content type of the endless stream for view-only pages.
+pub const PAGE_STREAM_TYPE: &str = "application/x-wordraft-events";
+
+/// Stream the data of a view-only page
+///
+/// The format is internal to the page, and may change. Programs should use `/cluster/events`.
+#[utoipa::path(
+    get, path = "/cluster/live", tag = "cluster", operation_id = "watch_page",
+    responses((status = 200, body = Binary, content_type = "application/x-wordraft-events")),
+)]
+pub async fn of_page(access: Access, _: NoParameters) -> ApiResult<Response> {
+    let shows_passages = access.may_count();
+    let node = access.node;
+    // Subscribes before reading the state, so that no event is missed. Duplicates are harmless.
+    let events = node.events();
+    let documents = node.documents().await?.into_iter().map(|it| Event::DocumentAdded(Box::new(it)));
+    let jobs = node.jobs().await?.into_iter().map(|job| Event::Job(Box::new(job)));
+    let fields = Event::Fields(node.fields().await?);
+    let cluster = Event::Cluster(Box::new(node.cluster().await?));
+    let first: Vec<Event> = documents.chain(jobs).chain([fields, cluster]).collect();
+    let first = stream::iter(first).map(move |event| frame(Some(event), shows_passages));
+    let pieces =
+        first.chain(stream::unfold((node, events, shows_passages), next_frame)).map(Ok::<_, Infallible>);
+    Ok(([(header::CONTENT_TYPE, PAGE_STREAM_TYPE)], Body::from_stream(pieces)).into_response())
+}
+
+/// A node, its events, and whether the client may see passages.
+type Watched = (NodeHandle, Receiver<Event>, bool);
+
+/// Ends when the node stops or the page lags behind. The page then reconnects.
+async fn next_frame((node, mut events, shows_passages): Watched) -> Option<(Bytes, Watched)> {
+    let event = match timeout(SIGN_OF_LIFE_INTERVAL, next_event(&node, &mut events)).await {
+        Ok(Err(_) | Ok(Event::Fatal(_))) => return None,
+        Ok(Ok(event)) => Some(event),
+        Err(_) => None,
+    };
+    Some((frame(event, shows_passages), (node, events, shows_passages)))
+}
+
+/// Encodes an event, omitting a text's block hashes, of which there may be many thousands.
+fn frame(event: Option<Event>, shows_passages: bool) -> Bytes {
+    let event = event.map(|event| match event {
+        Event::DocumentAdded(document) => {
+            Event::DocumentAdded(Box::new(Document { blocks: Vec::new(), ..*document }))
+        }
+        Event::Job(job) if !shows_passages => Event::Job(Box::new(without_passages(*job))),
+        event => event,
+    });
+    frames::write(event.as_ref()).into()
 }

@@ -13,7 +13,7 @@ mod description;
 mod docs;
 mod documents;
 mod error;
-mod events;
+pub(crate) mod events;
 mod faults;
 mod files;
 mod first_release;
@@ -24,7 +24,6 @@ mod idempotency;
 mod jobs;
 pub(crate) mod keep_alive;
 mod kv;
-pub(crate) mod live;
 mod metrics;
 mod on_demand;
 pub mod origin;
@@ -128,7 +127,7 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(cluster::show))
         .of_room(View, routes!(cluster::members))
         .of_room(View, routes!(events::of_cluster))
-        .of_room(View, routes!(live::watch))
+        .of_room(View, routes!(events::of_page))
         .of_room(Contribute, routes!(cluster::links))
         .of_room(Manage, routes!(faults::show, faults::set))
         .of_room(Manage, routes!(cluster::transfer))
