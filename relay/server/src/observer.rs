@@ -4,7 +4,7 @@
 use crate::driver::{
     self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeEnd, NodeHandle, StartError, Way,
 };
-use crate::http::OnDemandNode;
+use axum::http::HeaderValue;
 use base::ids::RoomName;
 use node::NodeConfig;
 use node::api::TroubleCode;
@@ -133,5 +133,37 @@ impl ObserverConfig {
             observer: true,
         })
         .await
+    }
+}
+
+/// How long a request waits for the node to start.
+const START_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A handle with which a request starts the observer.
+#[derive(Clone, Debug)]
+pub struct OnDemandNode {
+    pub hub: Arc<Hub>,
+    pub room: RoomName,
+    /// Notified by each request that needs the node.
+    pub wanted: Arc<Notify>,
+    /// `None` while it does not run.
+    pub node: watch::Receiver<Option<NodeHandle>>,
+}
+
+impl OnDemandNode {
+    /// The room's cluster, even if none of its members is connected.
+    pub fn cluster(&self) -> Option<HeaderValue> {
+        HeaderValue::from_str(&self.hub.cluster_of(&self.room)?.to_string()).ok()
+    }
+
+    /// Starts the node if necessary. `None` if the room has no cluster yet, or the node does not start in time.
+    pub async fn node(&self) -> Option<NodeHandle> {
+        if !self.hub.is_founded(&self.room) {
+            return None;
+        }
+        self.wanted.notify_one();
+        let mut node = self.node.clone();
+        let started = timeout(START_TIMEOUT, node.wait_for(Option::is_some)).await.ok()?.ok()?;
+        started.clone()
     }
 }

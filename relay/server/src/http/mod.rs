@@ -25,7 +25,6 @@ mod jobs;
 pub(crate) mod keep_alive;
 mod kv;
 mod metrics;
-mod on_demand;
 pub mod origin;
 mod packed;
 pub(crate) mod page;
@@ -55,6 +54,7 @@ pub use crate::api::{
     DocumentList, DocumentView, JobList, JobView, KeyChanged, KeyEventView, KeyList, KeyRow, LinkList,
     Options, StateView, Submission, Transfer, Ttl, ValueView, WordList, key_path, url_part,
 };
+pub use crate::observer::OnDemandNode;
 pub use access::CLUSTER_HEADER;
 pub use client::{KEY_HEADER, NAME_HEADER};
 pub use cluster::BYTES_HEADER;
@@ -63,7 +63,6 @@ pub use error::{ApiError, Reason};
 pub use faults::FaultList;
 pub use idempotency::IdempotencyKey;
 pub use kv::{CHANGED_BY_HEADER, TTL_HEADER};
-pub use on_demand::OnDemandNode;
 pub use uploads::OpenUploads;
 
 /// State shared by all routes.
