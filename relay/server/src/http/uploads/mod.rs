@@ -2,22 +2,20 @@
 
 mod kept;
 mod open;
-mod part;
 mod upload;
 
 #[cfg(test)]
 pub use kept::BYTES_MAX;
 pub use open::OpenUploads;
 
-use super::Shared;
 use super::access::{Access, path_text};
 use super::body::text;
 use super::description::Binary;
 use super::documents::{self, AddParameters};
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
-use super::keep_alive;
 use super::query::{NoParameters, Query};
+use super::{Shared, keep_alive};
 use crate::api::AddedFile;
 use axum::Json;
 use axum::body::Body;
@@ -25,10 +23,9 @@ use axum::extract::{FromRequestParts, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
-use part::Part;
 use serde::Serialize;
 use tokio::sync::oneshot;
-use upload::File;
+use upload::{File, Part};
 use utoipa::ToSchema;
 
 /// The progress of an upload
