@@ -1,7 +1,5 @@
 //! Prometheus metrics of the relay and this process's nodes. They contain no names, rooms or keys.
 
-mod text;
-
 use super::Shared;
 use super::access::MetricsReader;
 use super::error::ErrorView;
@@ -11,10 +9,11 @@ use crate::driver::{Measured, NodeHandle};
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
+use base::histogram::Histogram;
 use futures_util::future::join_all;
 use relay::broker::Traffic;
 use serde_json::json;
-use text::{Metric, Value, counter, gauge, histogram};
+use std::fmt::Write as _;
 use tokio::time::timeout;
 
 const OF_THE_PROGRAM: [Metric<()>; 1] =
@@ -122,11 +121,110 @@ pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters
     let nodes: Vec<(String, Option<Measured>)> = numbers.zip(measured).collect();
     let mut text = String::new();
     let version = format!("version=\"{}\"", env!("CARGO_PKG_VERSION"));
-    text::write(&mut text, &OF_THE_PROGRAM, &[(version, ())]);
+    write(&mut text, &OF_THE_PROGRAM, &[(version, ())]);
     let relay: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.traffic())).collect();
-    text::write(&mut text, &OF_THE_RELAY, &relay);
-    text::write(&mut text, &OF_ALL_NODES, &nodes);
+    write(&mut text, &OF_THE_RELAY, &relay);
+    write(&mut text, &OF_ALL_NODES, &nodes);
     let running: Vec<_> = nodes.into_iter().filter_map(|(labels, node)| Some((labels, node?))).collect();
-    text::write(&mut text, &OF_A_NODE, &running);
-    ([(CONTENT_TYPE, text::CONTENT_TYPE)], text).into_response()
+    write(&mut text, &OF_A_NODE, &running);
+    ([(CONTENT_TYPE, TEXT_FORMAT)], text).into_response()
+}
+
+/// Prometheus' text exposition format.
+const TEXT_FORMAT: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+const PREFIX: &str = "wordraft";
+
+/// A metric, and how to read it from a `T`.
+struct Metric<T> {
+    name: &'static str,
+    kind: &'static str,
+    help: &'static str,
+    value: fn(&T) -> Value<'_>,
+}
+
+enum Value<'a> {
+    Number(u64),
+    /// No sample.
+    None,
+    /// The value 1 with a label: `name="value"`.
+    Labelled(String),
+    Times(&'a Histogram),
+}
+
+impl From<u64> for Value<'_> {
+    fn from(number: u64) -> Self {
+        Value::Number(number)
+    }
+}
+
+impl From<u32> for Value<'_> {
+    fn from(number: u32) -> Self {
+        Value::Number(number.into())
+    }
+}
+
+impl From<bool> for Value<'_> {
+    fn from(is_so: bool) -> Self {
+        Value::Number(is_so.into())
+    }
+}
+
+impl<'a> From<&'a Histogram> for Value<'a> {
+    fn from(times: &'a Histogram) -> Self {
+        Value::Times(times)
+    }
+}
+
+const fn gauge<T>(name: &'static str, help: &'static str, value: fn(&T) -> Value<'_>) -> Metric<T> {
+    Metric { name, kind: "gauge", help, value }
+}
+
+/// Its name ends in `_total`.
+const fn counter<T>(name: &'static str, help: &'static str, value: fn(&T) -> Value<'_>) -> Metric<T> {
+    Metric { name, kind: "counter", help, value }
+}
+
+const fn histogram<T>(name: &'static str, help: &'static str, value: fn(&T) -> Value<'_>) -> Metric<T> {
+    Metric { name, kind: "histogram", help, value }
+}
+
+/// Writes each metric with one sample for each item of `all`. An item's label is empty or `name="value"`.
+fn write<T>(text: &mut String, metrics: &[Metric<T>], all: &[(String, T)]) {
+    for Metric { name, kind, help, value } in metrics.iter().filter(|_| !all.is_empty()) {
+        line(text, format_args!("# HELP {PREFIX}_{name} {help}"));
+        line(text, format_args!("# TYPE {PREFIX}_{name} {kind}"));
+        for (labels, of) in all {
+            sample(text, name, labels, value(of));
+        }
+    }
+}
+
+fn sample(text: &mut String, name: &str, labels: &str, value: Value<'_>) {
+    let mut number = |suffix: &str, more: &str, value: &dyn std::fmt::Display| {
+        let labels = match (labels, more) {
+            ("", "") => String::new(),
+            ("", one) | (one, "") => format!("{{{one}}}"),
+            (one, other) => format!("{{{one},{other}}}"),
+        };
+        line(text, format_args!("{PREFIX}_{name}{suffix}{labels} {value}"));
+    };
+    match value {
+        Value::Number(value) => number("", "", &value),
+        Value::None => {}
+        Value::Labelled(label) => number("", &label, &1),
+        Value::Times(times) => {
+            for (bound, count) in times.up_to() {
+                number("_bucket", &format!("le=\"{}\"", bound.as_secs_f64()), &count);
+            }
+            number("_bucket", "le=\"+Inf\"", &times.count());
+            number("_sum", "", &times.sum().as_secs_f64());
+            number("_count", "", &times.count());
+        }
+    }
+}
+
+fn line(text: &mut String, line: std::fmt::Arguments<'_>) {
+    // Writing to a string cannot fail.
+    let _ = writeln!(text, "{line}");
 }
