@@ -31,7 +31,7 @@ const OTHER_ANSWERS_TIME: Duration = Duration::from_millis(1500);
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// Time to send one goodbye packet on each interface.
-const FAREWELL_TIME_MAX: Duration = Duration::from_millis(500);
+const GOODBYE_TIME_MAX: Duration = Duration::from_millis(500);
 
 #[derive(Debug, thiserror::Error)]
 #[error("multicast DNS does not work on this machine: {0}")]
@@ -111,7 +111,7 @@ impl Announcement {
     /// Sends goodbye packets, so that clients drop the relay from their caches.
     pub async fn withdraw(self) {
         if let Ok(ended) = self.daemon.shutdown() {
-            let _late = timeout(FAREWELL_TIME_MAX, ended.recv_async()).await;
+            let _late = timeout(GOODBYE_TIME_MAX, ended.recv_async()).await;
         }
     }
 }

@@ -47,14 +47,14 @@ impl FromStr for PublicUrl {
 /// Builds the links to a room. They are not cached, because a machine's addresses can change.
 #[derive(Clone, Debug)]
 pub struct Entrance {
-    pub place: Place,
+    pub place: Origin,
     pub room: RoomName,
     /// The certificate authority to pin. `None` without TLS, or with a publicly trusted certificate.
     pub authority: Option<Fingerprint>,
 }
 
 #[derive(Clone, Debug)]
-pub enum Place {
+pub enum Origin {
     /// `http://HOST:PORT`, without a path.
     Known(String),
     Here {
@@ -63,12 +63,15 @@ pub enum Place {
     },
 }
 
+#[doc(hidden)] // The released name.
+pub type Place = Origin;
+
 impl Entrance {
     /// One link for each address, the best first. Never empty.
     pub fn links(&self, pass: Option<&Pass>) -> Vec<String> {
         let origins = match &self.place {
-            Place::Known(origin) => vec![origin.clone()],
-            Place::Here { scheme, listen } => origins(scheme, *listen),
+            Origin::Known(origin) => vec![origin.clone()],
+            Origin::Here { scheme, listen } => origins(scheme, *listen),
         };
         let fragment = Fragment { pass: pass.cloned(), authority: self.authority };
         origins.iter().map(|origin| format!("{origin}/r/{}{fragment}", self.room)).collect()
@@ -150,7 +153,7 @@ mod tests {
 
     #[test]
     fn a_link_has_all_that_lets_in() {
-        let place = Place::Known("https://relay.example".to_owned());
+        let place = Origin::Known("https://relay.example".to_owned());
         let entrance =
             Entrance { place, room: RoomName::default(), authority: Some(Fingerprint::new([7; 32])) };
         let secret = Pass::Secret("secret".to_owned());

@@ -49,7 +49,7 @@ pub fn replace_file(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<()
         let mut file = make_file(&temporary)?;
         file.write_all(bytes)?;
         file.sync_all()?;
-        hand_over(&temporary, directory);
+        inherit_owner(&temporary, directory);
         fs::rename(&temporary, directory.join(name))
     };
     write().inspect_err(|_| {
@@ -69,7 +69,7 @@ pub fn make_file(path: &Path) -> io::Result<File> {
 }
 
 /// Gives `path` the owner of `directory`, so that a service can read files that root creates there.
-pub fn hand_over(path: &Path, directory: &Path) {
+pub fn inherit_owner(path: &Path, directory: &Path) {
     #[cfg(unix)]
     {
         use std::os::unix::fs::{MetadataExt as _, lchown};
@@ -146,7 +146,7 @@ pub fn free_bytes(path: &Path) -> Option<u64> {
 }
 
 /// Tunes a socket for latency: disables Nagle's algorithm, and keeps the kernel's send queue short.
-pub fn make_prompt(stream: &TcpStream) {
+pub fn set_low_latency(stream: &TcpStream) {
     let made = stream.set_nodelay(true);
     #[cfg(target_os = "linux")]
     let made = made.and_then(|()| socket2::SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX));

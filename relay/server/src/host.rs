@@ -21,7 +21,7 @@ use relay::broker::Gate;
 use relay::broker::faults::Chaos;
 use relay::broker::hub::Hub;
 use relay::broker::rooms::{RoomRecords, RoomRecordsError};
-use relay::entrance::{Entrance, Place, origin};
+use relay::entrance::{Entrance, Origin, origin};
 use relay::os;
 use relay::tls::{self, Certificates, TlsError};
 use std::io;
@@ -160,8 +160,8 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     };
     let observer = ObserverNode::start_on_demand(observer)?;
     let place = match &public_url {
-        Some(url) => Place::Known(url.as_str().to_owned()),
-        None => Place::Here { scheme, listen: addr },
+        Some(url) => Origin::Known(url.as_str().to_owned()),
+        None => Origin::Here { scheme, listen: addr },
     };
     let http = public_url.as_ref().map_or_else(|| origin(scheme, addr), |url| url.as_str().to_owned());
     let domain = domain.unwrap_or_else(|| u64::from_le_bytes(os::random_bytes()));

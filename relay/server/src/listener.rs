@@ -16,7 +16,7 @@ use futures_util::StreamExt as _;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use relay::os::{self, make_prompt};
+use relay::os::{self, set_low_latency};
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
@@ -94,7 +94,7 @@ impl Server {
     fn start_within(bounds: Bounds, listener: TcpListener, routes: Routes) -> Server {
         let (stop, mut stopped) = watch::channel(false);
         let listener = listener.tap_io(|stream| {
-            make_prompt(stream);
+            set_low_latency(stream);
         });
         let task = tokio::spawn(async move {
             let places = Arc::new(Semaphore::new(bounds.connections_max as usize));

@@ -10,7 +10,7 @@ use crate::memcached;
 use axum::response::Redirect;
 use axum::routing::get;
 use node::wire::invitation::Credential;
-use relay::entrance::{self, Entrance, Place};
+use relay::entrance::{self, Entrance, Origin};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -99,7 +99,7 @@ async fn start_with_http(
     let own = || entrance::origin("http", bound);
     options.http = Some(public_url.as_ref().map_or_else(own, |url| url.as_str().to_owned()));
     let page = format!("{}/r/{room}", options.relay.origin);
-    let place = Place::Known(options.relay.origin.clone());
+    let place = Origin::Known(options.relay.origin.clone());
     let entrance = Entrance { place, room: room.clone(), authority: options.relay.authority };
     let node = driver::start_node(options).await?;
     event_log::keep(&node);

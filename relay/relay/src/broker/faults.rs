@@ -95,16 +95,16 @@ impl Chaos {
         for fault in rooms.get(room).into_iter().flatten() {
             match fault {
                 Fault::Partition { groups } if divides(groups, from, to) => return Fate::Lost,
-                Fault::Cut { from: sender, to: receiver } if is_meant(sender, receiver, from, to) => {
+                Fault::Cut { from: sender, to: receiver } if applies_to(sender, receiver, from, to) => {
                     return Fate::Lost;
                 }
                 Fault::Lose { percent, from: sender, to: receiver }
-                    if is_meant(sender, receiver, from, to) && rng.below(100) < u64::from(*percent) =>
+                    if applies_to(sender, receiver, from, to) && rng.below(100) < u64::from(*percent) =>
                 {
                     return Fate::Lost;
                 }
                 Fault::Slow { millis, from: sender, to: receiver }
-                    if is_meant(sender, receiver, from, to) =>
+                    if applies_to(sender, receiver, from, to) =>
                 {
                     delay += Duration::from_millis(u64::from(*millis));
                 }
@@ -139,7 +139,7 @@ fn divides(groups: &[BTreeSet<NodeId>], from: NodeId, to: NodeId) -> bool {
     matches!((group_of(from), group_of(to)), (Some(one), Some(other)) if one != other)
 }
 
-fn is_meant(sender: &Option<NodeId>, receiver: &Option<NodeId>, from: NodeId, to: NodeId) -> bool {
+fn applies_to(sender: &Option<NodeId>, receiver: &Option<NodeId>, from: NodeId, to: NodeId) -> bool {
     sender.is_none_or(|sender| sender == from) && receiver.is_none_or(|receiver| receiver == to)
 }
 

@@ -2,7 +2,7 @@
 
 use super::reservation::own_cluster;
 use super::room::{Founding, Room};
-use super::{Broker, ConnectionId, Link, Offered, Seat, keeps};
+use super::{Broker, ConnectionId, Link, Offered, Seat, is_durable};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
 use node::wire::session::{Claim, Class, Profile, RelayFrame};
@@ -18,7 +18,9 @@ impl<L: Link> Broker<L> {
         claim: &Claim,
         profile: &Profile,
     ) -> Option<ClusterId> {
-        if !keeps(profile) || self.closed || own_cluster(claim).is_some_and(|own| self.unused.contains(&own))
+        if !is_durable(profile)
+            || self.closed
+            || own_cluster(claim).is_some_and(|own| self.unused.contains(&own))
         {
             return None;
         }
@@ -59,19 +61,19 @@ impl<L: Link> Broker<L> {
     pub fn is_recorded_at_once(&self, connection: ConnectionId) -> bool {
         let member = |seat: &Seat| self.rooms.get(&seat.room)?.members.get(&seat.node);
         let member = self.connections.get(&connection).and_then(member);
-        member.is_some_and(|member| keeps(&member.profile) && !member.profile.reserves)
+        member.is_some_and(|member| is_durable(&member.profile) && !member.profile.reserves)
     }
 
     /// Whether this connection's node has a disk.
-    fn keeps(&self, connection: ConnectionId) -> bool {
+    fn is_durable(&self, connection: ConnectionId) -> bool {
         let member = |seat: &Seat| self.rooms.get(&seat.room)?.members.get(&seat.node);
-        self.connections.get(&connection).and_then(member).is_some_and(|member| keeps(&member.profile))
+        self.connections.get(&connection).and_then(member).is_some_and(|member| is_durable(&member.profile))
     }
 
     /// The room's cluster, if it is not yet on record and this node has become a voter with a disk. The caller must
     /// persist it before [`Broker::keep`].
     pub fn vouches(&self, connection: ConnectionId, profile: &Profile) -> Option<ClusterId> {
-        let is_voter = self.keeps(connection) && keeps(profile) && profile.votes;
+        let is_voter = self.is_durable(connection) && is_durable(profile) && profile.votes;
         let room = self.rooms.get(&self.connections.get(&connection)?.room)?;
         match room.cluster {
             Founding::Founded(cluster) if room.reserved && !room.kept && is_voter => Some(cluster),
@@ -105,13 +107,13 @@ impl<L: Link> Broker<L> {
         if self.closed {
             return None;
         }
-        self.recorded = Some(self.look_for_memory());
+        self.recorded = Some(self.in_memory_rooms());
         self.recorded.clone()
     }
 
     /// Whether the result of [`Broker::in_memory`] is unchanged since the last call.
     pub fn is_recorded(&self) -> bool {
-        self.closed || self.recorded.as_ref() == Some(&self.look_for_memory())
+        self.closed || self.recorded.as_ref() == Some(&self.in_memory_rooms())
     }
 
     /// Notes that the last result of [`Broker::in_memory`] could not be persisted.
@@ -119,7 +121,7 @@ impl<L: Link> Broker<L> {
         self.recorded = None;
     }
 
-    fn look_for_memory(&self) -> BTreeMap<RoomName, ClusterId> {
+    fn in_memory_rooms(&self) -> BTreeMap<RoomName, ClusterId> {
         let rooms = self.rooms.iter();
         let rooms = rooms.filter(|(_, room)| room.reserved);
         rooms.filter_map(|(name, room)| Some((name.clone(), room.in_memory()?))).collect()
@@ -135,8 +137,8 @@ impl<L: Link> Broker<L> {
         let reserves = room.members.get(&node).is_some_and(|founder| founder.profile.reserves);
         room.reserved = !reserves;
         let founder = room.members.get(&node);
-        let told = founder.map(|founder| founder.link.offer(Class::Control, RelayFrame::Founded));
-        if told == Some(Offered::TooSlow) {
+        let offered = founder.map(|founder| founder.link.offer(Class::Control, RelayFrame::Founded));
+        if offered == Some(Offered::TooSlow) {
             self.cut_slow(&name, vec![node]);
         }
         if reserves {

@@ -41,7 +41,7 @@ impl Gate {
             None => (None, Permission::Manage),
             Some(token) => {
                 let shown = hello.token.as_ref().ok_or(Refusal::SecretNeeded)?;
-                (Some(shown), may_take_part(token, shown, room)?)
+                (Some(shown), member_permission(token, shown, room)?)
             }
         };
         let is_named = hello.profile.eligibility == Eligibility::AtOnce;
@@ -55,7 +55,7 @@ impl Gate {
 }
 
 /// A view-only link does not admit a member: the relay does not read frames, so it could not enforce the restriction.
-fn may_take_part(token: &RoomToken, shown: &Credential, room: &RoomName) -> Result<Permission, Refusal> {
+fn member_permission(token: &RoomToken, shown: &Credential, room: &RoomName) -> Result<Permission, Refusal> {
     match token.permission_of(shown, room, os::now()) {
         Ok(Permission::View) => Err(Refusal::OnlyWatches),
         Ok(permission) => Ok(permission),

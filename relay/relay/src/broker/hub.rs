@@ -30,8 +30,7 @@ const RETURN_MAX: Duration = Duration::from_secs(60);
 
 /// How long a relay without records waits before it reserves a room. If it replaces a lost relay, all former members
 /// have tried to reconnect by then.
-const FORGOTTEN_MEMBERS_RETURN_WITHIN: Duration =
-    limits::RECONNECT_PAUSE_MAX.saturating_add(Duration::from_millis(500));
+const RESERVATION_DELAY: Duration = limits::RECONNECT_PAUSE_MAX.saturating_add(Duration::from_millis(500));
 
 /// How long to collect takeover candidates after the first one. Each repeats its request every 5 s.
 const CANDIDATES_WAIT: Duration = Duration::from_secs(6);
@@ -47,7 +46,7 @@ pub struct Hub {
     late: Arc<Semaphore>,
     /// Notified when a room may have been founded.
     founded: Notify,
-    doubts: Doubts,
+    liveness: LivenessChecks,
     claims: Claims,
     reserves_from: Instant,
 }
@@ -81,8 +80,7 @@ impl Link for Mailbox<RelayFrame> {
 impl Hub {
     /// `is_known`: the relay has a fixed address, so members that it has no record of may reconnect.
     pub fn new(mut records: RoomRecords, gate: Gate, chaos: Option<Arc<Chaos>>, is_known: bool) -> Arc<Hub> {
-        let wait =
-            if is_known && records.are_empty() { FORGOTTEN_MEMBERS_RETURN_WITHIN } else { Duration::ZERO };
+        let wait = if is_known && records.are_empty() { RESERVATION_DELAY } else { Duration::ZERO };
         let in_memory = records.take_in_memory();
         let is_awaited = !in_memory.is_empty();
         let mut broker = Broker::new(records.all(), in_memory);
@@ -91,15 +89,15 @@ impl Hub {
         let late = Arc::new(Semaphore::new(limits::DELAYED_KIBIBYTES_MAX));
         let records = Mutex::new(records);
         let (founded, reserves_from) = (Notify::new(), Instant::now() + wait);
-        let (doubts, claims) = (Doubts::default(), Claims::default());
+        let (liveness, claims) = (LivenessChecks::default(), Claims::default());
         let hub =
-            Arc::new(Hub { broker, records, gate, chaos, late, founded, doubts, claims, reserves_from });
+            Arc::new(Hub { broker, records, gate, chaos, late, founded, liveness, claims, reserves_from });
         if is_awaited {
             let hub = hub.clone();
             tokio::spawn(async move {
                 tokio::time::sleep(RETURN_MAX).await;
                 hub.broker().stop_waiting();
-                hub.remember();
+                hub.persist_in_memory();
             });
         }
         hub
@@ -130,7 +128,7 @@ impl Hub {
         if let Some(cluster) = takes_over {
             tracing::warn!(target: LOG, %room, %cluster, "members of a cluster that was here before have the room again: the new one had stored nothing");
         }
-        self.remember();
+        self.persist_in_memory();
         self.founded.notify_waiters();
         tracing::info!(target: LOG, %room, %node, name, %kind, "connected");
         let attachment =
@@ -161,7 +159,7 @@ impl Hub {
     /// Waits for two messages, since one may still have been in flight from a process that has just exited.
     async fn is_alive(&self, connection: ConnectionId) -> bool {
         for _ in 0..2 {
-            let sign = self.doubts.next_sign_of_life(connection);
+            let sign = self.liveness.next_sign_of_life(connection);
             if !self.broker().is_connected(connection) || sign.await.is_err() {
                 return false;
             }
@@ -182,7 +180,7 @@ impl Hub {
         records.write_unused(&unused).map_err(|error| not_recorded(room, &error))?;
         self.broker().reserve(connection, unreserved);
         drop(records);
-        self.remember();
+        self.persist_in_memory();
         Ok(())
     }
 
@@ -221,7 +219,7 @@ impl Hub {
     }
 
     /// Persists the rooms of in-memory clusters, whose members may outlive this process.
-    fn remember(&self) {
+    fn persist_in_memory(&self) {
         // Most joins and leaves change nothing, and need not wait for the disk.
         if self.broker().is_recorded() {
             return;
@@ -237,7 +235,7 @@ impl Hub {
     /// Gives a room whose cluster is lost to the candidate with the most recent log.
     fn decide_takeover(&self, room: &RoomName) {
         let Some((cluster, by)) = self.broker().decide_takeover(room) else { return };
-        self.remember();
+        self.persist_in_memory();
         self.broker().announce_takeover(room, cluster, by);
         tracing::warn!(target: LOG, %room, %by, %cluster, "most voters are gone for good: this member founds the cluster anew");
     }
@@ -276,7 +274,7 @@ impl Attachment {
                         tracing::warn!(target: LOG, %error, "should the relay stop, it forgets that a cluster has stored nothing");
                     }
                     drop(records);
-                    self.hub.remember();
+                    self.hub.persist_in_memory();
                     self.hub.founded.notify_waiters();
                 }
             }
@@ -289,7 +287,7 @@ impl Attachment {
                         self.hub.broker().keep(self.connection);
                     }
                     drop(records);
-                    self.hub.remember();
+                    self.hub.persist_in_memory();
                 }
                 self.hub.broker().profile(self.connection, profile);
                 self.reserve_for_earlier_program()?;
@@ -340,14 +338,14 @@ impl Attachment {
             tokio::spawn(async move {
                 tokio::time::sleep(SLEEP_MAX).await;
                 hub.broker().give_up(&room, connection);
-                hub.remember();
+                hub.persist_in_memory();
             });
         }
     }
 
     /// Reports that a message or a pong has arrived.
     pub fn heard(&self) {
-        self.hub.doubts.heard(self.connection);
+        self.hub.liveness.heard(self.connection);
     }
 
     pub fn frozen(&self, frozen: bool) {
@@ -357,18 +355,18 @@ impl Attachment {
     /// The next frame for the node, or the reason why the connection was closed.
     pub async fn next(&self) -> Result<RelayFrame, Refusal> {
         let next = self.mailbox.next().await;
-        self.tell_losses();
+        self.log_dropped_frames();
         next
     }
 
     /// Like [`Attachment::next`], but encoded as a WebSocket message.
     pub async fn next_message(&self, cutter: &mut Cutter) -> Result<Vec<u8>, Refusal> {
         let next = self.mailbox.next_message(cutter).await;
-        self.tell_losses();
+        self.log_dropped_frames();
         next
     }
 
-    fn tell_losses(&self) {
+    fn log_dropped_frames(&self) {
         let frames = self.mailbox.take_dropped();
         if frames > 0 {
             let Attachment { room, node, name, .. } = self;
@@ -390,8 +388,8 @@ impl Attachment {
 impl Drop for Attachment {
     fn drop(&mut self) {
         self.hub.broker().leave(self.connection);
-        self.hub.doubts.ended(self.connection);
-        self.hub.remember();
+        self.hub.liveness.ended(self.connection);
+        self.hub.persist_in_memory();
         tracing::info!(target: LOG, room = %self.room, node = %self.node, name = self.name, "disconnected");
     }
 }
@@ -409,10 +407,10 @@ fn not_recorded(room: &RoomName, error: &std::io::Error) -> Refusal {
 }
 
 /// A waiting server retries within this time.
-const ASKS_AGAIN_WITHIN: Duration = Duration::from_secs(5);
+const CLAIM_RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// After this time the earlier cluster counts as lost, and the new one may store data.
-const KEPT_FOR: Duration = Duration::from_secs(5 * 60);
+const CLAIM_TIME_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// Rooms that servers of an earlier cluster are waiting for. While its majority may still return, a new cluster must
 /// not store anything there: it would keep the room, and lock them out.
@@ -429,14 +427,14 @@ impl Claims {
     fn ask(&self, room: &RoomName) {
         let now = Instant::now();
         let mut claims = self.0.lock();
-        claims.retain(|_, claim| claim.last.elapsed() < ASKS_AGAIN_WITHIN);
+        claims.retain(|_, claim| claim.last.elapsed() < CLAIM_RETRY_MAX);
         claims.entry(room.clone()).or_insert(ClaimTimes { first: now, last: now }).last = now;
     }
 
     fn is_claimed(&self, room: &RoomName) -> bool {
         let claim = self.0.lock().get(room).copied();
         claim.is_some_and(|ClaimTimes { first, last }| {
-            last.elapsed() < ASKS_AGAIN_WITHIN && first.elapsed() < KEPT_FOR
+            last.elapsed() < CLAIM_RETRY_MAX && first.elapsed() < CLAIM_TIME_MAX
         })
     }
 }
@@ -444,13 +442,13 @@ impl Claims {
 /// Pending liveness checks. If a second connection has the identity of a connected member, either the old connection is
 /// dead, or the new node runs on a copy of the member's data folder. The relay answers once it knows which.
 #[derive(Debug, Default)]
-struct Doubts {
+struct LivenessChecks {
     /// The length of `waiting`. Checks are rare, so most messages can skip the lock.
     count: AtomicUsize,
     waiting: Mutex<Vec<(ConnectionId, oneshot::Sender<()>)>>,
 }
 
-impl Doubts {
+impl LivenessChecks {
     /// Resolves on the connection's next message, or with an error when it closes.
     fn next_sign_of_life(&self, connection: ConnectionId) -> oneshot::Receiver<()> {
         let (sender, receiver) = oneshot::channel();
@@ -476,7 +474,7 @@ impl Doubts {
             return Vec::new();
         }
         let mut waiting = self.waiting.lock();
-        let taken = waiting.extract_if(.., |(doubted, _)| *doubted == connection);
+        let taken = waiting.extract_if(.., |(checked, _)| *checked == connection);
         let senders = taken.map(|(_, sender)| sender).collect();
         self.count.store(waiting.len(), Ordering::Release);
         senders

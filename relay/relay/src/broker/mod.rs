@@ -159,15 +159,15 @@ impl<L: Link> Broker<L> {
         let own = own_cluster(&claim);
         let is_unused = own.is_some_and(|own| self.unused.contains(&own));
         let room = self.rooms.entry(name.clone()).or_default();
-        room.has_place_for(node)?;
-        room.is_understood_by(&profile)?;
+        room.check_capacity(node)?;
+        room.check_level(&profile)?;
         room.may_be_succeeded(&claim)?;
         if matches!(claim, Claim::Successor { .. }) && profile.permission != Permission::Manage {
             return Err(protocol("only those who manage a room can give it another cluster"));
         }
         let is_elsewhere = matches!(room.cluster, Founding::Founded(cluster) if Some(cluster) != own);
         let to_follow = match room.is_to_follow(node, &claim) {
-            None if is_unused && is_elsewhere => Some(room.leads_on().ok_or(Refusal::Founding)?),
+            None if is_unused && is_elsewhere => Some(room.contact().ok_or(Refusal::Founding)?),
             to_follow => to_follow,
         };
         let verdict = match (to_follow, takes_over, own) {
@@ -198,7 +198,7 @@ impl<L: Link> Broker<L> {
         let is_settled = before != room.cluster && matches!(room.cluster, Founding::Founded(_));
         room.reserved |= is_settled && !is_unused;
         room.kept |= room.reserved
-            && keeps(&profile)
+            && is_durable(&profile)
             && to_follow.is_none()
             && (is_settled || profile.votes && !is_new);
         room.silent.remove(&node);
@@ -216,7 +216,7 @@ impl<L: Link> Broker<L> {
         let joined = Presence::Joined(Peer { node, profile: member.shown() });
         room.members.insert(node, member);
         self.connections.insert(connection, Seat { room: name.clone(), node });
-        self.tell(name, node, joined);
+        self.notify(name, node, joined);
         self.reached(name, level);
         Ok(connection)
     }
@@ -265,13 +265,13 @@ impl<L: Link> Broker<L> {
     fn reached(&mut self, name: &RoomName, level: Level) {
         let Some(room) = self.rooms.get_mut(name).filter(|room| room.level < level) else { return };
         room.level = level;
-        let refused = |member: &Member<L>| room.is_understood_by(&member.profile).err();
+        let refused = |member: &Member<L>| room.check_level(&member.profile).err();
         let outdated: Vec<(NodeId, Refusal)> =
             room.members.iter().filter_map(|(node, member)| Some((*node, refused(member)?))).collect();
         for (node, refusal) in outdated {
             let Some(member) = self.remove(name, node) else { continue };
             member.link.cut(refusal);
-            self.tell(name, node, Presence::Left(node));
+            self.notify(name, node, Presence::Left(node));
         }
     }
 
@@ -289,7 +289,7 @@ impl<L: Link> Broker<L> {
         for node in connected {
             let Some(member) = self.remove(&name, node) else { continue };
             member.link.cut(Refusal::Blocked);
-            self.tell(&name, node, Presence::Left(node));
+            self.notify(&name, node, Presence::Left(node));
         }
     }
 
@@ -326,7 +326,7 @@ impl<L: Link> Broker<L> {
     pub fn leave(&mut self, connection: ConnectionId) {
         let Some(Seat { room: name, node }) = self.connections.get(&connection).cloned() else { return };
         self.remove(&name, node);
-        self.tell(&name, node, Presence::Left(node));
+        self.notify(&name, node, Presence::Left(node));
     }
 
     /// Closes all connections. The nodes reconnect when the relay is back.
@@ -347,12 +347,12 @@ impl<L: Link> Broker<L> {
         change(member);
         let profile = member.shown();
         if profile != before {
-            self.tell(&name, node, Presence::Changed(Peer { node, profile }));
+            self.notify(&name, node, Presence::Changed(Peer { node, profile }));
         }
     }
 
-    fn tell(&mut self, name: &RoomName, about: NodeId, presence: Presence) {
-        let slow = self.rooms.get(name).map(|room| room.tell(about, &presence)).unwrap_or_default();
+    fn notify(&mut self, name: &RoomName, about: NodeId, presence: Presence) {
+        let slow = self.rooms.get(name).map(|room| room.notify(about, &presence)).unwrap_or_default();
         self.cut_slow(name, slow);
     }
 
@@ -363,7 +363,7 @@ impl<L: Link> Broker<L> {
             member.link.cut(Refusal::TooSlow);
             self.slow_readers += 1;
             if let Some(room) = self.rooms.get(name) {
-                slow.extend(room.tell(node, &Presence::Left(node)));
+                slow.extend(room.notify(node, &Presence::Left(node)));
             }
         }
     }
@@ -396,6 +396,6 @@ impl<L: Link> Broker<L> {
 }
 
 /// Whether this member stores the cluster on disk.
-fn keeps(profile: &Profile) -> bool {
+fn is_durable(profile: &Profile) -> bool {
     profile.durable && !profile.observer
 }

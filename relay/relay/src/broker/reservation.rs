@@ -4,7 +4,7 @@
 //! reserve the room before it stores anything, and the relay records this. So a cluster that has acknowledged a write keeps its room.
 
 use super::room::{Founding, Room};
-use super::{Broker, ConnectionId, Link, Member, Offered, Seat, keeps};
+use super::{Broker, ConnectionId, Link, Member, Offered, Seat, is_durable};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
 use node::wire::session::{Claim, Class, Kind, Profile, Refusal, RelayFrame};
@@ -50,7 +50,8 @@ impl<L: Link> Broker<L> {
     pub fn unreserved(&self, connection: ConnectionId) -> Option<Unreserved> {
         let room = self.rooms.get(&self.connections.get(&connection)?.room)?;
         let Founding::Founded(cluster) = room.cluster else { return None };
-        let is_on_disk = room.members.values().any(|member| member.profile.votes && keeps(&member.profile));
+        let is_on_disk =
+            room.members.values().any(|member| member.profile.votes && is_durable(&member.profile));
         (!room.reserved).then_some(Unreserved { cluster, is_on_disk })
     }
 
@@ -72,11 +73,12 @@ impl<L: Link> Broker<L> {
         }
         room.reserved = true;
         room.kept |= is_on_disk;
-        let told = room
+        let offered = room
             .members
             .iter()
             .map(|(node, member)| (*node, member.link.offer(Class::Control, RelayFrame::Reserved)));
-        let too_slow = told.filter(|(_, told)| *told == Offered::TooSlow).map(|(node, _)| node).collect();
+        let too_slow =
+            offered.filter(|(_, offered)| *offered == Offered::TooSlow).map(|(node, _)| node).collect();
         self.cut_slow(&name, too_slow);
     }
 
@@ -111,7 +113,7 @@ pub(super) fn own_cluster(claim: &Claim) -> Option<ClusterId> {
 
 impl<L: Link> Room<L> {
     /// The member through which a node whose own cluster has no data joins the room's cluster: a voter if there is one.
-    pub fn leads_on(&self) -> Option<NodeId> {
+    pub fn contact(&self) -> Option<NodeId> {
         let members = self.members.iter().filter(|(_, member)| !member.profile.observer);
         members.max_by_key(|(_, member)| member.profile.votes).map(|(node, _)| *node)
     }

@@ -92,7 +92,7 @@ impl Founding {
 }
 
 impl<L: Link> Room<L> {
-    pub fn has_place_for(&self, node: NodeId) -> Result<(), Refusal> {
+    pub fn check_capacity(&self, node: NodeId) -> Result<(), Refusal> {
         if self.blocked.contains(&node) {
             return Err(Refusal::Blocked);
         }
@@ -106,7 +106,7 @@ impl<L: Link> Room<L> {
     }
 
     /// Refuses programs that do not support the cluster's level: they could not read its log.
-    pub fn is_understood_by(&self, profile: &Profile) -> Result<(), Refusal> {
+    pub fn check_level(&self, profile: &Profile) -> Result<(), Refusal> {
         match profile.program.speaks(self.level) {
             true => Ok(()),
             false => Err(Refusal::Level { room: self.level, program: profile.program.clone() }),
@@ -170,12 +170,12 @@ impl<L: Link> Room<L> {
     }
 
     /// Notifies all members except the one concerned, and returns those whose connections are too slow.
-    pub fn tell(&self, about: NodeId, presence: &Presence) -> Vec<NodeId> {
+    pub fn notify(&self, about: NodeId, presence: &Presence) -> Vec<NodeId> {
         let others = self.members.iter().filter(|(node, _)| **node != about);
         others
             .filter(|(_, member)| {
-                let told = member.link.offer(Class::Control, RelayFrame::Presence(presence.clone()));
-                told == Offered::TooSlow
+                let offered = member.link.offer(Class::Control, RelayFrame::Presence(presence.clone()));
+                offered == Offered::TooSlow
             })
             .map(|(node, _)| *node)
             .collect()

@@ -12,9 +12,9 @@ use std::rc::Rc;
 
 /// A connection that keeps what it was sent until the test reads it.
 #[derive(Clone, Debug, Default)]
-struct Desk(Rc<RefCell<(Outbox<RelayFrame>, Option<Refusal>)>>);
+struct FakeLink(Rc<RefCell<(Outbox<RelayFrame>, Option<Refusal>)>>);
 
-impl Link for Desk {
+impl Link for FakeLink {
     fn offer(&self, class: Class, frame: RelayFrame) -> Offered {
         let bytes = match &frame {
             RelayFrame::Deliver { frame, .. } => frame.bytes(),
@@ -30,9 +30,9 @@ impl Link for Desk {
 
 /// A broker and its nodes, each named by a letter.
 struct Scene {
-    broker: Broker<Desk>,
+    broker: Broker<FakeLink>,
     room: RoomName,
-    desks: BTreeMap<char, (ConnectionId, Desk)>,
+    links: BTreeMap<char, (ConnectionId, FakeLink)>,
     log: String,
 }
 
@@ -69,7 +69,7 @@ impl Scene {
 
     fn with_rooms(rooms: impl IntoIterator<Item = (RoomName, ClusterId)>) -> Scene {
         let broker = Broker::new(rooms, []);
-        Scene { broker, room: RoomName::default(), desks: BTreeMap::new(), log: String::new() }
+        Scene { broker, room: RoomName::default(), links: BTreeMap::new(), log: String::new() }
     }
 
     fn enter(&mut self, who: char, claim: Claim) -> &mut Scene {
@@ -77,14 +77,14 @@ impl Scene {
     }
 
     fn enter_as(&mut self, who: char, claim: Claim, profile: Profile) -> &mut Scene {
-        let desk = Desk::default();
+        let desk = FakeLink::default();
         if let Some(cluster) = self.broker.settles(&self.room, node(who), &claim, &profile) {
             self.note(&format!("record {}", cluster.as_bytes()[0]));
         }
         let outcome = self.broker.admit(&self.room, node(who), claim, profile, desk.clone());
         match outcome {
             Ok(connection) => {
-                self.desks.insert(who, (connection, desk));
+                self.links.insert(who, (connection, desk));
             }
             Err(refusal) => self.note(&format!("{who} refused: {refusal:?}")),
         }
@@ -92,13 +92,13 @@ impl Scene {
     }
 
     fn leave(&mut self, who: char) -> &mut Scene {
-        let (connection, _) = self.desks.remove(&who).expect("somebody who is there");
+        let (connection, _) = self.links.remove(&who).expect("somebody who is there");
         self.broker.leave(connection);
         self.read()
     }
 
     fn founded(&mut self, who: char) -> &mut Scene {
-        let connection = self.desks[&who].0;
+        let connection = self.links[&who].0;
         let is_recorded = self.broker.is_recorded_at_once(connection);
         if let Some(cluster) = self.broker.founds(connection).filter(|_| is_recorded) {
             self.note(&format!("record {}", cluster.as_bytes()[0]));
@@ -109,19 +109,19 @@ impl Scene {
 
     fn send(&mut self, from: char, to: char, class: Class, bytes: usize) -> &mut Scene {
         let frame = Frame { head: vec![0; bytes].into(), ..Frame::default() };
-        self.broker.route(self.desks[&from].0, node(to), class, frame);
+        self.broker.route(self.links[&from].0, node(to), class, frame);
         self
     }
 
     fn frozen(&mut self, who: char, frozen: bool) -> &mut Scene {
-        self.broker.frozen(self.desks[&who].0, frozen);
+        self.broker.frozen(self.links[&who].0, frozen);
         self.read()
     }
 
     /// Drains every connection into the transcript.
     fn read(&mut self) -> &mut Scene {
         let mut lines = Vec::new();
-        for (who, (_, desk)) in &self.desks {
+        for (who, (_, desk)) in &self.links {
             let mut desk = desk.0.borrow_mut();
             while let Some((_, frame)) = desk.0.take(Wanted::ANYTHING) {
                 lines.push(format!("{who} < {}", describe(&frame)));
@@ -214,11 +214,11 @@ fn a_cluster_without_a_disk_ends_with_its_last_member() {
 fn a_cluster_without_a_disk_waits_for_members_that_sleep() {
     let mut scene = Scene::new();
     scene.enter('A', fresh(1)).founded('A').log.clear();
-    assert!(scene.broker.fell_silent(scene.desks[&'A'].0));
+    assert!(scene.broker.fell_silent(scene.links[&'A'].0));
     scene.leave('A').enter('B', fresh(2)).expect(&["B refused: Deserted"]);
     scene.enter('A', member(1)).expect(&["A < welcome, member of 1, present []"]);
-    assert!(scene.broker.fell_silent(scene.desks[&'A'].0));
-    let asleep = scene.desks[&'A'].0;
+    assert!(scene.broker.fell_silent(scene.links[&'A'].0));
+    let asleep = scene.links[&'A'].0;
     scene.leave('A').broker.give_up(&RoomName::default(), asleep);
     scene.enter('B', fresh(2)).expect(&["B < welcome, founder of 2, present []"]);
 }
@@ -249,7 +249,7 @@ fn a_cluster_without_a_disk_outlives_its_relay() {
 fn a_voter_with_a_disk_has_the_room_remembered() {
     let mut scene = Scene::new();
     scene.enter('A', fresh(1)).founded('A').enter('b', fresh(2)).log.clear();
-    let b = scene.desks[&'b'].0;
+    let b = scene.links[&'b'].0;
     assert_eq!(scene.broker.vouches(b, &profile('b')), None, "it may leave before it has anything");
     assert_eq!(scene.broker.vouches(b, &Profile { votes: true, ..profile('b') }), Some(cluster(1)));
     scene.broker.keep(b);
@@ -293,14 +293,14 @@ fn members_that_a_leader_keeps_out_are_cut_and_refused() {
     scene.enter_as('c', member(1), pupil).read();
     let block = |scene: &mut Scene, by: char, blocked: &[char]| {
         let blocked = blocked.iter().map(|who| node(*who)).collect();
-        scene.broker.block(scene.desks[&by].0, blocked);
+        scene.broker.block(scene.links[&by].0, blocked);
     };
     block(&mut scene, 'c', &['b']);
-    assert!(scene.desks[&'b'].1.0.borrow().1.is_none(), "only managers can");
+    assert!(scene.links[&'b'].1.0.borrow().1.is_none(), "only managers can");
     block(&mut scene, 'a', &['b']);
-    assert_eq!(scene.desks[&'b'].1.0.borrow().1, Some(Refusal::Blocked));
+    assert_eq!(scene.links[&'b'].1.0.borrow().1, Some(Refusal::Blocked));
     let again = |scene: &mut Scene| {
-        scene.broker.admit(&scene.room.clone(), node('b'), member(1), profile('b'), Desk::default())
+        scene.broker.admit(&scene.room.clone(), node('b'), member(1), profile('b'), FakeLink::default())
     };
     assert_eq!(again(&mut scene), Err(Refusal::Blocked));
     block(&mut scene, 'a', &[]);
@@ -319,7 +319,7 @@ fn an_identity_connects_once_at_a_time() {
 fn the_end_of_a_former_connection_does_not_touch_the_present_one() {
     let mut scene = Scene::new();
     scene.enter('a', member(1)).enter('b', member(1));
-    let former = scene.desks[&'b'].0;
+    let former = scene.links[&'b'].0;
     scene.leave('b').enter('b', member(1)).log.clear();
     scene.broker.leave(former);
     scene.broker.route(former, node('a'), Class::Control, Frame::default());
@@ -346,8 +346,8 @@ fn everybody_hears_at_once_who_comes_goes_hides_and_freezes() {
     scene.frozen('b', true).expect(&[]);
     scene.frozen('b', false).expect(&["a < b is b and shown"]);
     let renamed = Profile { name: "Bea".to_owned(), ..profile('b') };
-    scene.broker.profile(scene.desks[&'b'].0, renamed.clone());
-    scene.broker.profile(scene.desks[&'b'].0, renamed);
+    scene.broker.profile(scene.links[&'b'].0, renamed.clone());
+    scene.broker.profile(scene.links[&'b'].0, renamed);
     scene.read().expect(&["a < b is Bea and shown"]);
     scene.leave('b').expect(&["a < b left"]);
 }
@@ -357,9 +357,9 @@ fn who_has_no_disk_gets_none_by_a_later_profile() {
     let mut scene = Scene::new();
     scene.enter('a', member(1)).enter('b', member(1)).log.clear();
     let in_memory = Profile { durable: false, ..profile('b') };
-    scene.broker.profile(scene.desks[&'b'].0, in_memory);
+    scene.broker.profile(scene.links[&'b'].0, in_memory);
     scene.read().expect(&["a < b is b and shown"]);
-    scene.broker.profile(scene.desks[&'b'].0, profile('b'));
+    scene.broker.profile(scene.links[&'b'].0, profile('b'));
     scene.read().expect(&[]);
 }
 
@@ -371,15 +371,15 @@ fn a_slow_reader_loses_bulk_and_is_cut_when_control_does_not_fit() {
     for _ in 0..40 {
         scene.send('a', 'b', Class::Bulk, megabyte);
     }
-    let waiting = std::iter::from_fn(|| scene.desks[&'b'].1.0.borrow_mut().0.take(Wanted::ANYTHING)).count();
+    let waiting = std::iter::from_fn(|| scene.links[&'b'].1.0.borrow_mut().0.take(Wanted::ANYTHING)).count();
     assert_eq!(waiting, 31, "as many as fit below the limit");
 
     for _ in 0..15 {
         scene.send('a', 'b', Class::Control, megabyte);
     }
-    assert!(scene.desks[&'b'].1.0.borrow().1.is_none());
+    assert!(scene.links[&'b'].1.0.borrow().1.is_none());
     scene.send('a', 'b', Class::Control, megabyte);
-    let (_, desk) = scene.desks.remove(&'b').unwrap();
+    let (_, desk) = scene.links.remove(&'b').unwrap();
     assert_eq!(desk.0.borrow().1, Some(Refusal::TooSlow));
     scene.read().expect(&["a < b left", "c < b left"]);
     scene.enter('b', member(1)).expect(&[
@@ -397,7 +397,7 @@ fn rooms_and_members_are_bounded() {
     for number in 0..limits::ROOM_MEMBERS_MAX {
         let mut id = [0; 10];
         id[..2].copy_from_slice(&(number as u16).to_be_bytes());
-        let desk = Desk::default();
+        let desk = FakeLink::default();
         let id = NodeId::from_bytes(id);
         scene.broker.admit(&scene.room, id, member(1), profile('x'), desk).expect("a place");
     }
@@ -405,7 +405,10 @@ fn rooms_and_members_are_bounded() {
 
     for number in 1..limits::ROOMS_MAX {
         scene.room = format!("room-{number}").parse().unwrap();
-        scene.broker.admit(&scene.room, node('a'), member(1), profile('a'), Desk::default()).expect("a room");
+        scene
+            .broker
+            .admit(&scene.room, node('a'), member(1), profile('a'), FakeLink::default())
+            .expect("a room");
     }
     scene.room = "one-more".parse().unwrap();
     scene.enter('z', member(1)).expect(&["z refused: TooManyRooms { rooms_max: 1024 }"]);

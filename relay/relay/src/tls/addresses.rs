@@ -28,7 +28,7 @@ pub fn is_local(ip: IpAddr) -> bool {
 }
 
 /// This machine's addresses without temporary ones: each new certificate has to be accepted in browsers again.
-pub fn lasting() -> Vec<IpAddr> {
+pub fn stable() -> Vec<IpAddr> {
     let temporary = temporary();
     // Link-local addresses change as containers start and stop, and are useless without an interface name.
     let is_link_local = |ip: &IpAddr| match ip {

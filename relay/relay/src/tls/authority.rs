@@ -28,10 +28,10 @@ const CERTIFICATE_FILE_NAME: &str = "certificate.pem";
 const NAMES: &str = "for ";
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-const AUTHORITY_LASTS: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
+const AUTHORITY_LIFETIME: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
 
 /// Apple's systems reject certificates valid for more than 825 days, even from a user-installed authority.
-const CERTIFICATE_LASTS: Duration = Duration::from_secs(397 * 24 * 60 * 60);
+const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(397 * 24 * 60 * 60);
 
 /// The authority can certify only names in these zones, local addresses, and the relay's public address. Trusting it
 /// gives it no power over other sites.
@@ -65,20 +65,20 @@ impl Authority {
     }
 
     fn renew(directory: &Path, host: Option<IpAddr>) -> Result<(), TlsError> {
-        let spoilt = |reason: String| TlsError::Authority { path: directory.join(FILE_NAME), reason };
-        let made = make(host.or_else(entrance::outward)).map_err(|error| spoilt(error.to_string()))?;
+        let unusable = |reason: String| TlsError::Authority { path: directory.join(FILE_NAME), reason };
+        let made = make(host.or_else(entrance::outward)).map_err(|error| unusable(error.to_string()))?;
         // The previous authority signed it.
         let _removed = fs::remove_file(directory.join(CERTIFICATE_FILE_NAME));
-        os::replace_file(directory, FILE_NAME, made.as_bytes()).map_err(|error| spoilt(error.to_string()))
+        os::replace_file(directory, FILE_NAME, made.as_bytes()).map_err(|error| unusable(error.to_string()))
     }
 
     fn read_from(directory: &Path) -> Result<Authority, TlsError> {
         let path = directory.join(FILE_NAME);
-        let spoilt = |reason: String| TlsError::Authority { path: path.clone(), reason };
-        let pem = fs::read_to_string(&path).map_err(|error| spoilt(error.to_string()))?;
-        let key = KeyPair::from_pem(&pem).map_err(|error| spoilt(error.to_string()))?;
+        let unusable = |reason: String| TlsError::Authority { path: path.clone(), reason };
+        let pem = fs::read_to_string(&path).map_err(|error| unusable(error.to_string()))?;
+        let key = KeyPair::from_pem(&pem).map_err(|error| unusable(error.to_string()))?;
         let certificate = CertificateDer::from_pem_slice(pem.as_bytes());
-        let certificate = certificate.map_err(|error| spoilt(error.to_string()))?;
+        let certificate = certificate.map_err(|error| unusable(error.to_string()))?;
         let issuer = Issuer::new(parameters(&key), key);
         Ok(Authority { directory: directory.to_owned(), issuer, certificate })
     }
@@ -108,7 +108,7 @@ impl Authority {
 
     /// Names and addresses of this machine that it may certify.
     pub fn names(&self) -> Vec<String> {
-        let addresses = addresses::lasting().into_iter().filter(|ip| self.may_certify(*ip));
+        let addresses = addresses::stable().into_iter().filter(|ip| self.may_certify(*ip));
         let names = [os::local_name(), "localhost".to_owned()];
         names.into_iter().chain(addresses.map(|ip| ip.to_string())).collect()
     }
@@ -121,9 +121,9 @@ impl Authority {
             return Ok(known);
         }
         let made = self.make(names)?;
-        let spoilt = |error: io::Error| TlsError::File { path: path.clone(), reason: error.to_string() };
-        os::replace_file(&self.directory, CERTIFICATE_FILE_NAME, made.as_bytes()).map_err(spoilt)?;
-        self.read(&path).ok_or_else(|| spoilt(io::ErrorKind::InvalidData.into()))
+        let unusable = |error: io::Error| TlsError::File { path: path.clone(), reason: error.to_string() };
+        os::replace_file(&self.directory, CERTIFICATE_FILE_NAME, made.as_bytes()).map_err(unusable)?;
+        self.read(&path).ok_or_else(|| unusable(io::ErrorKind::InvalidData.into()))
     }
 
     fn read(&self, path: &Path) -> Option<Certified> {
@@ -143,7 +143,7 @@ impl Authority {
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         parameters.use_authority_key_identifier_extension = true;
-        last(&mut parameters, CERTIFICATE_LASTS);
+        set_validity(&mut parameters, CERTIFICATE_LIFETIME);
         let key = KeyPair::generate()?;
         let certificate = parameters.signed_by(&key, &self.issuer)?;
         Ok(format!("{NAMES}{}\n{}{}", names.join(" "), certificate.pem(), key.serialize_pem()))
@@ -161,7 +161,7 @@ pub struct Certified {
 impl Certified {
     fn holds_for(&self, names: &[String]) -> bool {
         let age = self.since.elapsed().unwrap_or_default();
-        age < CERTIFICATE_LASTS / 2 && names.iter().all(|name| self.names.contains(name))
+        age < CERTIFICATE_LIFETIME / 2 && names.iter().all(|name| self.names.contains(name))
     }
 }
 
@@ -189,7 +189,7 @@ fn make(host: Option<IpAddr>) -> Result<String, rcgen::Error> {
         permitted_subtrees: names.into_iter().chain(networks).collect(),
         excluded_subtrees: Vec::new(),
     });
-    last(&mut parameters, AUTHORITY_LASTS);
+    set_validity(&mut parameters, AUTHORITY_LIFETIME);
     Ok(key.serialize_pem() + &parameters.self_signed(&key)?.pem())
 }
 
@@ -203,7 +203,7 @@ fn parameters(key: &KeyPair) -> CertificateParams {
     parameters
 }
 
-fn last(parameters: &mut CertificateParams, time: Duration) {
+fn set_validity(parameters: &mut CertificateParams, time: Duration) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let beginning = rcgen::date_time_ymd(1970, 1, 1) + now;
     // Clocks of other machines may be behind.

@@ -2,7 +2,7 @@
 
 use super::acme::{Acme, AcmeOptions};
 use super::authority::{self, Authority, Certified};
-use super::{PROOF_PROTOCOL, Shown, provider};
+use super::{ACME_TLS_ALPN, Resolver, provider};
 use bytes::Bytes;
 use node::wire::fragment::Fingerprint;
 use rustls::ServerConfig;
@@ -18,7 +18,7 @@ use url::Host;
 
 const LOG: &str = "relay::tls::certificates";
 
-const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
@@ -53,11 +53,11 @@ pub enum TlsError {
 }
 
 pub struct Certificates {
-    maker: Maker,
-    shown: Arc<Shown>,
+    supplier: Supplier,
+    resolver: Arc<Resolver>,
 }
 
-enum Maker {
+enum Supplier {
     /// `host`: an additional name or address, from the public URL.
     Own {
         authority: Box<Authority>,
@@ -77,7 +77,7 @@ impl Certificates {
         host: Option<Host<String>>,
         directory: &Path,
     ) -> Result<Certificates, TlsError> {
-        let maker = match source {
+        let supplier = match source {
             Source::Own => {
                 if let Some(host) = host.as_ref().filter(|host| !authority::covers(host)) {
                     return Err(TlsError::PublicName(host.to_string()));
@@ -88,24 +88,24 @@ impl Certificates {
                     Host::Ipv6(ip) => Some(IpAddr::V6(*ip)),
                 });
                 let authority = Authority::open(directory, address)?.into();
-                Maker::Own { authority, host: host.map(plain) }
+                Supplier::Own { authority, host: host.map(plain) }
             }
-            Source::Files { certificate, key } => Maker::Files { certificate, key },
-            Source::Acme(options) => Maker::Acme(Acme::open(options, directory)?.into()),
+            Source::Files { certificate, key } => Supplier::Files { certificate, key },
+            Source::Acme(options) => Supplier::Acme(Acme::open(options, directory)?.into()),
         };
-        let shown = Arc::new(Shown::default());
-        maker.make()?.into_iter().for_each(|made| shown.show(made));
-        Ok(Certificates { maker, shown })
+        let resolver = Arc::new(Resolver::default());
+        supplier.make()?.into_iter().for_each(|made| resolver.set_certificate(made));
+        Ok(Certificates { supplier, resolver })
     }
 
     /// Starts a task that renews the certificate. The relay must already be listening, to answer ACME challenges.
     pub fn keep_up(mut self) {
-        let shown = Arc::downgrade(&self.shown);
-        drop(self.shown);
+        let resolver = Arc::downgrade(&self.resolver);
+        drop(self.resolver);
         tokio::spawn(async move {
-            while let Some(shown) = shown.upgrade() {
-                let pause = self.maker.renew(&shown).await;
-                drop(shown);
+            while let Some(resolver) = resolver.upgrade() {
+                let pause = self.supplier.renew(&resolver).await;
+                drop(resolver);
                 tokio::time::sleep(pause).await;
             }
         });
@@ -114,10 +114,10 @@ impl Certificates {
     pub fn server_config(&self) -> Arc<ServerConfig> {
         let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
         let builder = builder.expect("the provider has ciphers for these versions");
-        let mut config = builder.with_no_client_auth().with_cert_resolver(self.shown.clone());
+        let mut config = builder.with_no_client_auth().with_cert_resolver(self.resolver.clone());
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        if matches!(self.maker, Maker::Acme(_)) {
-            config.alpn_protocols.push(PROOF_PROTOCOL.to_vec());
+        if matches!(self.supplier, Supplier::Acme(_)) {
+            config.alpn_protocols.push(ACME_TLS_ALPN.to_vec());
         }
         config.into()
     }
@@ -133,9 +133,9 @@ impl Certificates {
     }
 
     fn authority(&self) -> Option<&Authority> {
-        match &self.maker {
-            Maker::Own { authority, .. } => Some(authority),
-            Maker::Files { .. } | Maker::Acme(_) => None,
+        match &self.supplier {
+            Supplier::Own { authority, .. } => Some(authority),
+            Supplier::Files { .. } | Supplier::Acme(_) => None,
         }
     }
 }
@@ -149,21 +149,21 @@ fn plain(host: Host<String>) -> String {
     }
 }
 
-impl Maker {
+impl Supplier {
     /// Replaces the certificate if necessary. Returns the time until the next check.
-    async fn renew(&mut self, shown: &Shown) -> Duration {
-        if let Maker::Acme(acme) = self {
-            return acme.renew(shown).await;
+    async fn renew(&mut self, resolver: &Resolver) -> Duration {
+        if let Supplier::Acme(acme) = self {
+            return acme.renew(resolver).await;
         }
-        self.look(shown);
-        LOOK_INTERVAL
+        self.reload(resolver);
+        CHECK_INTERVAL
     }
 
-    fn look(&self, shown: &Shown) {
+    fn reload(&self, resolver: &Resolver) {
         match self.make() {
-            Ok(Some(made)) if shown.certificate().is_none_or(|known| known.cert != made.cert) => {
+            Ok(Some(made)) if resolver.certificate().is_none_or(|known| known.cert != made.cert) => {
                 tracing::info!(target: LOG, "another certificate is shown");
-                shown.show(made);
+                resolver.set_certificate(made);
             }
             Ok(_) => {}
             // The certificate file may have been replaced before its key, or the reverse.
@@ -174,7 +174,7 @@ impl Maker {
     /// `None` if the certificate has yet to be ordered.
     fn make(&self) -> Result<Option<Arc<CertifiedKey>>, TlsError> {
         match self {
-            Maker::Own { authority, host } => {
+            Supplier::Own { authority, host } => {
                 let mut names = authority.names();
                 if let Some(host) = host.as_ref().filter(|host| !names.contains(host)) {
                     names.push(host.clone());
@@ -183,8 +183,8 @@ impl Maker {
                 let pair = CertifiedKey::from_der(chain, key, &provider());
                 Ok(Some(pair.map_err(|error| TlsError::Own(error.to_string()))?.into()))
             }
-            Maker::Acme(acme) => Ok(acme.kept()),
-            Maker::Files { certificate, key } => {
+            Supplier::Acme(acme) => Ok(acme.saved()),
+            Supplier::Files { certificate, key } => {
                 let unusable = |path: &Path, reason: &dyn fmt::Display| TlsError::File {
                     path: path.to_owned(),
                     reason: reason.to_string(),
@@ -223,8 +223,8 @@ mod tests {
         let source = Source::Files { certificate: certificate.clone(), key: key.clone() };
         let certificates = Certificates::open(source, None, directory.path()).unwrap();
         let is_shown = |of: &rcgen::Certificate| {
-            certificates.maker.look(&certificates.shown);
-            certificates.shown.certificate().unwrap().cert == [of.der().clone()]
+            certificates.supplier.reload(&certificates.resolver);
+            certificates.resolver.certificate().unwrap().cert == [of.der().clone()]
         };
         assert!(is_shown(&old.cert));
         write(&certificate, new.cert.pem());
@@ -239,7 +239,7 @@ mod tests {
         let file = |name: &str| directory.path().join(name);
         std::fs::write(file("empty"), "").unwrap();
         for (certificate, key) in [("none", "empty"), ("empty", "none")] {
-            let files = Maker::Files { certificate: file(certificate), key: file(key) };
+            let files = Supplier::Files { certificate: file(certificate), key: file(key) };
             let error = files.make().map(|_| ()).expect_err("there is no certificate").to_string();
             assert!(error.contains(certificate), "{error}");
         }
@@ -251,9 +251,9 @@ mod tests {
         let open = |host: &str| Certificates::open(Source::Own, Host::parse(host).ok(), directory.path());
         for host in ["203.0.113.7", "[2001:db8::7]", "words.local", "words.localhost"] {
             let certificates = open(host).unwrap();
-            let shown = certificates.shown.certificate().unwrap();
+            let resolver = certificates.resolver.certificate().unwrap();
             let name = host.trim_matches(['[', ']']).to_owned().try_into().unwrap();
-            let certificate = ParsedCertificate::try_from(&shown.cert[0]).unwrap();
+            let certificate = ParsedCertificate::try_from(&resolver.cert[0]).unwrap();
             assert_eq!(verify_server_name(&certificate, &name), Ok(()), "{host}");
         }
         for host in ["words.example", "local.example"] {

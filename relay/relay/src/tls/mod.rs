@@ -24,23 +24,23 @@ fn provider() -> Arc<CryptoProvider> {
 }
 
 /// The ALPN protocol of an ACME challenge (RFC 8737). The authority offers no other with it.
-const PROOF_PROTOCOL: &[u8] = b"acme-tls/1";
+const ACME_TLS_ALPN: &[u8] = b"acme-tls/1";
 
 /// Picks the certificate for each handshake. Both can be replaced while the relay runs.
 #[derive(Default)]
-pub(crate) struct Shown {
+pub(crate) struct Resolver {
     certificate: RwLock<Option<Arc<CertifiedKey>>>,
-    proof: RwLock<Option<Arc<CertifiedKey>>>,
+    challenge: RwLock<Option<Arc<CertifiedKey>>>,
 }
 
-impl Shown {
-    fn show(&self, certificate: Arc<CertifiedKey>) {
+impl Resolver {
+    fn set_certificate(&self, certificate: Arc<CertifiedKey>) {
         *self.certificate.write() = Some(certificate);
     }
 
     /// Sets or clears the certificate for an ACME challenge.
-    fn prove(&self, proof: Option<Arc<CertifiedKey>>) {
-        *self.proof.write() = proof;
+    fn set_challenge(&self, challenge: Option<Arc<CertifiedKey>>) {
+        *self.challenge.write() = challenge;
     }
 
     fn certificate(&self) -> Option<Arc<CertifiedKey>> {
@@ -48,15 +48,15 @@ impl Shown {
     }
 }
 
-impl ResolvesServerCert for Shown {
+impl ResolvesServerCert for Resolver {
     fn resolve(&self, client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let asks_for_proof = client.alpn().is_some_and(|offered| offered.eq([PROOF_PROTOCOL]));
-        if asks_for_proof { self.proof.read().clone() } else { self.certificate() }
+        let is_challenge = client.alpn().is_some_and(|offered| offered.eq([ACME_TLS_ALPN]));
+        if is_challenge { self.challenge.read().clone() } else { self.certificate() }
     }
 }
 
 /// Omits the keys.
-impl fmt::Debug for Shown {
+impl fmt::Debug for Resolver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Shown").finish_non_exhaustive()
     }

@@ -10,7 +10,7 @@ use node::block::{BlockError, BlockName};
 use node::state_machine::StateMachine;
 use node::storage::BlockStore;
 use raft::{Position, Term};
-use relay::os::{hand_over, sync_folder};
+use relay::os::{inherit_owner, sync_folder};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _};
@@ -81,9 +81,9 @@ impl Checked {
         let restored = self.fill(&unfinished, progress).and_then(|cluster| {
             let move_in = || -> io::Result<()> {
                 for file in fs::read_dir(&unfinished)? {
-                    hand_over(&file?.path(), data);
+                    inherit_owner(&file?.path(), data);
                 }
-                hand_over(&unfinished, data);
+                inherit_owner(&unfinished, data);
                 fs::rename(&unfinished, data.join("node-1"))?;
                 sync_folder(data)
             };

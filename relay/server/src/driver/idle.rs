@@ -8,7 +8,7 @@ use node::founding::{Knowledge, UnknownState, founder};
 use node::state_machine::StateMachine;
 use node::storage::{BlockStore, LogStore};
 use raft::Position;
-use relay::os::{hand_over, random_bytes, replace_file, sync_folder};
+use relay::os::{inherit_owner, random_bytes, replace_file, sync_folder};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, OpenOptions};
@@ -89,7 +89,7 @@ impl IdleNode {
             let copy = self.path_of_copy();
             fs::copy(self.directory.log_path(), &copy)?;
             OpenOptions::new().write(true).open(&copy)?.sync_all()?;
-            hand_over(&copy, self.path());
+            inherit_owner(&copy, self.path());
             replace_file(self.path(), SUCCESSION_FILE, &serde_json::to_vec_pretty(&succession)?)
         };
         let path = self.path().to_owned();

@@ -19,7 +19,7 @@ use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
 use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
-use relay::entrance::Place;
+use relay::entrance::Origin;
 use serde::Deserialize;
 use std::convert::Infallible;
 use utoipa::IntoParams;
@@ -187,7 +187,7 @@ pub async fn remove(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
     responses((status = 200, body = LinkList)),
 )]
 pub async fn links(_permit: Permit, _: NoParameters, State(state): State<Shared>) -> Json<LinkList> {
-    let public = matches!(state.entrance.place, Place::Known(_));
+    let public = matches!(state.entrance.place, Origin::Known(_));
     Json(LinkList { links: state.entrance.links(None), public })
 }
 

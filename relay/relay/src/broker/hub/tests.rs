@@ -75,7 +75,7 @@ async fn a_room_that_no_disk_has_is_remembered_until_its_last_member_leaves() {
     drop(relay.attach(&room, tab(1, Claim::Member(cluster))).unwrap());
     assert_eq!(remembered(), 1, "others may be on their way back");
     relay.broker().stop_waiting();
-    relay.remember();
+    relay.persist_in_memory();
     assert_eq!(remembered(), 0);
 }
 

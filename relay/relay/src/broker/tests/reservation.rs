@@ -13,12 +13,12 @@ fn unused() -> Scene {
     let mut scene = Scene::new();
     scene.enter_as('x', fresh(1), server('x', "")).founded('x');
     scene.expect(&["x < welcome, founder of 1, present []", "x < it is recorded"]);
-    scene.broker.profile(scene.desks[&'x'].0, server('x', "x"));
+    scene.broker.profile(scene.links[&'x'].0, server('x', "x"));
     scene
 }
 
 fn reserve(scene: &mut Scene, who: char) -> Unreserved {
-    let connection = scene.desks[&who].0;
+    let connection = scene.links[&who].0;
     let unreserved = scene.broker.unreserved(connection).expect("nobody has asked before");
     scene.broker.reserve(connection, unreserved);
     scene.read();
@@ -46,7 +46,7 @@ fn what_a_cluster_may_have_stored_keeps_its_room() {
     let mut scene = unused();
     assert_eq!(reserve(&mut scene, 'x'), Unreserved { cluster: cluster(1), is_on_disk: true });
     scene.expect(&["x < Reserved"]);
-    assert_eq!(scene.broker.unreserved(scene.desks[&'x'].0), None);
+    assert_eq!(scene.broker.unreserved(scene.links[&'x'].0), None);
     let refused = format!("refused: {:?}", Refusal::OtherCluster { node: cluster(7), room: cluster(1) });
     scene.enter_as('a', member(7), server('a', "a")).expect(&[&format!("a {refused}")]);
     scene.leave('x').enter_as('a', member(7), server('a', "a")).expect(&[&format!("a {refused}")]);
@@ -70,7 +70,7 @@ fn a_majority_that_was_here_before_gets_the_room_back_from_a_cluster_without_dat
         "x < welcome, member of 1, present [c]",
         &format!("x < {}", succeeded(7, 'c')),
     ]);
-    assert_eq!(scene.broker.unreserved(scene.desks[&'c'].0), None, "it may have stored something");
+    assert_eq!(scene.broker.unreserved(scene.links[&'c'].0), None, "it may have stored something");
 }
 
 /// A browser may still have what it stored when another relay had this address.
@@ -92,11 +92,11 @@ fn the_level_of_a_cluster_that_has_to_go_is_not_that_of_the_room() {
     scene.enter_as('a', member(7), server('a', "a")).log.clear();
     let newest = Profile { level: Level::NEWEST, ..server('x', "x") };
     scene.enter_as('x', member(1), newest.clone());
-    scene.broker.profile(scene.desks[&'x'].0, newest.clone());
+    scene.broker.profile(scene.links[&'x'].0, newest.clone());
     let room = |scene: &Scene| scene.broker.rooms[&RoomName::default()].level;
     assert_eq!(room(&scene), Level::FIRST);
-    scene.broker.profile(scene.desks[&'x'].0, server('x', "a"));
-    scene.broker.profile(scene.desks[&'x'].0, newest);
+    scene.broker.profile(scene.links[&'x'].0, server('x', "a"));
+    scene.broker.profile(scene.links[&'x'].0, newest);
     assert_eq!(room(&scene), Level::NEWEST, "it speaks of the room's cluster again");
 }
 
@@ -104,7 +104,7 @@ fn the_level_of_a_cluster_that_has_to_go_is_not_that_of_the_room() {
 fn the_room_of_an_earlier_program_that_votes_is_reserved_for_it() {
     let mut scene = unused();
     scene.enter('b', fresh(2));
-    let b = scene.desks[&'b'].0;
+    let b = scene.links[&'b'].0;
     assert!(!scene.broker.may_store_unasked(b));
     scene.broker.profile(b, Profile { votes: true, ..profile('b') });
     assert!(scene.broker.may_store_unasked(b));

@@ -3,9 +3,9 @@
 mod order;
 
 use super::certificates::TlsError;
-use super::{Shown, provider};
+use super::{Resolver, provider};
 use crate::os;
-use order::{Customer, OrderError};
+use order::{AcmeClient, OrderError};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -19,7 +19,7 @@ const LOG: &str = "relay::tls::acme";
 const FILE_NAME: &str = "acme-certificate.pem";
 
 /// Polling copes with clock changes and suspended machines, unlike one long sleep.
-const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The first back-off, doubled after each failure. Let's Encrypt allows five failed validations an hour.
 const PAUSE_MIN: Duration = Duration::from_secs(5 * 60);
@@ -40,7 +40,7 @@ pub struct AcmeOptions {
 }
 
 pub struct Acme {
-    customer: Customer,
+    client: AcmeClient,
     directory: PathBuf,
     /// Consecutive failures.
     failures: u32,
@@ -49,12 +49,12 @@ pub struct Acme {
 impl Acme {
     /// The certificate and the ACME account are saved in `directory`.
     pub fn open(options: AcmeOptions, directory: &Path) -> Result<Acme, TlsError> {
-        let customer = Customer::new(options, directory)?;
-        Ok(Acme { customer, directory: directory.to_owned(), failures: 0 })
+        let client = AcmeClient::new(options, directory)?;
+        Ok(Acme { client, directory: directory.to_owned(), failures: 0 })
     }
 
     /// The saved certificate, if it is for this name and from this authority.
-    pub fn kept(&self) -> Option<Arc<CertifiedKey>> {
+    pub fn saved(&self) -> Option<Arc<CertifiedKey>> {
         let text = fs::read_to_string(self.directory.join(FILE_NAME)).ok()?;
         let pem = text.strip_prefix(&self.title())?;
         certified(pem).ok().map(Arc::new)
@@ -62,19 +62,19 @@ impl Acme {
 
     /// The first line of the file. PEM allows text outside its blocks.
     fn title(&self) -> String {
-        let AcmeOptions { name, directory, .. } = self.customer.options();
+        let AcmeOptions { name, directory, .. } = self.client.options();
         format!("{name} by {directory}\n")
     }
 
     /// Orders a certificate if one is due. Returns the time until the next check.
-    pub async fn renew(&mut self, shown: &Shown) -> Duration {
-        if let Some(left) = time_left(shown) {
-            return left.min(LOOK_INTERVAL);
+    pub async fn renew(&mut self, resolver: &Resolver) -> Duration {
+        if let Some(left) = time_left(resolver) {
+            return left.min(CHECK_INTERVAL);
         }
-        let AcmeOptions { name, directory, .. } = self.customer.options();
+        let AcmeOptions { name, directory, .. } = self.client.options();
         tracing::info!(target: LOG, name, authority = directory, "asking for a certificate");
-        let obtained = self.obtain(shown).await;
-        shown.prove(None);
+        let obtained = self.obtain(resolver).await;
+        resolver.set_challenge(None);
         match obtained {
             Ok(()) => {
                 tracing::info!(target: LOG, name, "the certificate is there");
@@ -94,24 +94,24 @@ impl Acme {
         }
     }
 
-    async fn obtain(&self, shown: &Shown) -> Result<(), OrderError> {
-        let obtained = self.order(shown).await;
+    async fn obtain(&self, resolver: &Resolver) -> Result<(), OrderError> {
+        let obtained = self.order(resolver).await;
         // If the authority could not be reached, the next attempt resumes the order, also after a restart.
         if !matches!(obtained, Err(OrderError::Unreachable(_))) {
-            self.customer.forget_order();
+            self.client.forget_order();
         }
         obtained
     }
 
-    async fn order(&self, shown: &Shown) -> Result<(), OrderError> {
-        let pem = self.customer.order(shown).await?;
-        shown.show(certified(&pem)?.into());
-        self.keep(&pem);
+    async fn order(&self, resolver: &Resolver) -> Result<(), OrderError> {
+        let pem = self.client.order(resolver).await?;
+        resolver.set_certificate(certified(&pem)?.into());
+        self.save(&pem);
         // A new certificate that is already due would cause an endless loop of orders.
-        time_left(shown).map(|_| ()).ok_or(OrderError::Clock)
+        time_left(resolver).map(|_| ()).ok_or(OrderError::Clock)
     }
 
-    fn keep(&self, pem: &str) {
+    fn save(&self, pem: &str) {
         let text = self.title() + pem;
         if let Err(error) = os::replace_file(&self.directory, FILE_NAME, text.as_bytes()) {
             let directory = self.directory.display();
@@ -132,8 +132,8 @@ fn certified(pem: &str) -> Result<CertifiedKey, OrderError> {
 }
 
 /// The time until renewal. `None` if it is due.
-fn time_left(shown: &Shown) -> Option<Duration> {
-    let certificate = shown.certificate()?;
+fn time_left(resolver: &Resolver) -> Option<Duration> {
+    let certificate = resolver.certificate()?;
     let renewal = renewal(certificate.cert.first()?)?;
     renewal.duration_since(SystemTime::now()).ok().filter(|left| !left.is_zero())
 }
@@ -166,16 +166,16 @@ mod tests {
     #[test]
     fn a_certificate_is_renewed_when_a_third_of_its_time_is_left() {
         let days_left = |days| {
-            let shown = Shown::default();
-            shown.show(certified(&made("words.example", days)).unwrap().into());
-            time_left(&shown).map(|left| (left.as_secs_f64() / DAY.as_secs_f64()).round())
+            let resolver = Resolver::default();
+            resolver.set_certificate(certified(&made("words.example", days)).unwrap().into());
+            time_left(&resolver).map(|left| (left.as_secs_f64() / DAY.as_secs_f64()).round())
         };
         assert_eq!(days_left(0..90), Some(60.0));
         assert_eq!(days_left(-59..31), Some(1.0));
         assert_eq!(days_left(-61..29), None);
         assert_eq!(days_left(-90..-1), None);
         assert_eq!(days_left(-2..4), Some(2.0), "the short ones too");
-        assert_eq!(time_left(&Shown::default()), None);
+        assert_eq!(time_left(&Resolver::default()), None);
     }
 
     #[test]
@@ -191,11 +191,11 @@ mod tests {
             Acme::open(options, directory.path()).unwrap()
         };
         let staging = "https://staging.example/directory";
-        assert!(acme("words.example", staging).kept().is_none());
-        acme("words.example", staging).keep(&made("words.example", 0..90));
-        assert!(acme("words.example", staging).kept().is_some());
-        assert!(acme("words.example", "https://authority.example/directory").kept().is_none());
-        assert!(acme("other.example", staging).kept().is_none());
+        assert!(acme("words.example", staging).saved().is_none());
+        acme("words.example", staging).save(&made("words.example", 0..90));
+        assert!(acme("words.example", staging).saved().is_some());
+        assert!(acme("words.example", "https://authority.example/directory").saved().is_none());
+        assert!(acme("other.example", staging).saved().is_none());
         #[cfg(unix)]
         {
             use std::os::unix::fs::PermissionsExt as _;

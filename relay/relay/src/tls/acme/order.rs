@@ -1,7 +1,7 @@
 //! Orders a certificate by ACME (RFC 8555), with the TLS-ALPN-01 challenge, which needs no second port.
 
 use super::super::certificates::TlsError;
-use super::super::{Shown, provider};
+use super::super::{Resolver, provider};
 use super::AcmeOptions;
 use crate::os;
 use axum::body::{self, Body};
@@ -25,10 +25,10 @@ use std::{fs, io};
 const ACCOUNT_FILE_NAME: &str = "acme-account.json";
 const ORDER_FILE_NAME: &str = "acme-order.json";
 
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Validation takes a while: the authority connects from several locations.
-const PATIENCE: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(120));
+const POLLING: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(120));
 
 /// The problem type for an unknown account. Test authorities forget theirs.
 const NO_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
@@ -68,14 +68,14 @@ impl From<Error> for OrderError {
 }
 
 /// Orders certificates for one name from one authority.
-pub struct Customer {
+pub struct AcmeClient {
     options: AcmeOptions,
     directory: PathBuf,
     http: Http,
 }
 
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct SavedAccount {
     directory: String,
     email: Option<String>,
     credentials: AccountCredentials,
@@ -83,7 +83,7 @@ struct Kept {
 
 /// An unfinished order on disk. Authorities limit how many orders a name may have, and a certificate is useless without its key.
 #[derive(Serialize, Deserialize)]
-struct KeptOrder {
+struct SavedOrder {
     directory: String,
     name: String,
     url: String,
@@ -91,10 +91,10 @@ struct KeptOrder {
     key: String,
 }
 
-impl Customer {
-    pub fn new(options: AcmeOptions, directory: &Path) -> Result<Customer, TlsError> {
+impl AcmeClient {
+    pub fn new(options: AcmeOptions, directory: &Path) -> Result<AcmeClient, TlsError> {
         let http = Http::new(options.root.as_deref())?;
-        Ok(Customer { options, directory: directory.to_owned(), http })
+        Ok(AcmeClient { options, directory: directory.to_owned(), http })
     }
 
     pub fn options(&self) -> &AcmeOptions {
@@ -102,21 +102,21 @@ impl Customer {
     }
 
     /// Returns the chain and key in PEM. Meanwhile, `resolver` serves the challenge certificate to the authority.
-    pub async fn order(&self, shown: &Shown) -> Result<String, OrderError> {
+    pub async fn order(&self, resolver: &Resolver) -> Result<String, OrderError> {
         let (mut order, key) = self.begin().await?;
         if order.state().status == OrderStatus::Pending {
-            self.prove(&mut order, shown).await?;
+            self.prove(&mut order, resolver).await?;
         }
         if order.state().status == OrderStatus::Ready {
             let mut wanted = CertificateParams::new([self.options.name.clone()])?;
             wanted.distinguished_name = DistinguishedName::new();
             order.finalize_csr(wanted.serialize_request(&key)?.der()).await?;
         }
-        Ok(order.poll_certificate(&PATIENCE).await? + &key.serialize_pem())
+        Ok(order.poll_certificate(&POLLING).await? + &key.serialize_pem())
     }
 
     /// Proves control of the name.
-    async fn prove(&self, order: &mut Order, shown: &Shown) -> Result<(), OrderError> {
+    async fn prove(&self, order: &mut Order, resolver: &Resolver) -> Result<(), OrderError> {
         let mut authorizations = order.authorizations();
         while let Some(authorization) = authorizations.next().await {
             let mut authorization = authorization?;
@@ -126,10 +126,10 @@ impl Customer {
             }
             let mut challenge =
                 authorization.challenge(ChallengeType::TlsAlpn01).ok_or(OrderError::NoProof)?;
-            shown.prove(Some(self.proof(challenge.key_authorization().digest().as_ref())?));
+            resolver.set_challenge(Some(self.proof(challenge.key_authorization().digest().as_ref())?));
             challenge.set_ready().await?;
         }
-        match order.poll_ready(&PATIENCE).await {
+        match order.poll_ready(&POLLING).await {
             Ok(OrderStatus::Ready) => Ok(()),
             outcome => Err(self.not_found(order).await.unwrap_or_else(|| unfinished(outcome))),
         }
@@ -138,46 +138,46 @@ impl Customer {
     async fn begin(&self) -> Result<(Order, KeyPair), OrderError> {
         let names = [Identifier::Dns(self.options.name.clone())];
         let wanted = NewOrder::new(&names);
-        if let Some(credentials) = self.kept_account() {
+        if let Some(credentials) = self.saved_account() {
             let account = self.builder().from_credentials(credentials).await?;
             if let Some(interrupted) = self.resume(&account).await? {
                 return Ok(interrupted);
             }
             match account.new_order(&wanted).await {
                 Err(Error::Api(problem)) if problem.r#type.as_deref() == Some(NO_ACCOUNT) => {}
-                order => return self.keep_order(order?),
+                order => return self.save_order(order?),
             }
         }
-        self.keep_order(self.open_account().await?.new_order(&wanted).await?)
+        self.save_order(self.open_account().await?.new_order(&wanted).await?)
     }
 
     /// The order that a restart interrupted, if the authority still accepts it.
     async fn resume(&self, account: &Account) -> Result<Option<(Order, KeyPair)>, OrderError> {
-        let kept = fs::read(self.directory.join(ORDER_FILE_NAME)).ok();
-        let kept: Option<KeptOrder> = kept.and_then(|kept| serde_json::from_slice(&kept).ok());
+        let saved = fs::read(self.directory.join(ORDER_FILE_NAME)).ok();
+        let saved: Option<SavedOrder> = saved.and_then(|saved| serde_json::from_slice(&saved).ok());
         let AcmeOptions { directory, name, .. } = &self.options;
-        let Some(kept) = kept.filter(|kept| kept.directory == *directory && kept.name == *name) else {
+        let Some(saved) = saved.filter(|saved| saved.directory == *directory && saved.name == *name) else {
             return Ok(None);
         };
-        match account.order(kept.url).await {
+        match account.order(saved.url).await {
             Ok(mut order) => match order.state().status {
                 OrderStatus::Invalid => Ok(None),
-                _ => Ok(Some((order, KeyPair::from_pem(&kept.key)?))),
+                _ => Ok(Some((order, KeyPair::from_pem(&saved.key)?))),
             },
             Err(Error::Api(_)) => Ok(None),
             Err(error) => Err(error.into()),
         }
     }
 
-    fn keep_order(&self, order: Order) -> Result<(Order, KeyPair), OrderError> {
+    fn save_order(&self, order: Order) -> Result<(Order, KeyPair), OrderError> {
         let key = KeyPair::generate()?;
-        let kept = KeptOrder {
+        let saved = SavedOrder {
             directory: self.options.directory.clone(),
             name: self.options.name.clone(),
             url: order.url().to_owned(),
             key: key.serialize_pem(),
         };
-        let text = serde_json::to_vec(&kept).map_err(io::Error::from)?;
+        let text = serde_json::to_vec(&saved).map_err(io::Error::from)?;
         os::replace_file(&self.directory, ORDER_FILE_NAME, &text)?;
         Ok((order, key))
     }
@@ -191,11 +191,11 @@ impl Customer {
         Account::builder_with_http(Box::new(self.http.clone()))
     }
 
-    fn kept_account(&self) -> Option<AccountCredentials> {
-        let kept: Kept =
+    fn saved_account(&self) -> Option<AccountCredentials> {
+        let saved: SavedAccount =
             serde_json::from_slice(&fs::read(self.directory.join(ACCOUNT_FILE_NAME)).ok()?).ok()?;
-        let is_wanted = kept.directory == self.options.directory && kept.email == self.options.email;
-        is_wanted.then_some(kept.credentials)
+        let is_wanted = saved.directory == self.options.directory && saved.email == self.options.email;
+        is_wanted.then_some(saved.credentials)
     }
 
     /// Saves the account before using it, because authorities rate-limit new accounts.
@@ -208,8 +208,8 @@ impl Customer {
             only_return_existing: false,
         };
         let (account, credentials) = self.builder().create(&wanted, directory.clone(), None).await?;
-        let kept = Kept { directory: directory.clone(), email: email.clone(), credentials };
-        let text = serde_json::to_vec(&kept).map_err(io::Error::from)?;
+        let saved = SavedAccount { directory: directory.clone(), email: email.clone(), credentials };
+        let text = serde_json::to_vec(&saved).map_err(io::Error::from)?;
         os::replace_file(&self.directory, ACCOUNT_FILE_NAME, &text)?;
         Ok(account)
     }
@@ -266,7 +266,7 @@ impl Http {
     fn new(root: Option<&Path>) -> Result<Http, TlsError> {
         // Fails only if a provider is already installed.
         let _installed = rustls::crypto::ring::default_provider().install_default();
-        let mut builder = reqwest::Client::builder().https_only(true).timeout(ANSWER_TIME_MAX);
+        let mut builder = reqwest::Client::builder().https_only(true).timeout(REQUEST_TIMEOUT);
         if let Some(path) = root {
             let unusable = |reason: String| TlsError::File { path: path.to_owned(), reason };
             let pem = fs::read(path).map_err(|error| unusable(error.to_string()))?;

@@ -13,7 +13,7 @@ use node::wire::identity::Identity;
 use node::wire::pieces::{Arrived, Joiner};
 use node::wire::session::{ClientFrame, Hello, Refusal, RelayFrame, Welcome};
 use relay::broker::mailbox::pass;
-use relay::os::make_prompt;
+use relay::os::set_low_latency;
 use relay::tls::trust;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -118,8 +118,8 @@ async fn dial(address: &RelayAddress) -> Result<Raw, Trouble> {
     match connect_async_tls_with_config(request, Some(config), without_delay, connector).await {
         Ok((socket, _)) => {
             match socket.get_ref() {
-                MaybeTlsStream::Plain(stream) => make_prompt(stream),
-                MaybeTlsStream::Rustls(stream) => make_prompt(stream.get_ref().0),
+                MaybeTlsStream::Plain(stream) => set_low_latency(stream),
+                MaybeTlsStream::Rustls(stream) => set_low_latency(stream.get_ref().0),
                 _ => {}
             }
             Ok(socket)

@@ -223,7 +223,7 @@ fn make_folder(folder: &Path) -> io::Result<()> {
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.create(folder)?;
-    os::hand_over(folder, folder_of(folder));
+    os::inherit_owner(folder, folder_of(folder));
     Ok(())
 }
 
