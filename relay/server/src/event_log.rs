@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep_until};
 const LOG: &str = "relay::server::chronicle";
 
 /// Logs the events of one node until it ends.
-struct Chronicle {
+struct EventLog {
     node: NodeHandle,
     /// Earlier events are not logged. Read once, so that later clock changes have no effect.
     started_at: Time,
@@ -27,38 +27,38 @@ struct Chronicle {
     hosted: bool,
     /// Whether its store was reported as full, and when it may be reported as available again.
     full: bool,
-    room_told_at: Option<Instant>,
+    available_at: Option<Instant>,
     /// Online members whose clocks were reported as wrong.
     clocks: BTreeSet<NodeId>,
 }
 
 /// The clock skew to allow when telling new events from those that a starting node replays.
-const CLOCKS_DIFFER_MAX: Duration = Duration::from_secs(60);
+const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 
 /// A full store accepts an occasional write to test the disk, so it is reported as available only after this long.
-const ROOM_LASTS: Duration = Duration::from_secs(10);
+const AVAILABLE_AFTER: Duration = Duration::from_secs(10);
 
 /// Logs the events of a node in a process of its own.
-pub(super) fn keep(node: &NodeHandle) {
-    tokio::spawn(Chronicle::new(node, &[], false).run());
+pub(super) fn start(node: &NodeHandle) {
+    tokio::spawn(EventLog::new(node, &[], false).run());
 }
 
 /// Logs the events of a hosted node. `before`: the nodes that the relay already hosts.
-pub(super) fn keep_hosted(node: &NodeHandle, before: &[NodeHandle]) {
-    tokio::spawn(Chronicle::new(node, before, true).run());
+pub(super) fn start_hosted(node: &NodeHandle, before: &[NodeHandle]) {
+    tokio::spawn(EventLog::new(node, before, true).run());
 }
 
-impl Chronicle {
-    fn new(node: &NodeHandle, before: &[NodeHandle], hosted: bool) -> Chronicle {
+impl EventLog {
+    fn new(node: &NodeHandle, before: &[NodeHandle], hosted: bool) -> EventLog {
         let events = node.events_from_start();
-        Chronicle {
+        EventLog {
             node: node.clone(),
             started_at: os::now(),
             events,
             before: before.to_vec(),
             hosted,
             full: false,
-            room_told_at: None,
+            available_at: None,
             clocks: BTreeSet::new(),
         }
     }
@@ -69,8 +69,8 @@ impl Chronicle {
                 biased;
                 event = self.events.recv() => event,
                 _ = self.node.ended() => return,
-                () = sleep_until(self.room_told_at.unwrap_or_else(Instant::now)), if self.room_told_at.is_some() => {
-                    self.room_told_at = None;
+                () = sleep_until(self.available_at.unwrap_or_else(Instant::now)), if self.available_at.is_some() => {
+                    self.available_at = None;
                     self.full = false;
                     tracing::info!(target: LOG, node = %self.node.id(), name = self.node.profile().name, "store has room again");
                     continue;
@@ -78,10 +78,10 @@ impl Chronicle {
             };
             match event {
                 Ok(Event::Cluster(view)) => {
-                    self.look_at_disk(&view);
-                    self.look_at_clocks(&view);
+                    self.check_disk(&view);
+                    self.check_clocks(&view);
                 }
-                Ok(Event::Happened(happening)) => self.tell(&happening),
+                Ok(Event::Happened(happening)) => self.log(&happening),
                 Ok(_) => {}
                 Err(RecvError::Lagged(events)) => {
                     tracing::warn!(target: LOG, events, "more happened than could be told")
@@ -91,48 +91,48 @@ impl Chronicle {
         }
     }
 
-    fn look_at_disk(&mut self, view: &ClusterView) {
+    fn check_disk(&mut self, view: &ClusterView) {
         let Some(me) = view.members.iter().find(|member| member.node == self.node.id()) else { return };
         if !me.is_full() {
-            if self.full && self.room_told_at.is_none() {
-                self.room_told_at = Some(Instant::now() + ROOM_LASTS);
+            if self.full && self.available_at.is_none() {
+                self.available_at = Some(Instant::now() + AVAILABLE_AFTER);
             }
             return;
         }
-        self.room_told_at = None;
+        self.available_at = None;
         if !std::mem::replace(&mut self.full, true) {
             let why = "store full: no more texts until its disk, or --store-max, has room";
             tracing::warn!(target: LOG, node = %me.node, name = me.name, "{why}");
         }
     }
 
-    fn look_at_clocks(&mut self, view: &ClusterView) {
+    fn check_clocks(&mut self, view: &ClusterView) {
         self.clocks.retain(|node| view.members.iter().any(|member| member.node == *node && member.online));
         for problem in view.problems.iter().filter(|problem| problem.code == ProblemCode::ClockDiffers) {
             let member = view.members.iter().find(|member| Some(member.node) == problem.member);
             let is_new = member.is_some_and(|member| member.online && self.clocks.insert(member.node));
-            if is_new && self.tells_for_all() {
+            if is_new && self.logs_for_all() {
                 tracing::warn!(target: LOG, room = %self.node.room(), "{}", problem.message);
             }
         }
     }
 
-    fn tells_for_all(&self) -> bool {
+    fn logs_for_all(&self) -> bool {
         self.before.iter().all(NodeHandle::has_ended)
     }
 
-    fn tell(&self, Happening { at, what }: &Happening) {
-        if is_news(self.started_at, *at) && self.tells_for_all() {
-            tell(what, self.node.room(), self.hosted);
+    fn log(&self, Happening { at, what }: &Happening) {
+        if is_news(self.started_at, *at) && self.logs_for_all() {
+            log(what, self.node.room(), self.hosted);
         }
     }
 }
 
 fn is_news(started_at: Time, at: Time) -> bool {
-    started_at.since(at) < CLOCKS_DIFFER_MAX
+    started_at.since(at) < CLOCK_SKEW_MAX
 }
 
-fn tell(what: &What, room: &RoomName, hosted: bool) {
+fn log(what: &What, room: &RoomName, hosted: bool) {
     match what {
         What::MemberJoined { .. } | What::MemberLeft { .. } if hosted => {}
         What::MemberJoined { node, name, kind } => {

@@ -291,7 +291,7 @@ async fn start_nodes(
             observer: false,
         };
         let node = driver::launch(launch).await?;
-        event_log::keep_hosted(&node, &nodes);
+        event_log::start_hosted(&node, &nodes);
         // Nodes connect in turn, so that one with data claims the room before an empty one founds a new cluster.
         let mut connection = node.connection();
         let _stopped =

@@ -14,16 +14,19 @@ use std::path::{Path, PathBuf};
 
 /// The surviving data of a relay with its nodes, or of a single node.
 #[derive(Debug)]
-pub struct Remains {
+pub struct Recovery {
     /// The node with the most recent log.
     pub survivor: IdleNode,
     /// The other members of its cluster in the folder.
     others: Vec<IdleNode>,
-    relay: Option<RelayRemains>,
+    relay: Option<RelayData>,
 }
 
+#[doc(hidden)] // The released name.
+pub type Remains = Recovery;
+
 #[derive(Debug)]
-struct RelayRemains {
+struct RelayData {
     records: RoomRecords,
     _directory: DataDirectory,
 }
@@ -44,13 +47,13 @@ pub enum RecoveryError {
     Unrecorded(io::Error),
 }
 
-impl Remains {
+impl Recovery {
     /// Locks and reads the folder without changing it. Its relay or node must be stopped.
-    pub fn open(data: &Path) -> Result<Remains, RecoveryError> {
+    pub fn open(data: &Path) -> Result<Recovery, RecoveryError> {
         let nothing = || IdleError::Nothing { path: data.to_owned() };
         if DataDirectory::has_log(data) {
-            let remains = Remains { survivor: IdleNode::open(data)?, others: Vec::new(), relay: None };
-            return remains.without_majority(data);
+            let recovery = Recovery { survivor: IdleNode::open(data)?, others: Vec::new(), relay: None };
+            return recovery.without_majority(data);
         }
         let relay = data.join("relay");
         if !relay.is_dir() {
@@ -70,11 +73,11 @@ impl Remains {
         nodes.sort_by_key(|node| (node.known.last.term, node.known.last.index));
         let survivor = nodes.pop().ok_or_else(nothing)?;
         nodes.retain(|node| node.cluster == survivor.cluster);
-        let relay = Some(RelayRemains { records, _directory: directory });
-        Remains { survivor, others: nodes, relay }.without_majority(data)
+        let relay = Some(RelayData { records, _directory: directory });
+        Recovery { survivor, others: nodes, relay }.without_majority(data)
     }
 
-    fn without_majority(self, data: &Path) -> Result<Remains, RecoveryError> {
+    fn without_majority(self, data: &Path) -> Result<Recovery, RecoveryError> {
         let voters = self.survivor.known.membership.all_voters();
         let nodes = self.others.iter().chain([&self.survivor]);
         let here = nodes.filter(|node| voters.contains(&node.node)).count();
@@ -96,13 +99,18 @@ impl Remains {
         Ok(Missing::of(state, |block| held.contains_key(&BlockName::of_ref(block))))
     }
 
-    /// Founds the new cluster. `room` is used if the relay has no record of the old cluster's room.
+    #[doc(hidden)] // The released name.
     pub fn go_on(self, room: &RoomName) -> Result<ClusterId, RecoveryError> {
-        let Remains { survivor, others, relay } = self;
+        self.recover(room)
+    }
+
+    /// Founds the new cluster. `room` is used if the relay has no record of the old cluster's room.
+    pub fn recover(self, room: &RoomName) -> Result<ClusterId, RecoveryError> {
+        let Recovery { survivor, others, relay } = self;
         let cluster = ClusterId::from_bytes(random_bytes());
         // The survivor is changed last, so that an interrupted recovery can be repeated.
         others.into_iter().try_for_each(IdleNode::step_back)?;
-        if let Some(RelayRemains { mut records, _directory }) = relay {
+        if let Some(RelayData { mut records, _directory }) = relay {
             let all = records.all();
             let mut rooms: Vec<&RoomName> =
                 all.iter().filter(|(_, owner)| *owner == survivor.cluster).map(|(room, _)| room).collect();

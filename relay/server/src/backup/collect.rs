@@ -34,7 +34,7 @@ const TRIES: u32 = 5;
 /// Concurrent backups in this process. Each holds the whole state in memory.
 const BACKUPS_MAX: usize = 4;
 
-static PLACES: Semaphore = Semaphore::const_new(BACKUPS_MAX);
+static PERMITS: Semaphore = Semaphore::const_new(BACKUPS_MAX);
 
 pub struct Backup<S> {
     /// The estimated size.
@@ -50,8 +50,11 @@ struct Snapshot {
 }
 
 /// Starts a backup. If it fails later, its last record says why. `allow_incomplete`: skip blocks that no member has.
-pub async fn collect(node: NodeHandle, takes_rest: bool) -> ServiceResult<Backup<impl Stream<Item = Bytes>>> {
-    let place = PLACES.try_acquire().map_err(|_| RequestError {
+pub async fn collect(
+    node: NodeHandle,
+    allow_incomplete: bool,
+) -> ServiceResult<Backup<impl Stream<Item = Bytes>>> {
+    let permit = PERMITS.try_acquire().map_err(|_| RequestError {
         code: ErrorCode::Busy,
         message: format!("{BACKUPS_MAX} backups are being taken here"),
         hint: "wait for one of them, or ask another node".to_owned(),
@@ -64,10 +67,10 @@ pub async fn collect(node: NodeHandle, takes_rest: bool) -> ServiceResult<Backup
     tokio::spawn(async move {
         let (writer, header) = Writer::new();
         // The client may disconnect at any time.
-        let _gone = Collector { node, cluster, writer, taken: BTreeSet::new(), takes_rest, out }
+        let _gone = Collector { node, cluster, writer, taken: BTreeSet::new(), allow_incomplete, out }
             .run(header, first)
             .await;
-        drop(place);
+        drop(permit);
     });
     Ok(Backup { bytes, pieces: stream::poll_fn(move |context| pieces.poll_recv(context)) })
 }
@@ -77,22 +80,22 @@ struct Collector {
     cluster: Option<ClusterId>,
     writer: Writer,
     taken: BTreeSet<Hash>,
-    takes_rest: bool,
+    allow_incomplete: bool,
     out: mpsc::Sender<Bytes>,
 }
 
 /// The client has stopped reading the backup.
-struct Gone;
+struct Disconnected;
 
 impl Collector {
-    async fn run(mut self, header: Bytes, mut snapshot: Snapshot) -> Result<(), Gone> {
-        self.give([header]).await?;
+    async fn run(mut self, header: Bytes, mut snapshot: Snapshot) -> Result<(), Disconnected> {
+        self.send([header]).await?;
         let mut tries = BTreeMap::<Hash, u32>::new();
         for _ in 0..STATES_MAX {
             let before = std::mem::take(&mut tries);
             for (hash, error) in self.take_blocks(snapshot.machine.state()).await? {
                 let tries_before = before.get(&hash).copied().unwrap_or_default();
-                if tries_before > 0 && !(self.takes_rest && error.code == ErrorCode::NotFound) {
+                if tries_before > 0 && !(self.allow_incomplete && error.code == ErrorCode::NotFound) {
                     return self.fail(snapshot.machine.state(), hash, &error).await;
                 }
                 tries.insert(hash, tries_before + 1);
@@ -114,7 +117,7 @@ impl Collector {
     }
 
     /// Writes the state's blocks that are not yet in the backup. Returns those that could not be read.
-    async fn take_blocks(&mut self, state: &State) -> Result<Vec<(Hash, RequestError)>, Gone> {
+    async fn take_blocks(&mut self, state: &State) -> Result<Vec<(Hash, RequestError)>, Disconnected> {
         let wanted = blocks_of(state).into_values().filter(|block| !self.taken.contains(&block.hash));
         let wanted: Vec<BlockRef> = wanted.collect();
         let node = self.node.clone();
@@ -128,7 +131,7 @@ impl Collector {
             match read {
                 Ok(bytes) => {
                     let record = self.writer.block(hash, bytes);
-                    self.give(record).await?;
+                    self.send(record).await?;
                     self.taken.insert(hash);
                 }
                 Err(error) => failed.push((hash, error)),
@@ -137,23 +140,23 @@ impl Collector {
         Ok(failed)
     }
 
-    async fn finish(mut self, snapshot: &Snapshot) -> Result<(), Gone> {
+    async fn finish(mut self, snapshot: &Snapshot) -> Result<(), Disconnected> {
         for at in (0..snapshot.bytes.len()).step_by(RECORD_BYTES_MAX) {
             let end = snapshot.bytes.len().min(at + RECORD_BYTES_MAX);
             let record = self.writer.state(snapshot.bytes.slice(at..end));
-            self.give(record).await?;
+            self.send(record).await?;
         }
         let state = snapshot.machine.state();
         let missing = Missing::of(state, |block| self.taken.contains(&block.hash));
         let of_state = manifest(self.cluster, snapshot.index, &snapshot.machine);
         let record = self.writer.manifest(&Manifest { missing, ..of_state });
-        self.give(record).await?;
+        self.send(record).await?;
         let seal = self.writer.seal();
-        give(&self.out, seal).await
+        send(&self.out, seal).await
     }
 
     /// Ends the backup because a block that the state still refers to cannot be read.
-    async fn fail(self, state: &State, hash: Hash, error: &RequestError) -> Result<(), Gone> {
+    async fn fail(self, state: &State, hash: Hash, error: &RequestError) -> Result<(), Disconnected> {
         let has_it = |blocks: &[BlockRef]| blocks.iter().any(|block| block.hash == hash);
         let text = state.documents.values().find(|document| has_it(&document.blocks));
         let what = text.map_or_else(|| "a result".to_owned(), |text| format!("the text \"{}\"", text.name));
@@ -164,19 +167,22 @@ impl Collector {
         self.end(format!("{what} cannot be read: {error}; {remedy}")).await
     }
 
-    async fn end(self, why: String) -> Result<(), Gone> {
+    async fn end(self, why: String) -> Result<(), Disconnected> {
         tracing::warn!(target: LOG, why, "a backup ends unfinished");
-        give(&self.out, self.writer.failure(why)).await
+        send(&self.out, self.writer.failure(why)).await
     }
 
-    async fn give(&self, pieces: impl IntoIterator<Item = Bytes>) -> Result<(), Gone> {
-        give(&self.out, pieces).await
+    async fn send(&self, pieces: impl IntoIterator<Item = Bytes>) -> Result<(), Disconnected> {
+        send(&self.out, pieces).await
     }
 }
 
-async fn give(out: &mpsc::Sender<Bytes>, pieces: impl IntoIterator<Item = Bytes>) -> Result<(), Gone> {
+async fn send(
+    out: &mpsc::Sender<Bytes>,
+    pieces: impl IntoIterator<Item = Bytes>,
+) -> Result<(), Disconnected> {
     for piece in pieces {
-        out.send(piece).await.map_err(|_| Gone)?;
+        out.send(piece).await.map_err(|_| Disconnected)?;
     }
     Ok(())
 }

@@ -19,7 +19,7 @@ const VERSION: u8 = 1;
 
 const HEADER_BYTES: usize = MAGIC.len() + 1;
 
-const FRONT_BYTES: usize = 5;
+const RECORD_HEADER_BYTES: usize = 5;
 
 /// The largest content of a record.
 pub(super) const RECORD_BYTES_MAX: usize = limits::BLOCK_BYTES_MAX;
@@ -50,10 +50,9 @@ pub struct Missing {
 }
 
 impl Missing {
-    pub fn of(State { documents, jobs, .. }: &State, is_there: impl Fn(&BlockRef) -> bool) -> Missing {
-        let texts = documents.values().filter(|document| !document.blocks.iter().all(&is_there));
-        let is_incomplete =
-            |job: &&Job| matches!(&job.state, JobState::Done(result) if !result.table.iter().all(&is_there));
+    pub fn of(State { documents, jobs, .. }: &State, is_present: impl Fn(&BlockRef) -> bool) -> Missing {
+        let texts = documents.values().filter(|document| !document.blocks.iter().all(&is_present));
+        let is_incomplete = |job: &&Job| matches!(&job.state, JobState::Done(result) if !result.table.iter().all(&is_present));
         Missing {
             texts: texts.map(|document| document.name.clone()).collect(),
             results: jobs.values().filter(is_incomplete).map(|job| job.id).collect(),
@@ -105,7 +104,7 @@ impl Chain {
         Chain(Hash::of(header))
     }
 
-    fn add(&mut self, front: &[u8; FRONT_BYTES], content: Hash) {
+    fn add(&mut self, front: &[u8; RECORD_HEADER_BYTES], content: Hash) {
         let link = [&self.0.as_bytes()[..], front, content.as_bytes()].concat();
         self.0 = Hash::of(&link);
     }
@@ -148,7 +147,7 @@ impl Writer {
     }
 
     fn record(&mut self, kind: u8, hash: Hash, content: Bytes) -> [Bytes; 2] {
-        let mut front = [kind; FRONT_BYTES];
+        let mut front = [kind; RECORD_HEADER_BYTES];
         front[1..].copy_from_slice(&(content.len() as u32).to_le_bytes());
         self.chain.add(&front, hash);
         [Bytes::copy_from_slice(&front), content]
@@ -174,17 +173,18 @@ impl Reader {
         if self.is_sealed && !self.unread.is_empty() {
             return Err(ReadError::Damaged);
         }
-        let Some(&front) = self.unread.first_chunk::<FRONT_BYTES>() else { return Ok(None) };
+        let Some(&front) = self.unread.first_chunk::<RECORD_HEADER_BYTES>() else { return Ok(None) };
         let [kind, length @ ..] = front;
         let length = u32::from_le_bytes(length) as usize;
         if length > RECORD_BYTES_MAX {
             return Err(ReadError::Damaged);
         }
-        if self.unread.len() < FRONT_BYTES + length {
-            self.unread.reserve(FRONT_BYTES + length - self.unread.len());
+        if self.unread.len() < RECORD_HEADER_BYTES + length {
+            self.unread.reserve(RECORD_HEADER_BYTES + length - self.unread.len());
             return Ok(None);
         }
-        let content = self.unread.split_to(FRONT_BYTES + length).freeze().slice(FRONT_BYTES..);
+        let content =
+            self.unread.split_to(RECORD_HEADER_BYTES + length).freeze().slice(RECORD_HEADER_BYTES..);
         let (before, hash) = (chain.0, Hash::of(&content));
         chain.add(&front, hash);
         match kind {

@@ -57,7 +57,7 @@ async fn back_up_rest(
 
 async fn collected(
     (mut machine, blocks): (StateMachine, BTreeMap<Hash, Bytes>),
-    takes_rest: bool,
+    allow_incomplete: bool,
     mut disturb: impl FnMut(&mut StateMachine, Hash) -> bool + Send + 'static,
 ) -> Vec<u8> {
     let mut applied = 7;
@@ -76,7 +76,7 @@ async fn collected(
             Err(RequestError { code: ErrorCode::NotFound, message: "nobody has it".into(), hint: "".into() })
         }
     });
-    let backup = collect(node, takes_rest).await.unwrap();
+    let backup = collect(node, allow_incomplete).await.unwrap();
     backup.pieces.collect::<Vec<Bytes>>().await.concat()
 }
 

@@ -8,12 +8,12 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 pub(super) struct Clock {
     started_at: Time,
     started: Instant,
-    looked: Look,
+    last_reading: Reading,
 }
 
 /// A simultaneous reading of both clocks.
 #[derive(Clone, Copy, Debug)]
-struct Look {
+struct Reading {
     /// Time since an arbitrary origin, including time spent suspended.
     with_sleep: Duration,
     monotonic: Instant,
@@ -21,9 +21,9 @@ struct Look {
 
 impl Clock {
     pub fn start() -> Clock {
-        let look = Look::now();
+        let reading = Reading::now();
         let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Clock { started_at: Time::ZERO + since_epoch, started: look.monotonic, looked: look }
+        Clock { started_at: Time::ZERO + since_epoch, started: reading.monotonic, last_reading: reading }
     }
 
     pub fn now(&self) -> Time {
@@ -35,14 +35,14 @@ impl Clock {
     }
 
     /// Whether the machine was suspended since the last call, or the process woke up long after `due`.
-    pub fn stood_still(&mut self, due: Time) -> bool {
-        self.compare(Look::now(), due)
+    pub fn was_suspended(&mut self, due: Time) -> bool {
+        self.compare(Reading::now(), due)
     }
 
-    fn compare(&mut self, look: Look, due: Time) -> bool {
-        let monotonic = look.monotonic.saturating_duration_since(self.looked.monotonic);
-        let with_sleep = look.with_sleep.saturating_sub(self.looked.with_sleep);
-        self.looked = look;
+    fn compare(&mut self, reading: Reading, due: Time) -> bool {
+        let monotonic = reading.monotonic.saturating_duration_since(self.last_reading.monotonic);
+        let with_sleep = reading.with_sleep.saturating_sub(self.last_reading.with_sleep);
+        self.last_reading = reading;
         // On most systems, the monotonic clock stops during a suspension.
         let slept = with_sleep.saturating_sub(monotonic);
         let has_slept = slept >= limits::SUSPENSION_MIN;
@@ -53,9 +53,9 @@ impl Clock {
     }
 }
 
-impl Look {
-    fn now() -> Look {
-        Look { with_sleep: time_with_sleep(), monotonic: Instant::now() }
+impl Reading {
+    fn now() -> Reading {
+        Reading { with_sleep: time_with_sleep(), monotonic: Instant::now() }
     }
 }
 
@@ -80,11 +80,11 @@ mod tests {
     #[test]
     fn a_machine_that_slept_has_missed_that_time() {
         let mut clock = Clock::start();
-        let (before, look) = (clock.now(), clock.looked);
+        let (before, reading) = (clock.now(), clock.last_reading);
         let due = before + 7200 * SECOND;
-        let after = |with_sleep: u32, monotonic: u32| Look {
-            with_sleep: look.with_sleep + with_sleep * SECOND,
-            monotonic: look.monotonic + monotonic * SECOND,
+        let after = |with_sleep: u32, monotonic: u32| Reading {
+            with_sleep: reading.with_sleep + with_sleep * SECOND,
+            monotonic: reading.monotonic + monotonic * SECOND,
         };
         assert!(!clock.compare(after(10, 10), due));
         assert!(!clock.compare(after(12, 11), due), "clocks are set, too");
@@ -99,7 +99,7 @@ mod tests {
     fn a_process_that_comes_late_was_stopped() {
         let mut clock = Clock::start();
         let now = clock.now();
-        assert!(!clock.stood_still(now));
-        assert!(clock.stood_still(Time::from_micros(now.as_micros() - 2_000_000)));
+        assert!(!clock.was_suspended(now));
+        assert!(clock.was_suspended(Time::from_micros(now.as_micros() - 2_000_000)));
     }
 }

@@ -38,26 +38,26 @@ pub struct ComputePool {
 
 /// A blocking semaphore that limits how many tasks compute at once.
 #[derive(Debug)]
-struct Turns {
+struct Permits {
     free: Mutex<usize>,
-    given_back: Condvar,
+    released: Condvar,
 }
 
-struct Turn<'a>(&'a Turns);
+struct Permit<'a>(&'a Permits);
 
-impl Turns {
-    fn next(&self) -> Turn<'_> {
+impl Permits {
+    fn next(&self) -> Permit<'_> {
         let mut free = self.free.lock();
-        self.given_back.wait_while(&mut free, |free| *free == 0);
+        self.released.wait_while(&mut free, |free| *free == 0);
         *free -= 1;
-        Turn(self)
+        Permit(self)
     }
 }
 
-impl Drop for Turn<'_> {
+impl Drop for Permit<'_> {
     fn drop(&mut self) {
         *self.0.free.lock() += 1;
-        self.0.given_back.notify_one();
+        self.0.released.notify_one();
     }
 }
 
@@ -65,27 +65,27 @@ struct Job {
     task: ComputeTask,
     blocks: BlockAccess,
     completions: UnboundedSender<Completion>,
-    switch: Switch,
+    active: ActiveFlag,
 }
 
 /// True until the task is cancelled.
-type Switch = Arc<AtomicBool>;
+type ActiveFlag = Arc<AtomicBool>;
 
 /// The flags of one node's queued and running tasks.
 #[derive(Debug, Default)]
-pub(super) struct Switches(BTreeMap<Ticket, Weak<AtomicBool>>);
+pub(super) struct ActiveTasks(BTreeMap<Ticket, Weak<AtomicBool>>);
 
-impl Switches {
-    pub fn add(&mut self, task: Ticket) -> Switch {
-        self.0.retain(|_, switch| switch.strong_count() > 0);
-        let switch = Arc::new(AtomicBool::new(true));
-        self.0.insert(task, Arc::downgrade(&switch));
-        switch
+impl ActiveTasks {
+    pub fn add(&mut self, task: Ticket) -> ActiveFlag {
+        self.0.retain(|_, active| active.strong_count() > 0);
+        let active = Arc::new(AtomicBool::new(true));
+        self.0.insert(task, Arc::downgrade(&active));
+        active
     }
 
-    pub fn turn_off(&mut self, task: Ticket) {
-        if let Some(switch) = self.0.remove(&task).and_then(|switch| switch.upgrade()) {
-            switch.store(false, Ordering::Relaxed);
+    pub fn cancel(&mut self, task: Ticket) {
+        if let Some(active) = self.0.remove(&task).and_then(|active| active.upgrade()) {
+            active.store(false, Ordering::Relaxed);
         }
     }
 }
@@ -98,12 +98,12 @@ impl ComputePool {
     pub fn with(threads: usize, run_task: RunTask) -> io::Result<ComputePool> {
         let (tasks, queue) = channel();
         let queue = Arc::new(Mutex::new(queue));
-        let turns = Arc::new(Turns { free: Mutex::new(threads), given_back: Condvar::new() });
+        let permits = Arc::new(Permits { free: Mutex::new(threads), released: Condvar::new() });
         let waiting_for_the_disk = usize::from(threads > 0);
         for number in 1..=threads + waiting_for_the_disk {
-            let (queue, turns) = (queue.clone(), turns.clone());
+            let (queue, permits) = (queue.clone(), permits.clone());
             let thread = thread::Builder::new().name(format!("count {number}"));
-            thread.spawn(move || work(&queue, &turns, run_task))?;
+            thread.spawn(move || work(&queue, &permits, run_task))?;
         }
         Ok(ComputePool { tasks, threads })
     }
@@ -117,9 +117,9 @@ impl ComputePool {
         task: ComputeTask,
         blocks: BlockAccess,
         completions: UnboundedSender<Completion>,
-        switch: Switch,
+        active: ActiveFlag,
     ) {
-        let job = Job { task, blocks, completions, switch };
+        let job = Job { task, blocks, completions, active };
         if let Err(unsent) = self.tasks.send(job) {
             let Job { task, completions, .. } = unsent.0;
             let failure = ComputeError::Unable("the counting threads are gone".to_owned());
@@ -129,25 +129,25 @@ impl ComputePool {
     }
 }
 
-fn work(queue: &Mutex<Receiver<Job>>, turns: &Turns, run_task: RunTask) {
+fn work(queue: &Mutex<Receiver<Job>>, permits: &Permits, run_task: RunTask) {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::nice(NICE_STEPS) {
         tracing::debug!(target: LOG, %error, "counting threads keep the usual priority");
     }
     loop {
-        let turn = turns.next();
+        let permit = permits.next();
         let job = queue.lock().recv();
         match job {
             // The node has stopped.
             Ok(job) if job.completions.is_closed() => {}
-            Ok(job) => run(job, turn, run_task),
+            Ok(job) => run(job, permit, run_task),
             Err(_) => return,
         }
     }
 }
 
-fn run(Job { task, blocks, completions, switch }: Job, turn: Turn<'_>, run_task: RunTask) {
-    let mut blocks = Wanted { blocks, switch, turn: Some(turn) };
+fn run(Job { task, blocks, completions, active }: Job, permit: Permit<'_>, run_task: RunTask) {
+    let mut blocks = CancellableBlocks { blocks, active, permit: Some(permit) };
     let clock = Clock::start();
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         run_task(&task.function, &task.inputs, &mut blocks, &|| clock.now())
@@ -157,22 +157,22 @@ fn run(Job { task, blocks, completions, switch }: Job, turn: Turn<'_>, run_task:
 }
 
 /// Block access that fails once the task is cancelled, which ends the task.
-struct Wanted<'a> {
+struct CancellableBlocks<'a> {
     blocks: BlockAccess,
-    switch: Switch,
-    turn: Option<Turn<'a>>,
+    active: ActiveFlag,
+    permit: Option<Permit<'a>>,
 }
 
-impl Wanted<'_> {
+impl CancellableBlocks<'_> {
     fn blocks(&mut self) -> Result<&mut BlockAccess, ComputeError> {
-        match self.switch.load(Ordering::Relaxed) {
+        match self.active.load(Ordering::Relaxed) {
             true => Ok(&mut self.blocks),
             false => Err(ComputeError::Unable("the task was called off".to_owned())),
         }
     }
 }
 
-impl Blocks for Wanted<'_> {
+impl Blocks for CancellableBlocks<'_> {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
         self.blocks()?.read(name)
     }
@@ -190,7 +190,7 @@ impl Blocks for Wanted<'_> {
     }
 
     fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
-        self.turn = None;
+        self.permit = None;
         self.blocks()?.write_last(blocks)
     }
 }

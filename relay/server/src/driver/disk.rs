@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 
-const LOOK_INTERVAL: Duration = Duration::from_secs(10);
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Updated by the storage threads, and read for metrics.
 #[derive(Debug, Default)]
@@ -54,15 +54,15 @@ impl DiskMeter {
 }
 
 /// Reports changes in free space to the node until it stops.
-pub(super) async fn tell_free(meter: Arc<DiskMeter>, completions: UnboundedSender<Completion>) {
-    let mut told = None;
+pub(super) async fn report_free_space(meter: Arc<DiskMeter>, completions: UnboundedSender<Completion>) {
+    let mut reported = None;
     while !completions.is_closed() {
         let disk = meter.clone();
         let free = tokio::task::spawn_blocking(move || disk.room()).await.ok().flatten();
-        if let Some(free) = free.filter(|_| free != told) {
+        if let Some(free) = free.filter(|_| free != reported) {
             let _stopped = completions.send(Completion::Input(Input::Disk { free }));
         }
-        told = free;
-        tokio::time::sleep(LOOK_INTERVAL).await;
+        reported = free;
+        tokio::time::sleep(CHECK_INTERVAL).await;
     }
 }

@@ -2,7 +2,7 @@
 
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
-use super::runner::Order;
+use super::runner::Command;
 use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
@@ -31,9 +31,9 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct NodeHandle {
     pub(super) me: NodeId,
     pub(super) room: RoomName,
-    pub(super) orders: mpsc::UnboundedSender<Order>,
+    pub(super) commands: mpsc::UnboundedSender<Command>,
     pub(super) requests: Arc<AtomicU64>,
-    pub(super) places: Arc<Semaphore>,
+    pub(super) request_permits: Arc<Semaphore>,
     /// Limits how many uploaded files are read at once.
     pub(super) readers: Arc<Semaphore>,
     pub(super) events: broadcast::Sender<Event>,
@@ -106,7 +106,7 @@ impl NodeHandle {
 
     /// Sends a request and waits for the reply. Dropping the future abandons the request.
     pub async fn request(&self, request: Request) -> Result<Reply, RequestError> {
-        let Ok(_place) = self.places.clone().try_acquire_owned() else {
+        let Ok(_permit) = self.request_permits.clone().try_acquire_owned() else {
             return Err(busy(format!("{} requests are waiting on this node", limits::REQUESTS_WAITING_MAX)));
         };
         let id = RequestId(self.requests.fetch_add(1, Ordering::Relaxed));
@@ -116,12 +116,12 @@ impl NodeHandle {
             _ => request,
         };
         let (answer, answered) = oneshot::channel();
-        if self.orders.send(Order::Request { id, request, answer }).is_err() {
+        if self.commands.send(Command::Request { id, request, answer }).is_err() {
             return Err(self.stopped_error(false));
         }
-        let mut question = Question { id, orders: &self.orders, open: true };
+        let mut pending = PendingRequest { id, commands: &self.commands, open: true };
         let reply = answered.await;
-        question.open = false;
+        pending.open = false;
         reply.unwrap_or_else(|_| Err(self.stopped_error(is_change)))
     }
 
@@ -139,7 +139,7 @@ impl NodeHandle {
     /// `None` if the node has stopped. Exempt from the request limit, so an overloaded node still reports metrics.
     pub async fn measure(&self) -> Option<Measured> {
         let (answer, answered) = oneshot::channel();
-        self.orders.send(Order::Measure(answer)).ok()?;
+        self.commands.send(Command::Measure(answer)).ok()?;
         let node = answered.await.ok()?;
         let disk = self.disk.clone();
         let free = tokio::task::spawn_blocking(move || disk.room()).await.ok()?;
@@ -154,7 +154,7 @@ impl NodeHandle {
     }
 
     pub fn set_profile(&self, profile: Profile) {
-        let _ = self.orders.send(Order::Profile(profile));
+        let _ = self.commands.send(Command::Profile(profile));
     }
 
     pub fn connection(&self) -> watch::Receiver<Connection> {
@@ -169,7 +169,7 @@ impl NodeHandle {
 
     /// Stops the node, and returns when its files are closed.
     pub async fn shutdown(&self) -> NodeEnd {
-        let _ = self.orders.send(Order::ShutDown);
+        let _ = self.commands.send(Command::ShutDown);
         self.ended().await
     }
 
@@ -202,15 +202,15 @@ impl NodeHandle {
     ) -> NodeHandle {
         let me = NodeId::from_bytes([1; 10]);
         let profile = Profile::new("", Kind::Server);
-        let (orders, mut ordered) = mpsc::unbounded_channel();
+        let (commands, mut received) = mpsc::unbounded_channel();
         let (end_sender, end) = watch::channel(None);
         tokio::spawn(async move {
-            while let Some(order) = ordered.recv().await {
-                match order {
+            while let Some(command) = received.recv().await {
+                match command {
                     // The request may have been abandoned.
-                    Order::Request { request, answer: reply, .. } => drop(reply.send(answer(request))),
-                    Order::ShutDown => break,
-                    Order::Abandon(_) | Order::Profile(_) | Order::Measure(_) => {}
+                    Command::Request { request, answer: reply, .. } => drop(reply.send(answer(request))),
+                    Command::ShutDown => break,
+                    Command::Abandon(_) | Command::Profile(_) | Command::Measure(_) => {}
                 }
             }
             end_sender.send_replace(Some(NodeEnd::ShutDown));
@@ -218,9 +218,9 @@ impl NodeHandle {
         NodeHandle {
             me,
             room: RoomName::default(),
-            orders,
+            commands,
             requests: Arc::default(),
-            places: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
+            request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
             events,
             first_events: Arc::default(),
@@ -242,16 +242,16 @@ fn busy(message: String) -> RequestError {
 }
 
 /// Abandons a request if its future is dropped before the reply arrives.
-struct Question<'a> {
+struct PendingRequest<'a> {
     id: RequestId,
-    orders: &'a mpsc::UnboundedSender<Order>,
+    commands: &'a mpsc::UnboundedSender<Command>,
     open: bool,
 }
 
-impl Drop for Question<'_> {
+impl Drop for PendingRequest<'_> {
     fn drop(&mut self) {
         if self.open {
-            let _ = self.orders.send(Order::Abandon(self.id));
+            let _ = self.commands.send(Command::Abandon(self.id));
         }
     }
 }

@@ -153,7 +153,7 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     let start = Start { me, profile, config, stored, seed, at };
     let recording = record.map(|options| Recording::begin(options, &start)).transpose()?;
     let node = start.node()?;
-    tokio::spawn(disk::tell_free(storage.meter().clone(), completions.clone()));
+    tokio::spawn(disk::report_free_space(storage.meter().clone(), completions.clone()));
     let profile = node.introduction().clone();
     let transport = transport::start(way, identity, profile.clone(), claim);
     Ok(Runner::start(runner::Parts {

@@ -1,7 +1,7 @@
 //! A node's event loop: one task owns the node, feeds it batches of inputs, and carries out each [`Ready`].
 
 use super::clock::Clock;
-use super::compute::{ComputePool, Switches};
+use super::compute::{ActiveTasks, ComputePool};
 use super::handle::{NodeEnd, NodeHandle};
 use super::recording::Recording;
 use super::storage::Storage;
@@ -27,13 +27,13 @@ use tokio::time::sleep_until;
 const LOG: &str = "relay::driver::runner";
 
 /// Even an idle node wakes this often, to detect that it was suspended.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 type Answer = oneshot::Sender<Result<Reply, RequestError>>;
 
 /// A message from a [`NodeHandle`].
 #[derive(Debug)]
-pub(super) enum Order {
+pub(super) enum Command {
     Request { id: RequestId, request: Request, answer: Answer },
     Abandon(RequestId),
     Profile(Profile),
@@ -69,37 +69,37 @@ pub(super) struct Runner {
     storage: Storage,
     transport: Transport,
     pool: Arc<ComputePool>,
-    switches: Switches,
+    tasks: ActiveTasks,
     completions: mpsc::UnboundedSender<Completion>,
     completed: mpsc::UnboundedReceiver<Completion>,
-    orders: mpsc::UnboundedReceiver<Order>,
+    commands: mpsc::UnboundedReceiver<Command>,
     /// Received while batching, but not part of the batch. Handled next, like `event`.
-    order: Option<Order>,
+    command: Option<Command>,
     event: Option<TransportEvent>,
     events: broadcast::Sender<Event>,
     profile: watch::Sender<Profile>,
     answers: BTreeMap<RequestId, Answer>,
     /// Writes that are not yet durable, in order.
-    unwritten: VecDeque<Unwritten>,
+    pending_writes: VecDeque<PendingWrite>,
     deadline: Option<Deadline>,
 }
 
 /// Effects that are held back until a write is durable.
-struct Unwritten {
+struct PendingWrite {
     sequence: PersistSequence,
     cluster: Option<ClusterId>,
     messages: Vec<Outgoing>,
 }
 
 /// Inputs that the node handles in one call, which lowers the cost of each under load.
-struct Gathered<T> {
+struct Batch<T> {
     all: Vec<T>,
     bytes: usize,
 }
 
-impl<T: Serialize> Gathered<T> {
-    fn new(first: T) -> Gathered<T> {
-        Gathered { bytes: codec::encoded_bytes(&first), all: vec![first] }
+impl<T: Serialize> Batch<T> {
+    fn new(first: T) -> Batch<T> {
+        Batch { bytes: codec::encoded_bytes(&first), all: vec![first] }
     }
 
     fn has_room(&self) -> bool {
@@ -122,16 +122,16 @@ impl Runner {
     pub fn start(parts: Parts) -> NodeHandle {
         let Parts { me, profile, node, recording, clock, storage, transport, pool, completions, completed } =
             parts;
-        let (order_sender, orders) = mpsc::unbounded_channel();
+        let (command_sender, commands) = mpsc::unbounded_channel();
         let (events, first_events) = broadcast::channel(limits::EVENTS_WAITING_MAX);
         let (profile, shown_profile) = watch::channel(profile);
         let (end_sender, end) = watch::channel(None);
         let handle = NodeHandle {
             me,
             room: transport.room().clone(),
-            orders: order_sender,
+            commands: command_sender,
             requests: Arc::new(AtomicU64::new(1)),
-            places: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
+            request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
             events: events.clone(),
             first_events: Arc::new(Mutex::new(Some(first_events))),
@@ -148,16 +148,16 @@ impl Runner {
             storage,
             transport,
             pool,
-            switches: Switches::default(),
+            tasks: ActiveTasks::default(),
             completions,
             completed,
-            orders,
-            order: None,
+            commands,
+            command: None,
             event: None,
             events,
             profile,
             answers: BTreeMap::new(),
-            unwritten: VecDeque::new(),
+            pending_writes: VecDeque::new(),
             deadline: None,
         };
         tokio::spawn(async move {
@@ -173,22 +173,22 @@ impl Runner {
         let mut input = Some(Input::Deadline);
         let end = loop {
             if let Some(input) = input.take() {
-                self.tell(input, &mut ready);
+                self.step(input, &mut ready);
                 if let Err(end) = self.carry_out(&mut ready) {
                     break end;
                 }
             }
             let now = self.clock.now();
-            let latest = now + LOOK_INTERVAL;
+            let latest = now + CHECK_INTERVAL;
             // A deadline in the past is due now.
             let due = self.deadline.map_or(latest, |deadline| deadline.at.clamp(now, latest));
             match self.next_input(due).await {
                 Ok(next) => input = next,
                 Err(end) => break end,
             }
-            if self.clock.stood_still(due) {
+            if self.clock.was_suspended(due) {
                 tracing::info!(target: LOG, node = %me, "this machine or process stood still for a while");
-                self.tell(Input::Woke, &mut ready);
+                self.step(Input::Woke, &mut ready);
                 if let Err(end) = self.carry_out(&mut ready) {
                     break end;
                 }
@@ -206,7 +206,7 @@ impl Runner {
         end
     }
 
-    fn tell(&mut self, input: Input, ready: &mut Ready) {
+    fn step(&mut self, input: Input, ready: &mut Ready) {
         let now = self.clock.now();
         if let Some(recording) = &mut self.recording {
             recording.input(now, &input);
@@ -219,8 +219,8 @@ impl Runner {
 
     /// Waits for the next event. `None` if it concerns only the driver.
     async fn next_input(&mut self, due: Time) -> Result<Option<Input>, NodeEnd> {
-        if let Some(order) = self.order.take() {
-            return self.on_order(Some(order));
+        if let Some(command) = self.command.take() {
+            return self.on_command(Some(command));
         }
         if let Some(event) = self.event.take() {
             return self.on_transport(event);
@@ -228,7 +228,7 @@ impl Runner {
         tokio::select! {
             Some(completion) = self.completed.recv() => self.complete(completion),
             event = self.transport.next() => self.on_transport(event),
-            order = self.orders.recv() => self.on_order(order),
+            command = self.commands.recv() => self.on_command(command),
             () = sleep_until(self.clock.instant_of(due)) => {
                 let passed = self.deadline.take_if(|deadline| deadline.at <= due);
                 Ok(passed.map(|_| Input::Deadline))
@@ -241,8 +241,10 @@ impl Runner {
             Completion::Input(input) => Ok(Some(input)),
             Completion::StorageFailed(error) => Err(NodeEnd::Storage(error)),
             Completion::Persisted(sequence) => {
-                while self.unwritten.front().is_some_and(|write| write.sequence <= sequence) {
-                    let Some(Unwritten { cluster, messages, .. }) = self.unwritten.pop_front() else { break };
+                while self.pending_writes.front().is_some_and(|write| write.sequence <= sequence) {
+                    let Some(PendingWrite { cluster, messages, .. }) = self.pending_writes.pop_front() else {
+                        break;
+                    };
                     if let Some(cluster) = cluster {
                         self.transport.belongs_to(cluster);
                     }
@@ -257,72 +259,74 @@ impl Runner {
         match event {
             TransportEvent::Connected(welcome) => Ok(Some(Input::Connected(welcome))),
             TransportEvent::Disconnected => Ok(Some(Input::Disconnected)),
-            TransportEvent::Said(RelayFrame::Deliver { from, frame }) => Ok(Some(self.frames(from, frame))),
-            TransportEvent::Said(RelayFrame::Presence(presence)) => Ok(Some(Input::Presence(presence))),
-            TransportEvent::Said(RelayFrame::Founded) => Ok(Some(Input::Founded)),
-            TransportEvent::Said(RelayFrame::Succeeded { cluster, by }) => {
+            TransportEvent::Received(RelayFrame::Deliver { from, frame }) => {
+                Ok(Some(self.frames(from, frame)))
+            }
+            TransportEvent::Received(RelayFrame::Presence(presence)) => Ok(Some(Input::Presence(presence))),
+            TransportEvent::Received(RelayFrame::Founded) => Ok(Some(Input::Founded)),
+            TransportEvent::Received(RelayFrame::Succeeded { cluster, by }) => {
                 Ok(Some(Input::Succeeded { cluster, by }))
             }
-            TransportEvent::Said(RelayFrame::Reserved) => Ok(Some(Input::Reserved)),
+            TransportEvent::Received(RelayFrame::Reserved) => Ok(Some(Input::Reserved)),
             // The remaining frames open or close a connection, which the transport handles.
-            TransportEvent::Said(_) => Ok(None),
+            TransportEvent::Received(_) => Ok(None),
             TransportEvent::Refused(refusal) => Err(NodeEnd::Refused(refusal)),
         }
     }
 
-    fn on_order(&mut self, order: Option<Order>) -> Result<Option<Input>, NodeEnd> {
-        match order {
-            Some(Order::Request { id, request, answer }) => {
+    fn on_command(&mut self, command: Option<Command>) -> Result<Option<Input>, NodeEnd> {
+        match command {
+            Some(Command::Request { id, request, answer }) => {
                 self.answers.insert(id, answer);
                 Ok(Some(self.requests(id, request)))
             }
-            Some(Order::Abandon(id)) => Ok(self.answers.remove(&id).map(|_| Input::Abandoned { id })),
-            Some(Order::Profile(profile)) => Ok(Some(Input::Profile(profile))),
-            Some(Order::Measure(answer)) => {
+            Some(Command::Abandon(id)) => Ok(self.answers.remove(&id).map(|_| Input::Abandoned { id })),
+            Some(Command::Profile(profile)) => Ok(Some(Input::Profile(profile))),
+            Some(Command::Measure(answer)) => {
                 let _nobody_waits = answer.send(self.node.measures());
                 Ok(None)
             }
-            Some(Order::ShutDown) | None => Err(NodeEnd::ShutDown),
+            Some(Command::ShutDown) | None => Err(NodeEnd::ShutDown),
         }
     }
 
     /// Batches this frame with those queued behind it.
     fn frames(&mut self, from: NodeId, frame: Frame) -> Input {
-        let mut gathered = Gathered::new((from, frame));
-        while gathered.has_room()
+        let mut batch = Batch::new((from, frame));
+        while batch.has_room()
             && let Some(event) = self.transport.try_next()
         {
             match event {
-                TransportEvent::Said(RelayFrame::Deliver { from, frame }) => {
-                    let Err((from, frame)) = gathered.add((from, frame)) else { continue };
-                    self.event = Some(TransportEvent::Said(RelayFrame::Deliver { from, frame }));
+                TransportEvent::Received(RelayFrame::Deliver { from, frame }) => {
+                    let Err((from, frame)) = batch.add((from, frame)) else { continue };
+                    self.event = Some(TransportEvent::Received(RelayFrame::Deliver { from, frame }));
                 }
                 other => self.event = Some(other),
             }
             break;
         }
-        Input::Frames(gathered.all)
+        Input::Frames(batch.all)
     }
 
     /// Batches this request with those queued behind it.
     fn requests(&mut self, id: RequestId, request: Request) -> Input {
-        let mut gathered = Gathered::new((id, request));
-        while gathered.has_room()
-            && let Ok(order) = self.orders.try_recv()
+        let mut batch = Batch::new((id, request));
+        while batch.has_room()
+            && let Ok(command) = self.commands.try_recv()
         {
-            match order {
-                Order::Request { id, request, answer } => match gathered.add((id, request)) {
+            match command {
+                Command::Request { id, request, answer } => match batch.add((id, request)) {
                     Ok(()) => {
                         self.answers.insert(id, answer);
                         continue;
                     }
-                    Err((id, request)) => self.order = Some(Order::Request { id, request, answer }),
+                    Err((id, request)) => self.command = Some(Command::Request { id, request, answer }),
                 },
-                other => self.order = Some(other),
+                other => self.command = Some(other),
             }
             break;
         }
-        Input::Requests(gathered.all)
+        Input::Requests(batch.all)
     }
 
     fn carry_out(&mut self, ready: &mut Ready) -> Result<(), NodeEnd> {
@@ -347,19 +351,19 @@ impl Runner {
                     PersistOp::Cluster(cluster) => Some(*cluster),
                     PersistOp::Raft(_) => None,
                 });
-                self.unwritten.push_back(Unwritten { sequence: persist.sequence, cluster, messages });
+                self.pending_writes.push_back(PendingWrite { sequence: persist.sequence, cluster, messages });
                 self.storage.persist(persist);
             }
         }
-        to_relay.drain(..).for_each(|notice| self.tell_relay(notice));
+        to_relay.drain(..).for_each(|notice| self.notify_relay(notice));
         blocks.drain(..).for_each(|operation| self.storage.block(operation));
         for task in compute.drain(..) {
             if let Some(blocks) = self.storage.blocks() {
-                let switch = self.switches.add(task.ticket);
-                self.pool.submit(task, blocks.clone(), self.completions.clone(), switch);
+                let active = self.tasks.add(task.ticket);
+                self.pool.submit(task, blocks.clone(), self.completions.clone(), active);
             }
         }
-        call_off.drain(..).for_each(|task| self.switches.turn_off(task));
+        call_off.drain(..).for_each(|task| self.tasks.cancel(task));
         for (id, result) in replies.drain(..) {
             // The request may have been abandoned.
             let _ = self.answers.remove(&id).map(|answer| answer.send(result));
@@ -379,7 +383,7 @@ impl Runner {
         self.transport.send(ClientFrame::Send { to, class, frame });
     }
 
-    fn tell_relay(&self, notice: RelayNotice) {
+    fn notify_relay(&self, notice: RelayNotice) {
         match notice {
             RelayNotice::Founded => self.transport.send(ClientFrame::Founded),
             RelayNotice::Profile(profile) => {
@@ -413,7 +417,7 @@ mod tests {
 
     #[test]
     fn what_is_gathered_is_bounded_in_number_and_in_bytes() {
-        let mut small = Gathered::new(0_u8);
+        let mut small = Batch::new(0_u8);
         while small.has_room() {
             small.add(1).unwrap();
         }
@@ -421,10 +425,10 @@ mod tests {
 
         // A length of up to 2 MiB takes 3 bytes.
         let of_bytes = |bytes: usize| "x".repeat(bytes - 3);
-        let mut half = Gathered::new(of_bytes(limits::INPUTS_AT_ONCE_BYTES_MAX / 2));
+        let mut half = Batch::new(of_bytes(limits::INPUTS_AT_ONCE_BYTES_MAX / 2));
         assert!(half.add(of_bytes(limits::INPUTS_AT_ONCE_BYTES_MAX / 2 + 1)).is_err());
         assert!(half.add(of_bytes(limits::INPUTS_AT_ONCE_BYTES_MAX / 2)).is_ok());
         assert!(!half.has_room());
-        assert!(!Gathered::new(of_bytes(limits::INPUTS_AT_ONCE_BYTES_MAX)).has_room());
+        assert!(!Batch::new(of_bytes(limits::INPUTS_AT_ONCE_BYTES_MAX)).has_room());
     }
 }

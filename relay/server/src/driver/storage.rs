@@ -84,10 +84,10 @@ enum BlockWrite {
 /// new identity, and so works even on a full disk.
 pub(super) fn open(
     directory: DataDirectory,
-    keeps_nothing: bool,
+    in_memory: bool,
     completions: UnboundedSender<Completion>,
 ) -> Result<(Identity, Stored, Storage), DataError> {
-    let (identity, (mut log, cluster, raft)) = if keeps_nothing {
+    let (identity, (mut log, cluster, raft)) = if in_memory {
         let log = LogStore::open(InMemoryBackend::new());
         let log = log.map_err(|source| DataError::Storage { path: directory.log_path(), source })?;
         (Identity::from_seed(random_bytes()), log)
@@ -95,7 +95,7 @@ pub(super) fn open(
         (directory.identity()?, open_log(&directory)?)
     };
     let path = directory.blocks_path();
-    let (store, inventory) = if keeps_nothing {
+    let (store, inventory) = if in_memory {
         BlockStore::open(CopyOnWrite::default(), InMemoryBackend::new())
             .map_err(|source| DataError::Storage { path: path.clone(), source })?
     } else {

@@ -65,7 +65,7 @@ pub(super) struct Transport {
 pub(super) enum TransportEvent {
     Connected(Welcome),
     Disconnected,
-    Said(RelayFrame),
+    Received(RelayFrame),
     /// Refused permanently: the transport has stopped reconnecting.
     Refused(Refusal),
 }
@@ -88,7 +88,7 @@ struct Introduction {
 
 /// Why a connection failed or ended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-enum Trouble {
+enum LinkError {
     #[error("the relay refused: {0}")]
     Refused(Refusal),
     #[error("the relay cannot be reached: {0}")]
@@ -104,7 +104,7 @@ enum Trouble {
 }
 
 /// The task that maintains the connection.
-struct Keeper {
+struct Connector {
     way: Way,
     identity: Identity,
     link: Arc<Uplink>,
@@ -164,7 +164,7 @@ pub(super) fn start(way: Way, identity: Identity, profile: Profile, claim: Claim
     });
     let (event_sender, events) = mpsc::channel(INBOUND_MAX);
     let (connection_sender, connection) = watch::channel(Connection::Connecting { trouble: None });
-    let keeper = Keeper {
+    let connector = Connector {
         way,
         identity,
         link: link.clone(),
@@ -172,7 +172,7 @@ pub(super) fn start(way: Way, identity: Identity, profile: Profile, claim: Claim
         connection: connection_sender,
         was_admitted: AtomicBool::new(false),
     };
-    let task = tokio::spawn(keeper.run());
+    let task = tokio::spawn(connector.run());
     Transport { room, events, link, connection, connected: false, task }
 }
 
@@ -202,7 +202,7 @@ impl Transport {
         match &event {
             TransportEvent::Connected(_) => self.connected = true,
             TransportEvent::Disconnected => self.connected = false,
-            TransportEvent::Said(_) | TransportEvent::Refused(_) => {}
+            TransportEvent::Received(_) | TransportEvent::Refused(_) => {}
         }
         event
     }
@@ -237,14 +237,14 @@ impl Transport {
     }
 }
 
-impl Keeper {
+impl Connector {
     /// Reconnects until the relay refuses permanently, or the runner stops.
     async fn run(self) {
         let mut backoff = Backoff::new(Rng::new(random_bytes()));
         loop {
             let trouble = match &self.way {
-                Way::Hosted { hub, room } => self.stay_in(hub, room, &mut backoff).await,
-                Way::Remote(address) => self.stay_on(address, &mut backoff).await,
+                Way::Hosted { hub, room } => self.run_hosted(hub, room, &mut backoff).await,
+                Way::Remote(address) => self.run_remote(address, &mut backoff).await,
             };
             let trouble = match trouble {
                 Ok(()) => return,
@@ -255,12 +255,12 @@ impl Keeper {
                 let _ = self.events.send(TransportEvent::Refused(refusal)).await;
                 return;
             }
-            self.tell_trouble(&trouble);
+            self.report_error(&trouble);
             tokio::time::sleep(backoff.pause()).await;
         }
     }
 
-    fn tell_trouble(&self, trouble: &Trouble) {
+    fn report_error(&self, trouble: &LinkError) {
         let now = Connection::Connecting { trouble: Some(trouble.to_string()) };
         let before = self.connection.borrow().clone();
         if before != now {
@@ -276,35 +276,40 @@ impl Keeper {
     }
 
     /// Runs one connection to the relay in this process. `Ok` if the runner has stopped.
-    async fn stay_in(&self, hub: &Arc<Hub>, room: &RoomName, backoff: &mut Backoff) -> Result<(), Trouble> {
+    async fn run_hosted(
+        &self,
+        hub: &Arc<Hub>,
+        room: &RoomName,
+        backoff: &mut Backoff,
+    ) -> Result<(), LinkError> {
         let Introduction { claim, profile } = self.link.introduction.lock().clone();
         let admitted = Admitted { node: self.identity.id(), claim, profile };
-        let attachment = hub.attach(room, admitted).map_err(Trouble::Refused)?;
+        let attachment = hub.attach(room, admitted).map_err(LinkError::Refused)?;
         self.link.outbox.clear();
         let trouble = loop {
             tokio::select! {
-                said = attachment.next() => match said {
+                received = attachment.next() => match received {
                     Ok(RelayFrame::Welcome(welcome)) => {
                         if !self.welcomed(welcome, backoff).await { return Ok(()) }
                     }
                     Ok(frame) => {
-                        if self.events.send(TransportEvent::Said(frame)).await.is_err() { return Ok(()) }
+                        if self.events.send(TransportEvent::Received(frame)).await.is_err() { return Ok(()) }
                     }
-                    Err(refusal) => break Trouble::Refused(refusal),
+                    Err(refusal) => break LinkError::Refused(refusal),
                 },
                 frame = self.link.outbox.next() => {
                     if let Err(refusal) = frame.and_then(|frame| attachment.handle(frame)) {
-                        break Trouble::Refused(refusal);
+                        break LinkError::Refused(refusal);
                     }
                 }
-                () = self.link.reset.notified() => break Trouble::Broken,
+                () = self.link.reset.notified() => break LinkError::Broken,
             }
         };
         self.left(trouble).await
     }
 
     /// Runs one WebSocket connection. `Ok` if the runner has stopped.
-    async fn stay_on(&self, address: &RelayAddress, backoff: &mut Backoff) -> Result<(), Trouble> {
+    async fn run_remote(&self, address: &RelayAddress, backoff: &mut Backoff) -> Result<(), LinkError> {
         let introduction = self.link.introduction.lock().clone();
         let (mut socket, welcome) = Socket::connect(address, &self.identity, introduction).await?;
         self.link.outbox.clear();
@@ -318,7 +323,7 @@ impl Keeper {
                 Err(trouble) => trouble,
             },
             trouble = dial::write(sink, &self.link) => trouble,
-            () = self.link.reset.notified() => Trouble::Broken,
+            () = self.link.reset.notified() => LinkError::Broken,
         };
         let trouble = sink.leave(trouble).await;
         self.left(trouble).await
@@ -337,7 +342,7 @@ impl Keeper {
         self.events.send(TransportEvent::Connected(welcome)).await.is_ok()
     }
 
-    async fn left(&self, trouble: Trouble) -> Result<(), Trouble> {
+    async fn left(&self, trouble: LinkError) -> Result<(), LinkError> {
         match self.events.send(TransportEvent::Disconnected).await {
             Ok(()) => Err(trouble),
             Err(_) => Ok(()),
@@ -345,13 +350,13 @@ impl Keeper {
     }
 }
 
-impl Trouble {
+impl LinkError {
     /// The refusal, if it is permanent. A process that was admitted before can only collide with its own old connection. Any
     /// other runs on a copy of a member's folder, and by retrying could replace that member with stale data.
     fn is_final(&self, was_admitted: bool) -> Option<Refusal> {
         match self {
-            Trouble::Refused(refusal @ Refusal::InUse { .. }) if !was_admitted => Some(refusal.clone()),
-            Trouble::Refused(refusal) if !refusal.is_temporary() => Some(refusal.clone()),
+            LinkError::Refused(refusal @ Refusal::InUse { .. }) if !was_admitted => Some(refusal.clone()),
+            LinkError::Refused(refusal) if !refusal.is_temporary() => Some(refusal.clone()),
             _ => None,
         }
     }
@@ -363,11 +368,11 @@ mod tests {
 
     #[test]
     fn only_a_process_that_was_never_let_in_gives_way_to_another() {
-        let trouble = Trouble::Refused(Refusal::InUse { name: "ash".to_owned() });
+        let trouble = LinkError::Refused(Refusal::InUse { name: "ash".to_owned() });
         assert!(trouble.is_final(false).is_some());
         assert_eq!(trouble.is_final(true), None);
         assert_eq!(
-            Trouble::Refused(Refusal::AlreadyConnected).is_final(false),
+            LinkError::Refused(Refusal::AlreadyConnected).is_final(false),
             None,
             "from an earlier relay"
         );

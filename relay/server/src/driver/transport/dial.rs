@@ -1,6 +1,6 @@
 //! The client side of the relay's WebSocket: connecting, the handshake, and the read and write loops.
 
-use super::{Introduction, RelayAddress, TransportEvent, Trouble, Uplink};
+use super::{Introduction, LinkError, RelayAddress, TransportEvent, Uplink};
 use base::codec::DecodeError;
 use base::limits;
 use bytes::Bytes;
@@ -48,18 +48,18 @@ impl Socket {
         address: &RelayAddress,
         identity: &Identity,
         introduction: Introduction,
-    ) -> Result<(Socket, Welcome), Trouble> {
+    ) -> Result<(Socket, Welcome), LinkError> {
         let attempt = async {
             let (socket, stream) = dial(address).await?.split();
             let sink = Sink { socket, version: SESSION_VERSION };
             let stream = Stream { socket: stream, joiner: Joiner::default() };
             let mut socket = Socket { sink, stream };
-            match socket.shake_hands(address, identity, introduction).await {
+            match socket.handshake(address, identity, introduction).await {
                 Ok(welcome) => Ok((socket, welcome)),
                 Err(trouble) => Err(socket.sink.leave(trouble).await),
             }
         };
-        let late = || Trouble::Unreachable("it does not answer in time".to_owned());
+        let late = || LinkError::Unreachable("it does not answer in time".to_owned());
         timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.unwrap_or_else(|_| Err(late()))
     }
 
@@ -67,18 +67,18 @@ impl Socket {
         (&mut self.sink, &mut self.stream)
     }
 
-    async fn shake_hands(
+    async fn handshake(
         &mut self,
         address: &RelayAddress,
         identity: &Identity,
         introduction: Introduction,
-    ) -> Result<Welcome, Trouble> {
+    ) -> Result<Welcome, LinkError> {
         let first = next_message(&mut self.stream).await?;
         self.sink.version = first.first().copied().unwrap_or(SESSION_VERSION);
         let nonce = match decode(&first)? {
             RelayFrame::Challenge { nonce } => nonce,
-            RelayFrame::Refused(refusal) => return Err(Trouble::Refused(refusal)),
-            _ => return Err(Trouble::NoRelay("it does not begin with a challenge".to_owned())),
+            RelayFrame::Refused(refusal) => return Err(LinkError::Refused(refusal)),
+            _ => return Err(LinkError::NoRelay("it does not begin with a challenge".to_owned())),
         };
         let Introduction { claim, profile } = introduction;
         let hello = Hello {
@@ -91,21 +91,21 @@ impl Socket {
         self.sink.send(&ClientFrame::Hello(hello)).await?;
         match next(&mut self.stream).await? {
             RelayFrame::Welcome(welcome) => Ok(welcome),
-            RelayFrame::Refused(refusal) => Err(Trouble::Refused(refusal)),
-            _ => Err(Trouble::NoRelay("it answers a Hello with something else".to_owned())),
+            RelayFrame::Refused(refusal) => Err(LinkError::Refused(refusal)),
+            _ => Err(LinkError::NoRelay("it answers a Hello with something else".to_owned())),
         }
     }
 }
 
-async fn dial(address: &RelayAddress) -> Result<Raw, Trouble> {
+async fn dial(address: &RelayAddress) -> Result<Raw, LinkError> {
     let RelayAddress { origin, room, authority, .. } = address;
     // "http" becomes "ws", and "https" becomes "wss".
     let url = match origin.strip_prefix("http") {
         Some(rest) => format!("ws{rest}/ws/{room}?session={SESSION_VERSION}"),
-        None => return Err(Trouble::Unreachable(format!("{origin} is no address of a relay"))),
+        None => return Err(LinkError::Unreachable(format!("{origin} is no address of a relay"))),
     };
     let mut request =
-        url.into_client_request().map_err(|error| Trouble::Unreachable(format!("{origin}: {error}")))?;
+        url.into_client_request().map_err(|error| LinkError::Unreachable(format!("{origin}: {error}")))?;
     if let Some(host) = request.headers().get(HOST).cloned() {
         request.headers_mut().insert(HOST_HEADER, host);
     }
@@ -125,46 +125,49 @@ async fn dial(address: &RelayAddress) -> Result<Raw, Trouble> {
             Ok(socket)
         }
         Err(SocketError::Http(response)) => {
-            Err(Trouble::NoRelay(format!("{origin} answers with {}", response.status())))
+            Err(LinkError::NoRelay(format!("{origin} answers with {}", response.status())))
         }
-        Err(error) => Err(Trouble::Unreachable(format!("{origin}: {error}"))),
+        Err(error) => Err(LinkError::Unreachable(format!("{origin}: {error}"))),
     }
 }
 
 /// Forwards the relay's frames to the runner. `Ok` if the runner has stopped.
-pub(super) async fn read(stream: &mut Stream, events: &mpsc::Sender<TransportEvent>) -> Result<(), Trouble> {
+pub(super) async fn read(
+    stream: &mut Stream,
+    events: &mpsc::Sender<TransportEvent>,
+) -> Result<(), LinkError> {
     loop {
-        let said = match next(stream).await? {
-            RelayFrame::Refused(refusal) => return Err(Trouble::Refused(refusal)),
-            frame => TransportEvent::Said(frame),
+        let received = match next(stream).await? {
+            RelayFrame::Refused(refusal) => return Err(LinkError::Refused(refusal)),
+            frame => TransportEvent::Received(frame),
         };
-        if events.send(said).await.is_err() {
+        if events.send(received).await.is_err() {
             return Ok(());
         }
     }
 }
 
 /// Sends the node's frames. When idle, resends its profile as a keep-alive.
-pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> Trouble {
+pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> LinkError {
     let mut cutter = Cutter::new(sink.version);
     loop {
         let next = timeout(limits::KEEP_ALIVE_INTERVAL, link.outbox.next_message(&mut cutter)).await;
         let message = match next {
             Ok(Ok(message)) => message,
-            Ok(Err(refusal)) => return Trouble::Refused(refusal),
+            Ok(Err(refusal)) => return LinkError::Refused(refusal),
             Err(_) => ClientFrame::Profile(link.introduction.lock().profile.clone()).encode_as(sink.version),
         };
         let is_last = link.outbox.is_empty();
         if pass(&mut sink.socket, message, Message::Binary, &mut cutter, is_last).await.is_err() {
-            return Trouble::Broken;
+            return LinkError::Broken;
         }
     }
 }
 
-async fn next(stream: &mut Stream) -> Result<RelayFrame, Trouble> {
+async fn next(stream: &mut Stream) -> Result<RelayFrame, LinkError> {
     loop {
         let message = next_message(stream).await?;
-        match stream.joiner.take(message).map_err(|error| Trouble::NoRelay(error.to_string()))? {
+        match stream.joiner.take(message).map_err(|error| LinkError::NoRelay(error.to_string()))? {
             Arrived::Nothing => {}
             Arrived::Whole(frame) => return decode(&frame),
             Arrived::Joined(joined) => return checked(RelayFrame::join(joined)),
@@ -173,48 +176,48 @@ async fn next(stream: &mut Stream) -> Result<RelayFrame, Trouble> {
 }
 
 /// The library answers the relay's pings. They reset the timeout, like any message.
-async fn next_message(stream: &mut Stream) -> Result<Bytes, Trouble> {
+async fn next_message(stream: &mut Stream) -> Result<Bytes, LinkError> {
     loop {
         match timeout(limits::SILENCE_MAX, stream.socket.next()).await {
-            Err(_) => return Err(Trouble::Silent),
-            Ok(None | Some(Err(_))) => return Err(Trouble::Broken),
+            Err(_) => return Err(LinkError::Silent),
+            Ok(None | Some(Err(_))) => return Err(LinkError::Broken),
             Ok(Some(Ok(Message::Binary(bytes)))) => return Ok(bytes),
             Ok(Some(Ok(Message::Close(close)))) => {
                 return Err(match close {
-                    Some(close) if !close.reason.is_empty() => Trouble::Closed(close.reason.to_string()),
-                    _ => Trouble::Closed("it does not say why".to_owned()),
+                    Some(close) if !close.reason.is_empty() => LinkError::Closed(close.reason.to_string()),
+                    _ => LinkError::Closed("it does not say why".to_owned()),
                 });
             }
-            Ok(Some(Ok(Message::Text(_)))) => return Err(Trouble::NoRelay("it sends text".to_owned())),
+            Ok(Some(Ok(Message::Text(_)))) => return Err(LinkError::NoRelay("it sends text".to_owned())),
             Ok(Some(Ok(_))) => {}
         }
     }
 }
 
-fn decode(bytes: &Bytes) -> Result<RelayFrame, Trouble> {
+fn decode(bytes: &Bytes) -> Result<RelayFrame, LinkError> {
     checked(RelayFrame::decode(bytes))
 }
 
-fn checked(decoded: Result<RelayFrame, DecodeError>) -> Result<RelayFrame, Trouble> {
+fn checked(decoded: Result<RelayFrame, DecodeError>) -> Result<RelayFrame, LinkError> {
     decoded.map_err(|error| match error {
         DecodeError::Version { ours, theirs } => {
-            Trouble::Refused(Refusal::Version { relay: theirs, node: ours })
+            LinkError::Refused(Refusal::Version { relay: theirs, node: ours })
         }
-        other => Trouble::NoRelay(other.to_string()),
+        other => LinkError::NoRelay(other.to_string()),
     })
 }
 
 impl Sink {
     /// Answers the relay's Close frame (RFC 6455, 5.5.1): the socket has queued the answer.
-    pub async fn leave(&mut self, trouble: Trouble) -> Trouble {
-        if matches!(trouble, Trouble::Closed(_)) {
+    pub async fn leave(&mut self, trouble: LinkError) -> LinkError {
+        if matches!(trouble, LinkError::Closed(_)) {
             let _lost = timeout(limits::CLOSE_TIME_MAX, self.socket.flush()).await;
         }
         trouble
     }
 
-    async fn send(&mut self, frame: &ClientFrame) -> Result<(), Trouble> {
+    async fn send(&mut self, frame: &ClientFrame) -> Result<(), LinkError> {
         let message = Message::Binary(frame.encode_as(self.version).into());
-        self.socket.send(message).await.map_err(|_| Trouble::Broken)
+        self.socket.send(message).await.map_err(|_| LinkError::Broken)
     }
 }
