@@ -27,7 +27,7 @@ struct Taken {
 pub struct Share {
     number: u64,
     taken: Arc<Mutex<Taken>>,
-    taken_back: oneshot::Receiver<()>,
+    evicted: oneshot::Receiver<()>,
 }
 
 impl FairShare {
@@ -39,19 +39,19 @@ impl FairShare {
     pub fn take(&self, from: IpAddr, units: usize) -> Option<Share> {
         let from = network_of(from);
         let mut taken = self.taken.lock();
-        let ended = taken.makes_room(self.max, from, units)?;
+        let ended = taken.victims(self.max, from, units)?;
         ended.into_iter().for_each(|number| taken.remove(number));
         taken.next += 1;
-        let (number, (share, taken_back)) = (taken.next, oneshot::channel());
+        let (number, (share, evicted)) = (taken.next, oneshot::channel());
         taken.shares.insert(number, (from, units, share));
         *taken.sums.entry(from).or_default() += units;
-        Some(Share { number, taken: self.taken.clone(), taken_back })
+        Some(Share { number, taken: self.taken.clone(), evicted })
     }
 }
 
 impl Taken {
     /// The shares to evict so that `from` gets `units`: always the oldest of the address that holds the most.
-    fn makes_room(&self, max: usize, from: IpAddr, units: usize) -> Option<Vec<u64>> {
+    fn victims(&self, max: usize, from: IpAddr, units: usize) -> Option<Vec<u64>> {
         let mut sums = self.sums.clone();
         let mut ended = Vec::new();
         let own = sums.get(&from).copied().unwrap_or_default() + units;
@@ -83,8 +83,8 @@ impl Taken {
 
 impl Share {
     /// Waits until this share is evicted.
-    pub async fn is_needed(&mut self) {
-        let _sender_is_dropped = (&mut self.taken_back).await;
+    pub async fn evicted(&mut self) {
+        let _sender_is_dropped = (&mut self.evicted).await;
     }
 }
 
@@ -112,8 +112,8 @@ mod tests {
         (0..count).map_while(|_| all.take(from.parse().unwrap(), 1)).collect()
     }
 
-    fn is_needed(share: &mut Share) -> bool {
-        share.taken_back.try_recv() == Err(oneshot::error::TryRecvError::Closed)
+    fn evicted(share: &mut Share) -> bool {
+        share.evicted.try_recv() == Err(oneshot::error::TryRecvError::Closed)
     }
 
     #[test]
@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(greedy.len(), MAX);
         let class = take(&all, "192.0.2.2", 1000);
         assert_eq!(class.len(), MAX / 2, "both have as many");
-        let needed: Vec<bool> = greedy.iter_mut().map(is_needed).collect();
+        let needed: Vec<bool> = greedy.iter_mut().map(evicted).collect();
         assert_eq!(needed.iter().filter(|needed| **needed).count(), class.len());
         assert!(needed.is_sorted_by(|one, next| one >= next), "the oldest first");
         drop(class);
@@ -135,9 +135,9 @@ mod tests {
         let all = FairShare::new(MAX);
         let mut greedy = take(&all, "192.0.2.1", MAX);
         let large = all.take("192.0.2.2".parse().unwrap(), 20).expect("a share");
-        assert_eq!(greedy.iter_mut().map(is_needed).filter(|needed| *needed).count(), 20);
+        assert_eq!(greedy.iter_mut().map(evicted).filter(|needed| *needed).count(), 20);
         assert!(all.take("192.0.2.3".parse().unwrap(), MAX / 2).is_none(), "it would have most");
-        assert_eq!(greedy.iter_mut().map(is_needed).filter(|needed| *needed).count(), 20, "no more ended");
+        assert_eq!(greedy.iter_mut().map(evicted).filter(|needed| *needed).count(), 20, "no more ended");
         drop((large, greedy));
         assert!(all.take("192.0.2.3".parse().unwrap(), MAX).is_some());
     }

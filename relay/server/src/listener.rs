@@ -97,13 +97,13 @@ impl Server {
             set_low_latency(stream);
         });
         let task = tokio::spawn(async move {
-            let places = Arc::new(Semaphore::new(bounds.connections_max as usize));
+            let permits = Arc::new(Semaphore::new(bounds.connections_max as usize));
             tokio::select! {
-                () = accept(bounds, listener, routes, &places, stopped.clone()) => {}
+                () = accept(bounds, listener, routes, &permits, stopped.clone()) => {}
                 () = until_stopped(&mut stopped) => {}
             }
             // All permits are free once the last connection has closed.
-            let _all = places.acquire_many(bounds.connections_max).await;
+            let _all = permits.acquire_many(bounds.connections_max).await;
         });
         Server { stop, task }
     }
@@ -129,12 +129,12 @@ async fn accept<L>(
     bounds: Bounds,
     mut listener: L,
     routes: Routes,
-    places: &Arc<Semaphore>,
+    permits: &Arc<Semaphore>,
     stopped: watch::Receiver<bool>,
 ) where
     L: Listener<Io = TcpStream, Addr = SocketAddr>,
 {
-    while let Ok(place) = places.clone().acquire_owned().await {
+    while let Ok(permit) = permits.clone().acquire_owned().await {
         let (stream, from) = listener.accept().await;
         let (routes, mut stopped) = (routes.clone(), stopped.clone());
         tokio::spawn(async move {
@@ -159,7 +159,7 @@ async fn accept<L>(
                     }
                 }
             }
-            drop(place);
+            drop(permit);
         });
     }
 }
@@ -217,20 +217,20 @@ async fn answer(
     mut request: Request<Incoming>,
 ) -> Result<Response, Infallible> {
     let method = request.method().clone();
-    let keep_apart = page::can_be_kept_apart(request.headers());
-    let shown = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
+    let isolate = page::can_isolate(request.headers());
+    let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
     request.extensions_mut().insert(ConnectInfo(from));
-    let request = body::read_to_the_end(request.map(Body::new));
+    let request = body::drain_on_drop(request.map(Body::new));
     let response = match admission.check(&request) {
         Ok(()) => routes.oneshot(request).await?,
         Err(refused) => refused.into_response(),
     };
-    tell(from, &method, &response);
-    Ok(end_streams(stopped, shown, page::secure(response, keep_apart)))
+    log_request(from, &method, &response);
+    Ok(end_streams(stopped, credential, page::secure(response, isolate)))
 }
 
 /// Omits the path, which may contain a key.
-fn tell(from: SocketAddr, method: &Method, response: &Response) {
+fn log_request(from: SocketAddr, method: &Method, response: &Response) {
     let status = response.status();
     let reason = response.extensions().get::<Reason>().map(|Reason(code)| *code);
     match status {
@@ -249,7 +249,7 @@ fn tell(from: SocketAddr, method: &Method, response: &Response) {
 /// Ends an event stream when the server stops or the client's link expires, and tells nginx not to buffer it.
 fn end_streams(
     mut stopped: watch::Receiver<bool>,
-    shown: Option<HeaderValue>,
+    credential: Option<HeaderValue>,
     mut response: Response,
 ) -> Response {
     let is_endless = |kind: &HeaderValue| kind == "text/event-stream" || kind == events::PAGE_STREAM_TYPE;
@@ -257,7 +257,7 @@ fn end_streams(
         return response;
     }
     response.headers_mut().extend([UNBUFFERED]);
-    let link_ends = shown.as_ref().and_then(access::end_of_link);
+    let link_ends = credential.as_ref().and_then(access::link_expiry);
     let until_over = async move {
         let until_stopped = until_stopped(&mut stopped);
         match link_ends {
@@ -288,7 +288,7 @@ mod tests {
     use tokio::sync::mpsc;
 
     /// Longer than anything here takes on a busy machine.
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
 
     /// A server that reports each request.
     async fn start(bounds: Bounds) -> (Server, SocketAddr, mpsc::UnboundedReceiver<String>) {
@@ -316,7 +316,7 @@ mod tests {
         for beginning in ["", "GET / HTTP/1.1\r\nx: y"] {
             let mut connection = TcpStream::connect(address).await.unwrap();
             connection.write_all(beginning.as_bytes()).await.unwrap();
-            let ended = timeout(PATIENCE, connection.read_to_end(&mut Vec::new())).await;
+            let ended = timeout(TIMEOUT, connection.read_to_end(&mut Vec::new())).await;
             // Whether it is closed or reset does not matter.
             let _how = ended.expect("the connection ends");
         }
@@ -332,11 +332,11 @@ mod tests {
         assert_eq!(comes.recv().await.unwrap(), "first");
         tokio::time::sleep(header_time_max * 2).await;
         ask(&mut connection, "second").await;
-        assert_eq!(timeout(PATIENCE, comes.recv()).await.expect("it is answered").unwrap(), "second");
+        assert_eq!(timeout(TIMEOUT, comes.recv()).await.expect("it is answered").unwrap(), "second");
 
         // Half of a request does not keep it open.
         connection.write_all(b"GET /third HTTP/1.1\r\n").await.unwrap();
-        let ended = timeout(PATIENCE, connection.read_to_end(&mut Vec::new())).await;
+        let ended = timeout(TIMEOUT, connection.read_to_end(&mut Vec::new())).await;
         let _how = ended.expect("the connection ends");
     }
 
@@ -366,7 +366,7 @@ mod tests {
         connection.write_all(request.as_bytes()).await.unwrap();
         let mut read = Vec::new();
         while !read.ends_with(b"\r\n0\r\n\r\n") {
-            read.push(timeout(PATIENCE, connection.read_u8()).await.expect("an end").unwrap());
+            read.push(timeout(TIMEOUT, connection.read_u8()).await.expect("an end").unwrap());
         }
         server.drain().await;
     }
@@ -381,7 +381,7 @@ mod tests {
             read.push(connection.read_u8().await.unwrap());
         }
         let mut rest = Vec::new();
-        let rest = timeout(PATIENCE, async {
+        let rest = timeout(TIMEOUT, async {
             server.drain().await;
             connection.read_to_end(&mut rest).await.map(|_| rest)
         });

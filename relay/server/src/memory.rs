@@ -13,20 +13,20 @@ use tokio::time::{sleep, timeout};
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
-static UNFINISHED: LazyLock<FairShare> = LazyLock::new(|| FairShare::new(limits::UNFINISHED_BYTES_MAX));
+static BUDGET: LazyLock<FairShare> = LazyLock::new(|| FairShare::new(limits::UNFINISHED_BYTES_MAX));
 
 /// The memory reservation of a request that is still arriving.
 #[derive(Debug)]
-pub struct Unfinished {
+pub struct Reservation {
     from: IpAddr,
     /// The announced length, or else the largest possible one.
     bytes_max: usize,
     share: Option<Share>,
 }
 
-impl Unfinished {
-    pub fn new(from: IpAddr, bytes_max: usize) -> Unfinished {
-        Unfinished { from, bytes_max, share: None }
+impl Reservation {
+    pub fn new(from: IpAddr, bytes_max: usize) -> Reservation {
+        Reservation { from, bytes_max, share: None }
     }
 
     /// Awaits `bytes`, failing on a timeout or eviction. `arrived`: the length received so far.
@@ -34,9 +34,9 @@ impl Unfinished {
         if self.share.is_none() && arrived >= limits::UNFINISHED_BYTES_FREE {
             self.share = Some(self.take().await?);
         }
-        let is_needed = async {
+        let evicted = async {
             match &mut self.share {
-                Some(share) => share.is_needed().await,
+                Some(share) => share.evicted().await,
                 None => pending().await,
             }
         };
@@ -45,7 +45,7 @@ impl Unfinished {
             bytes = timeout(limits::UNFINISHED_IDLE_MAX, bytes) => {
                 bytes.map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "the rest of the request did not arrive"))
             }
-            () = is_needed => Err(no_memory()),
+            () = evicted => Err(no_memory()),
         }
     }
 
@@ -53,7 +53,7 @@ impl Unfinished {
     async fn take(&self) -> io::Result<Share> {
         let taken = async {
             loop {
-                match UNFINISHED.take(self.from, self.bytes_max) {
+                match BUDGET.take(self.from, self.bytes_max) {
                     Some(share) => return share,
                     None => sleep(RETRY_INTERVAL).await,
                 }

@@ -56,7 +56,7 @@ struct Offer {
 /// How a connection ended.
 enum End {
     /// The connection broke or timed out.
-    Gone,
+    Disconnected,
     /// It has sent a Close frame, and expects one in return (RFC 6455, 5.5.1).
     Closed,
     Refused(Refusal),
@@ -117,32 +117,32 @@ async fn serve(
 ) {
     let (socket, mut stream) = socket.split();
     let mut sink = Sink { socket, version, is_server: false };
-    let shaken =
-        timeout(limits::HANDSHAKE_TIME_MAX, shake_hands(&hub, &room, from, has_disk, &mut sink, &mut stream));
-    let shaken = tokio::select! {
-        shaken = shaken => shaken,
-        () = share.is_needed() => Ok(Err(End::Gone)),
+    let outcome =
+        timeout(limits::HANDSHAKE_TIME_MAX, handshake(&hub, &room, from, has_disk, &mut sink, &mut stream));
+    let outcome = tokio::select! {
+        outcome = outcome => outcome,
+        () = share.evicted() => Ok(Err(End::Disconnected)),
     };
     drop(share);
-    let shaken = match shaken {
+    let outcome = match outcome {
         Ok(Ok(admitted)) => Ok(hub.attach_once(&room, admitted).await.map_err(End::Refused)),
         Ok(Err(end)) => Ok(Err(end)),
         Err(late) => Err(late),
     };
-    let end = match shaken {
+    let end = match outcome {
         Ok(Ok(attachment)) => carry(&attachment, &mut sink, &mut stream).await,
         Ok(Err(end)) => end,
         Err(_) => End::Refused(protocol("no Hello in time")),
     };
     // A stalled reader never receives the last frames.
-    let _ = timeout(limits::CLOSE_TIME_MAX, say_farewell(&room, from, &mut sink, end)).await;
+    let _ = timeout(limits::CLOSE_TIME_MAX, close(&room, from, &mut sink, end)).await;
 }
 
 /// Sends the last frames of a connection: why it is refused, or the answer to a Close frame.
-async fn say_farewell(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: End) -> Result<(), End> {
+async fn close(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: End) -> Result<(), End> {
     let reason = match end {
-        End::Gone => return Ok(()),
-        End::Closed => return sink.socket.flush().await.map_err(|_| End::Gone),
+        End::Disconnected => return Ok(()),
+        End::Closed => return sink.socket.flush().await.map_err(|_| End::Disconnected),
         End::Refused(reason) => reason,
     };
     match &reason {
@@ -159,10 +159,10 @@ async fn say_farewell(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: E
     }
     sink.send(&RelayFrame::Refused(sink.understood(reason))).await?;
     let close = CloseFrame { code: CLOSE_REFUSED, reason: text.into() };
-    sink.socket.send(Message::Close(Some(close))).await.map_err(|_| End::Gone)
+    sink.socket.send(Message::Close(Some(close))).await.map_err(|_| End::Disconnected)
 }
 
-async fn shake_hands(
+async fn handshake(
     hub: &Arc<Hub>,
     room: &RoomName,
     from: SocketAddr,
@@ -175,7 +175,7 @@ async fn shake_hands(
     let hello = loop {
         match next(stream).await? {
             Incoming::Frame(bytes) => break bytes,
-            Incoming::SignOfLife => {}
+            Incoming::KeepAlive => {}
         }
     };
     let mut admitted = hub.gate().check(room, &nonce, &hello).map_err(End::Refused)?;
@@ -202,18 +202,18 @@ async fn read(attachment: &Attachment, stream: &mut Stream) -> End {
     let mut spoke = Instant::now();
     let mut frozen = false;
     loop {
-        let patience = if frozen { heard + limits::SILENCE_MAX } else { spoke + limits::FROZEN_AFTER };
-        match timeout_at(patience.min(heard + limits::SILENCE_MAX), next(stream)).await {
+        let deadline = if frozen { heard + limits::SILENCE_MAX } else { spoke + limits::FROZEN_AFTER };
+        match timeout_at(deadline.min(heard + limits::SILENCE_MAX), next(stream)).await {
             Err(_) if heard.elapsed() >= limits::SILENCE_MAX => {
                 attachment.silent();
-                return End::Gone;
+                return End::Disconnected;
             }
             Err(_) => {
                 frozen = true;
                 attachment.frozen(true);
             }
             Ok(Err(end)) => return end,
-            Ok(Ok(Incoming::SignOfLife)) => {
+            Ok(Ok(Incoming::KeepAlive)) => {
                 heard = Instant::now();
                 attachment.heard();
             }
@@ -253,11 +253,11 @@ async fn write(attachment: &Attachment, sink: &mut Sink) -> End {
     alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         let sent = tokio::select! {
-            _ = alive.tick() => sink.show_life().await,
+            _ = alive.tick() => sink.send_keep_alive().await,
             message = attachment.next_message(&mut cutter) => match message {
                 Ok(message) => pass(&mut sink.socket, message, Message::Binary, &mut cutter, attachment.is_silent())
                     .await
-                    .map_err(|_| End::Gone),
+                    .map_err(|_| End::Disconnected),
                 Err(reason) => Err(End::Refused(reason)),
             },
         };
@@ -269,16 +269,16 @@ async fn write(attachment: &Attachment, sink: &mut Sink) -> End {
 
 enum Incoming {
     Frame(Bytes),
-    SignOfLife,
+    KeepAlive,
 }
 
 async fn next(stream: &mut Stream) -> Result<Incoming, End> {
     match stream.next().await {
         Some(Ok(Message::Binary(bytes))) => Ok(Incoming::Frame(bytes)),
-        Some(Ok(Message::Ping(_) | Message::Pong(_))) => Ok(Incoming::SignOfLife),
+        Some(Ok(Message::Ping(_) | Message::Pong(_))) => Ok(Incoming::KeepAlive),
         Some(Ok(Message::Text(_))) => Err(End::Refused(protocol("a text message: this protocol is binary"))),
         Some(Ok(Message::Close(_))) => Err(End::Closed),
-        None => Err(End::Gone),
+        None => Err(End::Disconnected),
         Some(Err(error)) => Err(refusal_of(&error)),
     }
 }
@@ -290,17 +290,17 @@ fn refusal_of(error: &axum::Error) -> End {
     while let Some(error) = source {
         match error.downcast_ref::<SocketError>() {
             Some(SocketError::Capacity(_)) => return End::Refused(protocol("a message over the size limit")),
-            Some(_) => return End::Gone,
+            Some(_) => return End::Disconnected,
             None => source = error.source(),
         }
     }
-    End::Gone
+    End::Disconnected
 }
 
 impl Sink {
     async fn send(&mut self, frame: &RelayFrame) -> Result<(), End> {
         let message = Message::Binary(frame.encode_as(self.version).into());
-        self.socket.send(message).await.map_err(|_| End::Gone)
+        self.socket.send(message).await.map_err(|_| End::Disconnected)
     }
 
     /// Earlier servers print their own message for a cluster that is too new, which does not name `--level-max`. Pages need the refusal
@@ -315,11 +315,11 @@ impl Sink {
     }
 
     /// Sends a ping, which browsers answer even for a frozen page, and a message, because pages cannot see pings.
-    async fn show_life(&mut self) -> Result<(), End> {
+    async fn send_keep_alive(&mut self) -> Result<(), End> {
         if self.version >= PIECES_SINCE {
             let message = Message::Binary(Bytes::from_static(&SIGN_OF_LIFE));
-            self.socket.feed(message).await.map_err(|_| End::Gone)?;
+            self.socket.feed(message).await.map_err(|_| End::Disconnected)?;
         }
-        self.socket.send(Message::Ping(Bytes::new())).await.map_err(|_| End::Gone)
+        self.socket.send(Message::Ping(Bytes::new())).await.map_err(|_| End::Disconnected)
     }
 }

@@ -26,7 +26,7 @@ const WHOLE_LINK: &str = "use the whole link, with the part after #";
 /// A route's state, and the permission that it requires.
 pub struct Scope {
     pub state: AppState,
-    pub asks: Permission,
+    pub required: Permission,
 }
 
 impl Deref for Scope {
@@ -46,7 +46,7 @@ pub struct Access {
     /// The client, if it has identified itself.
     pub client: Option<Client>,
     /// The request came through a proxy, which will time out on a slow response.
-    pub is_passed_on: bool,
+    pub is_proxied: bool,
 }
 
 impl FromRequestParts<Shared> for Access {
@@ -69,7 +69,7 @@ impl FromRequestParts<Shared> for Access {
             base: format!("/api/v1/rooms/{room}"),
             permission,
             client,
-            is_passed_on: origin::is_passed_on(parts.version, &parts.headers),
+            is_proxied: origin::is_proxied(parts.version, &parts.headers),
         })
     }
 }
@@ -213,7 +213,7 @@ fn credential(given: &HeaderValue) -> Option<Credential> {
 }
 
 /// When the invitation in this `Authorization` header expires.
-pub fn end_of_link(given: &HeaderValue) -> Option<Time> {
+pub fn link_expiry(given: &HeaderValue) -> Option<Time> {
     match credential(given)? {
         Credential::Member(_) => None,
         Credential::Invitation(invitation) => invitation.until().map(Minute::time),
@@ -223,7 +223,7 @@ pub fn end_of_link(given: &HeaderValue) -> Option<Time> {
 /// The credential's permission, if it suffices for the route.
 fn check_permission(token: &RoomToken, shown: &Credential, scope: &Scope) -> ApiResult<Permission> {
     match token.permission_of(shown, &scope.room, os::now()) {
-        Ok(permission) if permission >= scope.asks => Ok(permission),
+        Ok(permission) if permission >= scope.required => Ok(permission),
         Ok(Permission::View) => Err(view_only("this link is view-only")),
         Ok(_) => {
             Err(not_permitted("this link is for contributing: only those who manage the room may do this"))

@@ -2,7 +2,7 @@
 
 use super::error::{ApiError, ApiResult};
 use super::keep_alive::Reading;
-use crate::memory::Unfinished;
+use crate::memory::Reservation;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
 use axum::extract::{ConnectInfo, FromRequest, Request};
 use axum::http::{HeaderValue, StatusCode, header};
@@ -18,38 +18,38 @@ use std::task::{Context, Poll};
 const BYTES_MAX: usize = 2 << 20;
 
 /// Buffers the body within the memory budget, and then runs the extractor `T`.
-pub struct Whole<T, R>(pub Result<T, R>);
+pub struct Buffered<T, R>(pub Result<T, R>);
 
-impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Whole<T, T::Rejection> {
+impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Buffered<T, T::Rejection> {
     type Rejection = ApiError;
 
-    async fn from_request(request: Request, state: &S) -> ApiResult<Whole<T, T::Rejection>> {
+    async fn from_request(request: Request, state: &S) -> ApiResult<Buffered<T, T::Rejection>> {
         let address = request.extensions().get::<ConnectInfo<SocketAddr>>();
         let from = address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |ConnectInfo(from)| from.ip());
         let length = request.headers().get(header::CONTENT_LENGTH);
         let length = length.and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
         let announced = length.unwrap_or(BYTES_MAX);
-        let mut unfinished = Unfinished::new(from, announced);
+        let mut reservation = Reservation::new(from, announced);
         // Most bodies are small, and need no copy.
         if announced <= limits::UNFINISHED_BYTES_FREE {
-            let extracted = unfinished.next(0, T::from_request(request, state)).await;
-            return extracted.map(Whole).map_err(|error| broken_off(&error));
+            let extracted = reservation.next(0, T::from_request(request, state)).await;
+            return extracted.map(Buffered).map_err(|error| broken_off(&error));
         }
         let (parts, body) = request.into_parts();
         if announced > BYTES_MAX {
             // Lets the extractor produce its usual rejection.
             let request = Request::from_parts(parts, too_long());
-            return Ok(Whole(T::from_request(request, state).await));
+            return Ok(Buffered(T::from_request(request, state).await));
         }
         let (mut body, mut bytes) = (body.into_data_stream(), Vec::new());
         while bytes.len() <= BYTES_MAX {
-            match unfinished.next(bytes.len(), body.next()).await.map_err(|error| broken_off(&error))? {
+            match reservation.next(bytes.len(), body.next()).await.map_err(|error| broken_off(&error))? {
                 Some(Ok(piece)) => bytes.extend_from_slice(&piece),
                 Some(Err(error)) => return Err(ApiError::bad_request(error.to_string())),
                 None => break,
             }
         }
-        Ok(Whole(T::from_request(Request::from_parts(parts, Body::from(bytes)), state).await))
+        Ok(Buffered(T::from_request(Request::from_parts(parts, Body::from(bytes)), state).await))
     }
 }
 
@@ -94,7 +94,7 @@ async fn next_piece(pieces: &mut BodyDataStream) -> Option<ApiResult<Bytes>> {
 
 /// Drains the body for a while if its handler drops it (a lingering close). Otherwise a client that is still sending
 /// would see a reset connection instead of the error response.
-pub fn read_to_the_end(request: Request) -> Request {
+pub fn drain_on_drop(request: Request) -> Request {
     if request.body().is_end_stream() {
         return request;
     }

@@ -2,7 +2,7 @@
 
 use super::Shared;
 use super::access::{Access, Id, Permit};
-use super::body::Whole;
+use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
@@ -102,7 +102,7 @@ pub async fn transfer(
     access: Access,
     _: NoParameters,
     key: IdempotencyKey,
-    Whole(body): Whole<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes, BytesRejection>,
 ) -> ApiResult<Json<ClusterView>> {
     let hint = r#"send {"to":"NODE"}, or nothing"#;
     let body =
@@ -155,7 +155,7 @@ pub async fn set_policy(
     access: Access,
     Id(node): Id<NodeId>,
     _: NoParameters,
-    Whole(body): Whole<Json<PolicyChange>, JsonRejection>,
+    Buffered(body): Buffered<Json<PolicyChange>, JsonRejection>,
 ) -> ApiResult<StatusCode> {
     let Json(PolicyChange { policy }) = body.map_err(|rejection| {
         ApiError::body(rejection.status(), rejection.body_text())

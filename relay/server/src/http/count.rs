@@ -89,13 +89,13 @@ pub async fn count(
     key: IdempotencyKey,
     body: Body,
 ) -> Response {
-    let is_passed_on = access.is_passed_on;
+    let is_proxied = access.is_proxied;
     let count = |reading| async move {
         counted(&access.node, parameters, key, text(body, reading))
             .await
             .map(|counted| Json(counted).into_response())
     };
-    keep_alive::answer_change(is_passed_on, count).await
+    keep_alive::answer_change(is_proxied, count).await
 }
 
 async fn counted(

@@ -99,24 +99,24 @@ impl Described {
     }
 
     /// Adds routes of a room that require this permission.
-    pub fn of_room(self, asks: Permission, routes: UtoipaMethodRouter<Shared>) -> Described {
-        self.add(ROOM, asks, routes, Described::complete)
+    pub fn of_room(self, required: Permission, routes: UtoipaMethodRouter<Shared>) -> Described {
+        self.add(ROOM, required, routes, Described::complete)
     }
 
     fn add(
         mut self,
         base: &str,
-        asks: Permission,
+        required: Permission,
         (schemas, paths, methods): UtoipaMethodRouter<Shared>,
         complete: fn(&Described, Permission, &mut Operation),
     ) -> Described {
         self.description.components.get_or_insert_default().schemas.extend(schemas);
         for (path, mut item) in paths.paths {
             for operation in operations(&mut item) {
-                complete(&self, asks, operation);
+                complete(&self, required, operation);
                 operation.responses.responses.iter_mut().for_each(name);
             }
-            let scope = Arc::new(Scope { state: self.state.clone(), asks });
+            let scope = Arc::new(Scope { state: self.state.clone(), required });
             let methods = MethodRouter::clone(&methods).with_state(scope);
             self.routes = self.routes.route(&format!("{base}{path}"), methods);
             // OpenAPI has no multi-segment path parameters, so its clients percent-encode the slashes.
@@ -126,9 +126,9 @@ impl Described {
         self
     }
 
-    fn guard(&self, asks: Permission, operation: &mut Operation) {
+    fn guard(&self, required: Permission, operation: &mut Operation) {
         if self.state.token.is_some() {
-            let permission = match asks {
+            let permission = match required {
                 Permission::View => "view",
                 Permission::Contribute => "contribute",
                 Permission::Manage => "manage",
@@ -140,11 +140,11 @@ impl Described {
     }
 
     /// Adds the parameters and errors that all routes of a room share.
-    fn complete(&self, asks: Permission, operation: &mut Operation) {
+    fn complete(&self, required: Permission, operation: &mut Operation) {
         let parameters = operation.parameters.get_or_insert_default();
         parameters.insert(0, RefOr::T(room(&self.state.room)));
         parameters.push(RefOr::T(redirected()));
-        self.guard(asks, operation);
+        self.guard(required, operation);
         let answers = &mut operation.responses.responses;
         for (status, description) in REFUSALS {
             answers.entry(status.to_string()).or_insert_with(|| RefOr::T(Response::new(description)));

@@ -1,7 +1,7 @@
 //! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
 use super::access::{Access, Id};
-use super::body::{Whole, text};
+use super::body::{Buffered, text};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
@@ -112,7 +112,7 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
 pub async fn describe(
     access: Access,
     _: NoParameters,
-    Whole(body): Whole<Json<Description>, JsonRejection>,
+    Buffered(body): Buffered<Json<Description>, JsonRejection>,
 ) -> ApiResult<Json<Described>> {
     let Json(description) = body.map_err(|rejection| {
         ApiError::body(rejection.status(), rejection.body_text()).hint(
@@ -157,12 +157,12 @@ pub async fn add(
     if sender.expects_one_text {
         adding.expect_one_text();
     }
-    let is_passed_on = access.is_passed_on;
+    let is_proxied = access.is_proxied;
     let add = |reading| async move {
         let added = store(&access.node, adding, &key, "documents", text(body, reading)).await?;
         Ok(created(&access, added))
     };
-    Ok(keep_alive::answer_change(is_passed_on, add).await)
+    Ok(keep_alive::answer_change(is_proxied, add).await)
 }
 
 /// Validated [`AddParameters`].

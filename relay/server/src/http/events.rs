@@ -24,7 +24,7 @@ use tokio::time::timeout;
 
 const LOG: &str = "relay::http::events";
 
-type Told = Result<sse::Event, Infallible>;
+type SseItem = Result<sse::Event, Infallible>;
 
 /// Follow a job
 ///
@@ -40,13 +40,13 @@ pub async fn of_job(
     sender: Sender,
     Id(job): Id<JobId>,
     _: NoParameters,
-) -> ApiResult<Sse<impl Stream<Item = Told>>> {
+) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
     // Subscribes before reading the job, so that its end cannot be missed.
     let events = access.node.events();
     let found = access.node.job(job).await?;
     let waiting_for = access.node.cluster().await?.waiting_for(&found);
     let watch =
-        JobWatch { node: access.node, sender, events, job: found, waiting_for, is_told: false, ended: false };
+        JobWatch { node: access.node, sender, events, job: found, waiting_for, is_sent: false, ended: false };
     Ok(Sse::new(futures_util::stream::unfold(watch, JobWatch::next)).keep_alive(KeepAlive::default()))
 }
 
@@ -56,29 +56,29 @@ struct JobWatch {
     events: Receiver<Event>,
     job: Job,
     waiting_for: Vec<String>,
-    is_told: bool,
+    is_sent: bool,
     ended: bool,
 }
 
 impl JobWatch {
-    async fn next(mut self) -> Option<(Told, JobWatch)> {
+    async fn next(mut self) -> Option<(SseItem, JobWatch)> {
         if self.ended {
             return None;
         }
-        if !self.is_told {
-            return Some(self.tell_job());
+        if !self.is_sent {
+            return Some(self.job_event());
         }
         loop {
             match next_event(&self.node, &mut self.events).await {
                 Ok(Event::Job(job)) if job.id == self.job.id => {
                     self.job = *job;
-                    return Some(self.tell_job());
+                    return Some(self.job_event());
                 }
                 Ok(Event::Cluster(view)) => {
                     let waiting_for = view.waiting_for(&self.job);
                     if waiting_for != self.waiting_for {
                         self.waiting_for = waiting_for;
-                        return Some(self.tell_job());
+                        return Some(self.job_event());
                     }
                 }
                 Ok(Event::Progress(all)) => {
@@ -90,16 +90,16 @@ impl JobWatch {
                 // The job may have ended in one of the missed events.
                 Err(RecvError::Lagged(_)) => {
                     self.job = self.node.job(self.job.id).await.ok()?;
-                    return Some(self.tell_job());
+                    return Some(self.job_event());
                 }
                 Err(RecvError::Closed) => return None,
             }
         }
     }
 
-    fn tell_job(mut self) -> (Told, JobWatch) {
+    fn job_event(mut self) -> (SseItem, JobWatch) {
         let mut view = self.sender.view(&self.job);
-        (self.is_told, self.ended) = (true, view.state != StateView::Running);
+        (self.is_sent, self.ended) = (true, view.state != StateView::Running);
         if !self.ended {
             view.waiting_for.clone_from(&self.waiting_for);
         }
@@ -116,15 +116,15 @@ impl JobWatch {
     get, path = "/cluster/events", tag = "cluster", operation_id = "follow_cluster",
     responses((status = 200, body = String, content_type = "text/event-stream")),
 )]
-pub async fn of_cluster(access: Access, _: NoParameters) -> ApiResult<Sse<impl Stream<Item = Told>>> {
+pub async fn of_cluster(access: Access, _: NoParameters) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
     let events = access.node.events();
     let first = Some(Event::Cluster(Box::new(access.node.cluster().await?)));
     let stream =
         futures_util::stream::unfold((access.node, events, first), |(node, mut events, first)| async move {
             let mut next = first;
             loop {
-                if let Some(told) = next.take().and_then(shown) {
-                    return Some((Ok(told), (node, events, None)));
+                if let Some(item) = next.take().and_then(to_sse) {
+                    return Some((Ok(item), (node, events, None)));
                 }
                 next = match next_event(&node, &mut events).await {
                     Ok(event) => Some(event),
@@ -149,7 +149,7 @@ pub async fn next_event(node: &NodeHandle, events: &mut Receiver<Event>) -> Resu
     }
 }
 
-fn shown(happened: Event) -> Option<sse::Event> {
+fn to_sse(happened: Event) -> Option<sse::Event> {
     match happened {
         Event::Cluster(view) => Some(event("cluster", &ClusterView::from(*view))),
         Event::Progress(jobs) => {
@@ -177,7 +177,7 @@ pub fn event(name: &str, data: &impl Serialize) -> sse::Event {
 }
 
 /// The page treats a longer silence as a lost connection.
-const SIGN_OF_LIFE_INTERVAL: Duration = Duration::from_secs(5);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The content type of the endless stream for view-only pages.
 pub const PAGE_STREAM_TYPE: &str = "application/x-wordraft-events";
@@ -210,7 +210,7 @@ type Watched = (NodeHandle, Receiver<Event>, bool);
 
 /// Ends when the node stops or the page lags behind. The page then reconnects.
 async fn next_frame((node, mut events, shows_passages): Watched) -> Option<(Bytes, Watched)> {
-    let event = match timeout(SIGN_OF_LIFE_INTERVAL, next_event(&node, &mut events)).await {
+    let event = match timeout(KEEP_ALIVE_INTERVAL, next_event(&node, &mut events)).await {
         Ok(Err(_) | Ok(Event::Fatal(_))) => return None,
         Ok(Ok(event)) => Some(event),
         Err(_) => None,

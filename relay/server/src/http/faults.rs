@@ -2,7 +2,7 @@
 
 use super::Shared;
 use super::access::Permit;
-use super::body::Whole;
+use super::body::Buffered;
 use super::client::Client;
 use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
@@ -65,7 +65,7 @@ pub async fn set(
     _: NoParameters,
     State(state): State<Shared>,
     headers: HeaderMap,
-    Whole(body): Whole<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes, BytesRejection>,
 ) -> ApiResult<Json<FaultList>> {
     let hint = r#"send {"faults":[{"fault":"cut","from":"NODE","to":"NODE"}]}, or an empty list to heal"#;
     let chaos = chaos(&state)?;

@@ -1,7 +1,7 @@
 //! Routes to submit, list, show and cancel counting jobs.
 
 use super::access::{Access, Id};
-use super::body::Whole;
+use super::body::Buffered;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
@@ -87,7 +87,7 @@ pub async fn submit(
     access: Access,
     _: NoParameters,
     key: IdempotencyKey,
-    Whole(body): Whole<Json<Submission>, JsonRejection>,
+    Buffered(body): Buffered<Json<Submission>, JsonRejection>,
 ) -> ApiResult<Response> {
     let Json(submission) = body.map_err(|rejection| {
         ApiError::body(rejection.status(), rejection.body_text())

@@ -41,11 +41,11 @@ where
 }
 
 /// Like [`answer`], for a write. If the outcome takes too long, the status is 202 Accepted, which promises nothing.
-pub async fn answer_change<F>(is_passed_on: bool, work: impl FnOnce(Reading) -> F) -> Response
+pub async fn answer_change<F>(is_proxied: bool, work: impl FnOnce(Reading) -> F) -> Response
 where
     F: Future<Output = ApiResult<Response>> + Send + 'static,
 {
-    let silence_max = if is_passed_on { SILENCE_MAX } else { SILENCE_MAX_DIRECT };
+    let silence_max = if is_proxied { SILENCE_MAX } else { SILENCE_MAX_DIRECT };
     answer_within(silence_max, StatusCode::ACCEPTED, work).await
 }
 

@@ -24,7 +24,7 @@ impl Admission {
         }
         let headers = request.headers();
         let is_of_this_machine = text(headers, HeaderName::from_static(HOST_HEADER)).is_none_or(is_loopback);
-        if !self.has_secret && (!is_of_this_machine || is_passed_on(request.version(), headers)) {
+        if !self.has_secret && (!is_of_this_machine || is_proxied(request.version(), headers)) {
             return Err(behind_proxy());
         }
         // The browser's same-origin policy protects reads. It does not cover WebSockets, which open with a GET.
@@ -61,7 +61,7 @@ fn text(headers: &HeaderMap, name: HeaderName) -> Option<&str> {
 }
 
 /// Most proxies add headers. By default nginx adds none, but uses HTTP/1.0, which no current client does.
-pub fn is_passed_on(version: Version, headers: &HeaderMap) -> bool {
+pub fn is_proxied(version: Version, headers: &HeaderMap) -> bool {
     let is_opened_here = opened_here(headers).is_some();
     version < Version::HTTP_11
         || headers.keys().any(|name| match name.as_str() {

@@ -142,21 +142,21 @@ fn content_security_policy(inline_scripts: &[String]) -> String {
 }
 
 /// Browsers send this header only to trustworthy origins: HTTPS and localhost.
-const SENT_TO_THE_TRUSTED: HeaderName = HeaderName::from_static("sec-fetch-site");
+const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 /// Whether to send `Cross-Origin-Opener-Policy`. Browsers warn about it on untrustworthy origins.
-pub fn can_be_kept_apart(request: &HeaderMap) -> bool {
-    request.contains_key(SENT_TO_THE_TRUSTED)
+pub fn can_isolate(request: &HeaderMap) -> bool {
+    request.contains_key(SEC_FETCH_SITE)
 }
 
 /// Adds the security headers to a response. Keeps a page's own policy, which also allows its inline scripts.
-pub fn secure(mut response: Response, keep_apart: bool) -> Response {
+pub fn secure(mut response: Response, isolate: bool) -> Response {
     const PLAIN: [(HeaderName, &str); 3] = [
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "no-referrer"),
         (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
     ];
-    const KEPT_APART: (HeaderName, HeaderValue) =
+    const OPENER_POLICY: (HeaderName, HeaderValue) =
         (HeaderName::from_static("cross-origin-opener-policy"), HeaderValue::from_static("same-origin"));
     static POLICY: LazyLock<Option<HeaderValue>> =
         LazyLock::new(|| HeaderValue::try_from(content_security_policy(&[])).ok());
@@ -164,7 +164,7 @@ pub fn secure(mut response: Response, keep_apart: bool) -> Response {
     for (name, value) in PLAIN {
         headers.insert(name, HeaderValue::from_static(value));
     }
-    headers.extend(keep_apart.then_some(KEPT_APART));
+    headers.extend(isolate.then_some(OPENER_POLICY));
     // Texts must not stay in the caches of shared computers.
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     if let Some(policy) = &*POLICY {

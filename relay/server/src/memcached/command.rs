@@ -14,14 +14,14 @@ const RELATIVE_SECONDS_MAX: i64 = 30 * 24 * 60 * 60;
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
     Get {
-        keys: Vec<Wanted>,
+        keys: Vec<RequestedKey>,
         with_versions: bool,
         /// The new expiry time, for `gat` and `gats`.
         touch: Option<Until>,
     },
     /// Followed by `bytes` bytes of data and a line ending.
     Store {
-        how: How,
+        mode: StoreMode,
         key: Key,
         flags: u32,
         until: Until,
@@ -40,51 +40,52 @@ pub enum Command {
     /// Statistics of memcached's internals, for which the response is empty.
     NoStats,
     Quit,
-    Mistaken(Mistake),
+    Invalid(ParseError),
 }
 
 /// A key as the client wrote it, and as it is stored.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Wanted {
+pub struct RequestedKey {
     pub name: Vec<u8>,
     pub key: Key,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum How {
+pub enum StoreMode {
     Set,
     Add,
     Replace,
     Append,
     Prepend,
     /// `cas`: only if the key still has this version.
-    Swap(u64),
+    Cas(u64),
 }
 
 /// A command, and whether it has `noreply`.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Line {
+pub struct CommandLine {
     pub command: Command,
-    pub is_quiet: bool,
+    pub noreply: bool,
 }
 
 /// The error response to a malformed line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Mistake(pub &'static str);
+pub struct ParseError(pub &'static str);
 
-const UNKNOWN: Mistake = Mistake("ERROR");
-const BAD_LINE: Mistake = Mistake("CLIENT_ERROR bad command line format");
-const BAD_NUMBER: Mistake = Mistake("CLIENT_ERROR invalid numeric delta argument");
-const BAD_TIME: Mistake = Mistake("CLIENT_ERROR invalid exptime argument");
-const BAD_DELETE: Mistake = Mistake("CLIENT_ERROR bad command line format.  Usage: delete <key> [noreply]");
-const NO_DELAY: Mistake = Mistake("CLIENT_ERROR flush_all takes no delay here");
+const UNKNOWN: ParseError = ParseError("ERROR");
+const BAD_LINE: ParseError = ParseError("CLIENT_ERROR bad command line format");
+const BAD_NUMBER: ParseError = ParseError("CLIENT_ERROR invalid numeric delta argument");
+const BAD_TIME: ParseError = ParseError("CLIENT_ERROR invalid exptime argument");
+const BAD_DELETE: ParseError =
+    ParseError("CLIENT_ERROR bad command line format.  Usage: delete <key> [noreply]");
+const NO_DELAY: ParseError = ParseError("CLIENT_ERROR flush_all takes no delay here");
 
-impl Line {
-    pub fn parse(line: &[u8]) -> Line {
+impl CommandLine {
+    pub fn parse(line: &[u8]) -> CommandLine {
         let words: Vec<&[u8]> = line.split(|byte| *byte == b' ').filter(|word| !word.is_empty()).collect();
-        let loud = |command: Result<Command, Mistake>| Line {
-            command: command.unwrap_or_else(Command::Mistaken),
-            is_quiet: false,
+        let loud = |command: Result<Command, ParseError>| CommandLine {
+            command: command.unwrap_or_else(Command::Invalid),
+            noreply: false,
         };
         let Some((&name, mut arguments)) = words.split_first() else { return loud(Err(UNKNOWN)) };
         // Any website can make a browser send an HTTP request here, with commands in its body.
@@ -95,20 +96,20 @@ impl Line {
         if matches!(name, b"get" | b"gets" | b"gat" | b"gats") {
             return loud(read(name, arguments));
         }
-        let mut is_quiet = false;
+        let mut noreply = false;
         if let [rest @ .., b"noreply"] = arguments
             && !matches!(name, b"version" | b"stats" | b"quit")
         {
-            (arguments, is_quiet) = (rest, true);
+            (arguments, noreply) = (rest, true);
         }
-        match other(name, arguments, is_quiet) {
+        match other(name, arguments, noreply) {
             Err(UNKNOWN) => loud(Err(UNKNOWN)),
-            command => Line { is_quiet, ..loud(command) },
+            command => CommandLine { noreply, ..loud(command) },
         }
     }
 }
 
-fn read(name: &[u8], arguments: &[&[u8]]) -> Result<Command, Mistake> {
+fn read(name: &[u8], arguments: &[&[u8]]) -> Result<Command, ParseError> {
     let (touch, names) = match (name, arguments) {
         (b"gat" | b"gats", [time, names @ ..]) => (Some(until(time)?), names),
         _ => (None, arguments),
@@ -116,20 +117,20 @@ fn read(name: &[u8], arguments: &[&[u8]]) -> Result<Command, Mistake> {
     if names.is_empty() {
         return Err(UNKNOWN);
     }
-    let wanted = |name: &&[u8]| Ok(Wanted { name: name.to_vec(), key: key(name)? });
+    let wanted = |name: &&[u8]| Ok(RequestedKey { name: name.to_vec(), key: key(name)? });
     let keys = names.iter().map(wanted).collect::<Result<_, _>>()?;
     Ok(Command::Get { keys, with_versions: name.ends_with(b"s"), touch })
 }
 
-fn other(name: &[u8], arguments: &[&[u8]], is_quiet: bool) -> Result<Command, Mistake> {
+fn other(name: &[u8], arguments: &[&[u8]], noreply: bool) -> Result<Command, ParseError> {
     Ok(match (name, arguments) {
-        (b"cas", [rest @ .., version]) if rest.len() == 4 => store(How::Swap(number(version)?), rest)?,
+        (b"cas", [rest @ .., version]) if rest.len() == 4 => store(StoreMode::Cas(number(version)?), rest)?,
         (b"cas", _) => return Err(UNKNOWN),
-        (b"set", rest) => store(How::Set, rest)?,
-        (b"add", rest) => store(How::Add, rest)?,
-        (b"replace", rest) => store(How::Replace, rest)?,
-        (b"append", rest) => store(How::Append, rest)?,
-        (b"prepend", rest) => store(How::Prepend, rest)?,
+        (b"set", rest) => store(StoreMode::Set, rest)?,
+        (b"add", rest) => store(StoreMode::Add, rest)?,
+        (b"replace", rest) => store(StoreMode::Replace, rest)?,
+        (b"append", rest) => store(StoreMode::Append, rest)?,
+        (b"prepend", rest) => store(StoreMode::Prepend, rest)?,
         // Old clients send a delay, which must be 0.
         (b"delete", [name] | [name, b"0"]) => Command::Delete(key(name)?),
         (b"delete", [_, ..]) => return Err(BAD_DELETE),
@@ -137,10 +138,10 @@ fn other(name: &[u8], arguments: &[&[u8]], is_quiet: bool) -> Result<Command, Mi
         (b"incr", [name, by]) => Command::Increase(key(name)?, number(by).map_err(|_| BAD_NUMBER)?),
         (b"decr", [name, by]) => Command::Decrease(key(name)?, number(by).map_err(|_| BAD_NUMBER)?),
         (b"flush_all", [] | [b"0"]) => Command::Clear,
-        (b"flush_all", [time]) => return Err(until(time).map_or_else(|mistake| mistake, |_| NO_DELAY)),
+        (b"flush_all", [time]) => return Err(until(time).map_or_else(|error| error, |_| NO_DELAY)),
         (b"version", []) => Command::Version,
         (b"verbosity" | b"cache_memlimit", [level]) => number::<u32>(level).map(|_| Command::Setting)?,
-        (b"verbosity", []) if is_quiet => Command::Setting,
+        (b"verbosity", []) if noreply => Command::Setting,
         (b"stats", []) => Command::Stats,
         (b"stats", [b"reset"]) => Command::ResetStats,
         (b"stats", [which, ..]) if *which != b"noreply" => Command::NoStats,
@@ -150,10 +151,10 @@ fn other(name: &[u8], arguments: &[&[u8]], is_quiet: bool) -> Result<Command, Mi
     })
 }
 
-fn store(how: How, arguments: &[&[u8]]) -> Result<Command, Mistake> {
+fn store(mode: StoreMode, arguments: &[&[u8]]) -> Result<Command, ParseError> {
     match arguments {
         [name, flags, time, bytes] => Ok(Command::Store {
-            how,
+            mode,
             key: key(name)?,
             flags: number(flags)?,
             until: until(time).map_err(|_| BAD_LINE)?,
@@ -164,12 +165,12 @@ fn store(how: How, arguments: &[&[u8]]) -> Result<Command, Mistake> {
     }
 }
 
-fn number<N: FromStr>(digits: &[u8]) -> Result<N, Mistake> {
+fn number<N: FromStr>(digits: &[u8]) -> Result<N, ParseError> {
     std::str::from_utf8(digits).ok().and_then(|digits| digits.parse().ok()).ok_or(BAD_LINE)
 }
 
 /// memcached allows keys that are not UTF-8. The store does not, so these are hex-encoded.
-fn key(name: &[u8]) -> Result<Key, Mistake> {
+fn key(name: &[u8]) -> Result<Key, ParseError> {
     if name.len() > KEY_BYTES_MAX || name.iter().any(|byte| byte.is_ascii_control()) {
         return Err(BAD_LINE);
     }
@@ -180,7 +181,7 @@ fn key(name: &[u8]) -> Result<Key, Mistake> {
     key.parse().map_err(|_| BAD_LINE)
 }
 
-fn until(seconds: &[u8]) -> Result<Until, Mistake> {
+fn until(seconds: &[u8]) -> Result<Until, ParseError> {
     Ok(match number::<i64>(seconds).map_err(|_| BAD_TIME)? {
         0 => Until::Deleted,
         ..0 => Until::At(Time::ZERO),
@@ -193,9 +194,9 @@ fn until(seconds: &[u8]) -> Result<Until, Mistake> {
 mod tests {
     use super::*;
 
-    fn parse(line: &str) -> Result<Command, Mistake> {
-        match Line::parse(line.as_bytes()).command {
-            Command::Mistaken(mistake) => Err(mistake),
+    fn parse(line: &str) -> Result<Command, ParseError> {
+        match CommandLine::parse(line.as_bytes()).command {
+            Command::Invalid(error) => Err(error),
             command => Ok(command),
         }
     }
@@ -203,11 +204,11 @@ mod tests {
     #[test]
     fn lines_are_commands_or_say_what_is_wrong() {
         let key = |name: &str| name.parse::<Key>().unwrap();
-        let store = |how, until| Command::Store { how, key: key("mc/k"), flags: 7, until, bytes: 5 };
+        let store = |mode, until| Command::Store { mode, key: key("mc/k"), flags: 7, until, bytes: 5 };
         for (line, expected) in [
-            ("set k 7 0 5", Ok(store(How::Set, Until::Deleted))),
-            ("cas k 7 -1 5 99", Ok(store(How::Swap(99), Until::At(Time::ZERO)))),
-            ("add  k 7 60 5 ", Ok(store(How::Add, Until::After(Duration::from_secs(60))))),
+            ("set k 7 0 5", Ok(store(StoreMode::Set, Until::Deleted))),
+            ("cas k 7 -1 5 99", Ok(store(StoreMode::Cas(99), Until::At(Time::ZERO)))),
+            ("add  k 7 60 5 ", Ok(store(StoreMode::Add, Until::After(Duration::from_secs(60))))),
             ("delete k 0", Ok(Command::Delete(key("mc/k")))),
             ("incr k 18446744073709551615", Ok(Command::Increase(key("mc/k"), u64::MAX))),
             ("incr k -1", Err(BAD_NUMBER)),
@@ -237,7 +238,7 @@ mod tests {
 
     #[test]
     fn a_client_may_want_no_answer_but_never_to_a_read() {
-        let quiet = |line: &str| Line::parse(line.as_bytes()).is_quiet;
+        let quiet = |line: &str| CommandLine::parse(line.as_bytes()).noreply;
         assert!(quiet("set k 0 0 1 noreply") && quiet("flush_all noreply") && quiet("delete k 10 noreply"));
         assert!(!quiet("set noreply 0 0 1") && !quiet("get k noreply") && !quiet("nonsense noreply"));
     }

@@ -1,9 +1,9 @@
 //! Serves one memcached client: reads its commands, runs them on a node, and responds in order.
 
 use super::Counters;
-use super::command::{Command, How, Line, Mistake, PREFIX, Wanted};
+use super::command::{Command, CommandLine, PREFIX, ParseError, RequestedKey, StoreMode};
 use crate::driver::NodeHandle;
-use crate::memory::Unfinished;
+use crate::memory::Reservation;
 use crate::service::{CacheChange, ServiceResult};
 use base::limits;
 use bytes::Bytes;
@@ -35,7 +35,7 @@ const TOO_LARGE: &str = "SERVER_ERROR object too large for cache";
 
 /// What to do with the connection after a response.
 enum Then {
-    GoOn,
+    Continue,
     /// The outcome of a write is unknown.
     Close,
 }
@@ -57,17 +57,17 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
                 line = Vec::new();
             }
             // The memory stays reserved until the command is answered.
-            let mut unfinished = Unfinished::new(self.from, READ_BYTES_MAX);
-            if !read_line(&mut self.reader, &mut unfinished, &mut line).await? {
+            let mut reservation = Reservation::new(self.from, READ_BYTES_MAX);
+            if !read_line(&mut self.reader, &mut reservation, &mut line).await? {
                 return Ok(());
             }
             let mut answer = Vec::new();
-            let Line { command, is_quiet } = Line::parse(&line);
+            let CommandLine { command, noreply } = CommandLine::parse(&line);
             if command == Command::Quit {
                 return Ok(());
             }
-            let then = self.carry_out(command, &mut answer).await?;
-            if !is_quiet {
+            let then = self.execute(command, &mut answer).await?;
+            if !noreply {
                 self.writer.write_all(&answer).await?;
             }
             if matches!(then, Then::Close) {
@@ -80,27 +80,27 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
         }
     }
 
-    async fn carry_out(&mut self, command: Command, answer: &mut Vec<u8>) -> io::Result<Then> {
-        let (told, is_change) = match command {
+    async fn execute(&mut self, command: Command, answer: &mut Vec<u8>) -> io::Result<Then> {
+        let (response, is_change) = match command {
             Command::Get { keys, with_versions, touch } => {
                 (self.get(keys, with_versions, touch, answer).await?, touch.is_some())
             }
-            Command::Store { how, key, flags, until, bytes } => {
+            Command::Store { mode, key, flags, until, bytes } => {
                 let Some(value) = self.value(bytes).await? else {
                     put_line(answer, "CLIENT_ERROR bad data chunk");
-                    return Ok(Then::GoOn);
+                    return Ok(Then::Continue);
                 };
                 Counters::add(&self.counters.sets, 1);
                 let stored = match bytes <= limits::VALUE_BYTES_MAX {
-                    true => self.store(how, key.clone(), flags, until, value).await,
+                    true => self.store(mode, key.clone(), flags, until, value).await,
                     false => Err(too_large()),
                 };
-                (self.drop_stale(how, key, stored).await, true)
+                (self.drop_stale(mode, key, stored).await, true)
             }
             Command::Delete(key) => (self.delete(key).await, true),
             Command::Touch(key, until) => {
                 let touched = self.node.cache(key, Condition::Any, CacheOperation::Touch { until }).await;
-                (touched.map(|change| told(&change, "TOUCHED", "NOT_FOUND")), true)
+                (touched.map(|change| response(&change, "TOUCHED", "NOT_FOUND")), true)
             }
             Command::Increase(key, by) => (self.count(key, CacheOperation::Increase(by)).await, true),
             Command::Decrease(key, by) => (self.count(key, CacheOperation::Decrease(by)).await, true),
@@ -116,18 +116,18 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
                 (Ok("RESET".to_owned()), false)
             }
             Command::NoStats => (Ok("END".to_owned()), false),
-            Command::Mistaken(Mistake(told)) => (Ok(told.to_owned()), false),
+            Command::Invalid(ParseError(response)) => (Ok(response.to_owned()), false),
             Command::Setting | Command::Quit => (Ok("OK".to_owned()), false),
         };
-        Ok(match told {
-            Ok(told) => {
-                put_line(answer, &told);
-                Then::GoOn
+        Ok(match response {
+            Ok(response) => {
+                put_line(answer, &response);
+                Then::Continue
             }
             Err(error) => {
-                let (told, then) = failure(&error, is_change);
+                let (response, then) = failure(&error, is_change);
                 answer.clear();
-                put_line(answer, &told);
+                put_line(answer, &response);
                 then
             }
         })
@@ -136,21 +136,21 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
     /// Reads the data block of a storage command. `None` if no line ending follows it.
     async fn value(&mut self, bytes: usize) -> io::Result<Option<Bytes>> {
         let mut value = Vec::new();
-        let mut unfinished = Unfinished::new(self.from, bytes);
+        let mut reservation = Reservation::new(self.from, bytes);
         let mut rest = (&mut self.reader).take(bytes as u64);
         if bytes > limits::VALUE_BYTES_MAX {
             tokio::io::copy(&mut rest, &mut tokio::io::sink()).await?;
         } else {
             while value.len() < bytes {
                 value.reserve(PIECE_BYTES.min(bytes - value.len()));
-                if unfinished.next(value.len(), rest.read_buf(&mut value)).await?? == 0 {
+                if reservation.next(value.len(), rest.read_buf(&mut value)).await?? == 0 {
                     return Err(io::ErrorKind::UnexpectedEof.into());
                 }
             }
         }
         let mut end = Vec::new();
-        let mut rest = Unfinished::new(self.from, READ_BYTES_MAX);
-        if !unfinished.next(value.len(), read_line(&mut self.reader, &mut rest, &mut end)).await?? {
+        let mut rest = Reservation::new(self.from, READ_BYTES_MAX);
+        if !reservation.next(value.len(), read_line(&mut self.reader, &mut rest, &mut end)).await?? {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         Ok(end.is_empty().then(|| value.into()))
@@ -158,13 +158,13 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
 
     async fn get(
         &mut self,
-        keys: Vec<Wanted>,
+        keys: Vec<RequestedKey>,
         with_versions: bool,
         touch: Option<Until>,
         answer: &mut Vec<u8>,
     ) -> io::Result<ServiceResult<String>> {
         let node = self.node;
-        let view = async |Wanted { name, key }: Wanted| {
+        let view = async |RequestedKey { name, key }: RequestedKey| {
             if let Some(until) = touch {
                 node.cache(key.clone(), Condition::Any, CacheOperation::Touch { until }).await?;
             }
@@ -196,11 +196,16 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
     }
 
     /// Deletes the old value after a refused `set`, as memcached does: clients would keep reading a stale one.
-    async fn drop_stale(&self, how: How, key: Key, stored: ServiceResult<String>) -> ServiceResult<String> {
+    async fn drop_stale(
+        &self,
+        mode: StoreMode,
+        key: Key,
+        stored: ServiceResult<String>,
+    ) -> ServiceResult<String> {
         let has_no_room = |error: &RequestError| {
             matches!(error.code, ErrorCode::TooLarge | ErrorCode::Conflict | ErrorCode::StorageFull)
         };
-        if how == How::Set && stored.as_ref().is_err_and(has_no_room) {
+        if mode == StoreMode::Set && stored.as_ref().is_err_and(has_no_room) {
             self.delete(key).await?;
         }
         stored
@@ -208,27 +213,27 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
 
     async fn store(
         &self,
-        how: How,
+        mode: StoreMode,
         key: Key,
         flags: u32,
         until: Until,
         value: Bytes,
     ) -> ServiceResult<String> {
-        let (condition, operation) = match how {
-            How::Set => (Condition::Any, CacheOperation::Set { value, flags, until }),
-            How::Add => (Condition::Absent, CacheOperation::Set { value, flags, until }),
-            How::Replace => (Condition::Present, CacheOperation::Set { value, flags, until }),
-            How::Swap(version) => {
+        let (condition, operation) = match mode {
+            StoreMode::Set => (Condition::Any, CacheOperation::Set { value, flags, until }),
+            StoreMode::Add => (Condition::Absent, CacheOperation::Set { value, flags, until }),
+            StoreMode::Replace => (Condition::Present, CacheOperation::Set { value, flags, until }),
+            StoreMode::Cas(version) => {
                 (Condition::Version(Version::new(version)), CacheOperation::Set { value, flags, until })
             }
-            How::Append => (Condition::Any, CacheOperation::Append(value)),
-            How::Prepend => (Condition::Any, CacheOperation::Prepend(value)),
+            StoreMode::Append => (Condition::Any, CacheOperation::Append(value)),
+            StoreMode::Prepend => (Condition::Any, CacheOperation::Prepend(value)),
         };
         let change = self.node.cache(key, condition, operation).await?;
-        Ok(match (how, &change) {
-            (How::Swap(_), CacheChange::Conflict { current: Some(_) }) => "EXISTS".to_owned(),
-            (How::Swap(_), CacheChange::Conflict { current: None }) => "NOT_FOUND".to_owned(),
-            _ => told(&change, "STORED", "NOT_STORED"),
+        Ok(match (mode, &change) {
+            (StoreMode::Cas(_), CacheChange::Conflict { current: Some(_) }) => "EXISTS".to_owned(),
+            (StoreMode::Cas(_), CacheChange::Conflict { current: None }) => "NOT_FOUND".to_owned(),
+            _ => response(&change, "STORED", "NOT_STORED"),
         })
     }
 
@@ -242,7 +247,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
 
     async fn count(&self, key: Key, operation: CacheOperation) -> ServiceResult<String> {
         let change = self.node.cache(key, Condition::Any, operation).await?;
-        Ok(told(&change, "OK", "NOT_FOUND"))
+        Ok(response(&change, "OK", "NOT_FOUND"))
     }
 }
 
@@ -258,7 +263,7 @@ fn too_large() -> RequestError {
     RequestError { code: ErrorCode::TooLarge, message: TOO_LARGE.to_owned(), hint: String::new() }
 }
 
-fn told(change: &CacheChange, done: &str, not_done: &str) -> String {
+fn response(change: &CacheChange, done: &str, not_done: &str) -> String {
     match change {
         CacheChange::Done => done.to_owned(),
         CacheChange::Counted(number) => number.to_string(),
@@ -270,12 +275,12 @@ fn failure(error: &RequestError, is_change: bool) -> (String, Then) {
     let is_unknown = matches!(error.code, ErrorCode::UnknownOutcome | ErrorCode::Timeout);
     match error.code {
         ErrorCode::BadRequest => {
-            ("CLIENT_ERROR cannot increment or decrement non-numeric value".to_owned(), Then::GoOn)
+            ("CLIENT_ERROR cannot increment or decrement non-numeric value".to_owned(), Then::Continue)
         }
-        ErrorCode::TooLarge => (TOO_LARGE.to_owned(), Then::GoOn),
+        ErrorCode::TooLarge => (TOO_LARGE.to_owned(), Then::Continue),
         // Retrying `incr` could apply it twice, so the client has to decide.
         _ if is_change && is_unknown => ("SERVER_ERROR outcome unknown".to_owned(), Then::Close),
-        _ => (format!("SERVER_ERROR {}", error.message.replace(['\r', '\n'], " ")), Then::GoOn),
+        _ => (format!("SERVER_ERROR {}", error.message.replace(['\r', '\n'], " ")), Then::Continue),
     }
 }
 
@@ -287,7 +292,7 @@ fn put_line(answer: &mut Vec<u8>, line: &str) {
 /// Reads a line, and strips its CRLF or LF. Returns `false` if the client has disconnected.
 async fn read_line(
     reader: &mut (impl AsyncBufRead + Unpin),
-    unfinished: &mut Unfinished,
+    reservation: &mut Reservation,
     line: &mut Vec<u8>,
 ) -> io::Result<bool> {
     line.clear();
@@ -295,7 +300,7 @@ async fn read_line(
     if !line.ends_with(b"\n") && (line.starts_with(b"get") || line.starts_with(b"gat")) {
         while !line.ends_with(b"\n") && line.len() < READ_BYTES_MAX {
             let mut part = (&mut *reader).take(LINE_BYTES_MAX as u64);
-            if unfinished.next(line.len(), part.read_until(b'\n', line)).await?? == 0 {
+            if reservation.next(line.len(), part.read_until(b'\n', line)).await?? == 0 {
                 break;
             }
         }

@@ -51,11 +51,11 @@ impl Drop for Listener {
 
 async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
     let counters = Arc::new(Counters::new());
-    let places = Arc::new(Semaphore::new(limits::CONNECTIONS_MAX as usize));
+    let permits = Arc::new(Semaphore::new(limits::CONNECTIONS_MAX as usize));
     // Dropping the set closes all connections.
     let mut clients = JoinSet::new();
     for node in nodes.iter().cycle() {
-        let Ok(place) = places.clone().acquire_owned().await else { return };
+        let Ok(permit) = permits.clone().acquire_owned().await else { return };
         let (stream, from) = loop {
             match listener.accept().await {
                 Ok(accepted) => break accepted,
@@ -69,7 +69,7 @@ async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
         while clients.try_join_next().is_some() {}
         let (node, counters) = (node.clone(), counters.clone());
         clients.spawn(async move {
-            let _place = place;
+            let _permit = permit;
             counters.connections.fetch_add(1, Ordering::Relaxed);
             counters.total_connections.fetch_add(1, Ordering::Relaxed);
             if let Err(error) = serve(stream, from.ip(), &node, &counters).await {

@@ -5,7 +5,7 @@ mod watch;
 
 use super::Shared;
 use super::access::{Access, path_text};
-use super::body::Whole;
+use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::query::{NoParameters, Parameters, Query};
@@ -165,7 +165,7 @@ pub async fn put(
     KeyInPath(key): KeyInPath,
     Query(PutParameters { ttl }): Query<PutParameters>,
     headers: HeaderMap,
-    Whole(body): Whole<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes, BytesRejection>,
 ) -> ApiResult<Response> {
     let condition = conditions::of_change(&headers)?;
     let value = body.map_err(|rejection| {

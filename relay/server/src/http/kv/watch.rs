@@ -31,7 +31,7 @@ pub async fn stream(
     // Back-pressure: one event is buffered here, and the rest of its page in the feeding task.
     let (reader, events) = mpsc::channel(1);
     let watch =
-        Watch { node, prefix, values, after, told: after, stall_max: limits::WATCH_STALL_MAX, reader };
+        Watch { node, prefix, values, after, sent: after, stall_max: limits::WATCH_STALL_MAX, reader };
     tokio::spawn(watch.feed());
     Ok(Sse::new(as_stream(events)).keep_alive(KeepAlive::default()).into_response())
 }
@@ -73,7 +73,7 @@ struct Watch {
     /// The version to poll from.
     after: Version,
     /// The last version sent to the client.
-    told: Version,
+    sent: Version,
     stall_max: Duration,
     reader: mpsc::Sender<sse::Event>,
 }
@@ -81,7 +81,7 @@ struct Watch {
 /// Why a stream ends.
 #[derive(Debug, PartialEq)]
 enum End {
-    Gone,
+    Disconnected,
     TooSlow,
     /// The node has stopped or is overloaded.
     NoAnswer,
@@ -90,27 +90,27 @@ enum End {
 impl Watch {
     async fn feed(mut self) {
         let Err(end) = self.follow().await;
-        self.say(end).await;
+        self.finish(end).await;
     }
 
     async fn follow(&mut self) -> Result<Infallible, End> {
-        self.tell("watching", self.after, &At { version: self.after }).await?;
+        self.send("watching", self.after, &At { version: self.after }).await?;
         loop {
             let changes = tokio::select! {
                 changes = self.node.watch_keys(self.prefix.clone(), self.after) => changes.map_err(|_| End::NoAnswer)?,
-                () = self.reader.closed() => return Err(End::Gone),
+                () = self.reader.closed() => return Err(End::Disconnected),
             };
             match changes {
                 KeyChanges::Known { events, next } => {
                     for happened in events {
                         let version = happened.version;
                         let (name, view) = KeyEventView::of(happened, self.values);
-                        self.tell(name, version, &view).await?;
+                        self.send(name, version, &view).await?;
                     }
                     self.after = next;
                 }
                 KeyChanges::Missed { version } => {
-                    self.tell("missed", version, &At { version }).await?;
+                    self.send("missed", version, &At { version }).await?;
                     self.after = version;
                 }
             }
@@ -118,20 +118,20 @@ impl Watch {
     }
 
     /// Sends an event. Times out if the client stalls, because the pending events hold memory.
-    async fn tell(&mut self, name: &str, version: Version, data: &impl serde::Serialize) -> Result<(), End> {
+    async fn send(&mut self, name: &str, version: Version, data: &impl serde::Serialize) -> Result<(), End> {
         match tokio::time::timeout(self.stall_max, self.reader.reserve()).await {
-            Ok(Ok(place)) => place.send(event(name, data).id(version.to_string())),
-            Ok(Err(_closed)) => return Err(End::Gone),
+            Ok(Ok(permit)) => permit.send(event(name, data).id(version.to_string())),
+            Ok(Err(_closed)) => return Err(End::Disconnected),
             Err(_elapsed) => return Err(End::TooSlow),
         }
-        self.told = version;
+        self.sent = version;
         Ok(())
     }
 
     /// `cut` has no id, so the client resumes after the last change that it received.
-    async fn say(self, end: End) {
+    async fn finish(self, end: End) {
         if end == End::TooSlow {
-            let _gone = self.reader.send(event("cut", &At { version: self.told })).await;
+            let _gone = self.reader.send(event("cut", &At { version: self.sent })).await;
         }
     }
 }
@@ -158,10 +158,10 @@ mod tests {
         let (reader, events) = mpsc::channel(1);
         let after = Version::new(7);
         let (prefix, values, stall_max) = (String::new(), true, Duration::ZERO);
-        let mut watch = Watch { node, prefix, values, after, told: after, stall_max, reader };
+        let mut watch = Watch { node, prefix, values, after, sent: after, stall_max, reader };
         assert_eq!(watch.follow().await, Err(End::TooSlow));
         let body = Sse::new(as_stream(events)).into_response().into_body();
-        let ((), read) = tokio::join!(watch.say(End::TooSlow), axum::body::to_bytes(body, 1 << 20));
+        let ((), read) = tokio::join!(watch.finish(End::TooSlow), axum::body::to_bytes(body, 1 << 20));
         let expected =
             "event: watching\ndata: {\"version\":7}\nid: 7\n\nevent: cut\ndata: {\"version\":7}\n\n";
         assert_eq!(read.unwrap(), expected);

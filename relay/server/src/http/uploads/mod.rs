@@ -1,12 +1,12 @@
 //! Resumable uploads: a file is sent in several requests, to fit the limits of proxies and to survive server restarts.
 
-mod kept;
 mod open;
+mod spool;
 mod upload;
 
-#[cfg(test)]
-pub use kept::BYTES_MAX;
 pub use open::OpenUploads;
+#[cfg(test)]
+pub use spool::BYTES_MAX;
 
 use super::access::{Access, path_text};
 use super::body::text;
@@ -81,17 +81,17 @@ pub async fn put(
         parameters.clone().check()?;
         state.uploads.begin(&name, parameters, store)?
     } else {
-        state.uploads.go_on(&name, store).await?
+        state.uploads.resume(&name, store).await?
     };
     let (reading, _nobody_waits) = oneshot::channel();
     let received = upload.take(&part, text(body, reading)).await?;
     if !part.is_last() {
         return Ok((StatusCode::ACCEPTED, Json(Received { received })).into_response());
     }
-    let is_passed_on = access.is_passed_on;
+    let is_proxied = access.is_proxied;
     let outcome =
         |_read| async move { upload.outcome().await.map(|added| documents::created(&access, added)) };
-    Ok(keep_alive::answer_change(is_passed_on, outcome).await)
+    Ok(keep_alive::answer_change(is_proxied, outcome).await)
 }
 
 /// Show the progress of an upload

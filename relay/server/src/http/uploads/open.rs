@@ -1,7 +1,7 @@
 //! The registry of open uploads: starts, resumes and expires them.
 
-use super::kept::{self, Found, Kept};
-use super::upload::{File, Upload, may_pass, not_kept};
+use super::spool::{self, Recovered, Spool};
+use super::upload::{File, Upload, may_pass, spool_error};
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
@@ -28,13 +28,13 @@ pub struct OpenUploads {
 impl OpenUploads {
     /// Uploads left by an earlier process are deleted after a while, unless they are resumed.
     pub fn open(folder: PathBuf, room: RoomName) -> OpenUploads {
-        let left = kept::all(&folder);
+        let left = spool::all(&folder);
         let uploads = OpenUploads { folder: folder.into(), room, all: Arc::default() };
         if !left.is_empty() {
             let uploads = uploads.clone();
             tokio::spawn(async move {
-                sleep(kept::KEPT_TIME).await;
-                left.iter().for_each(|path| uploads.forget(path, Upload::is_left_alone));
+                sleep(spool::RETENTION).await;
+                left.iter().for_each(|path| uploads.forget(path, Upload::is_orphaned));
             });
         }
         uploads
@@ -51,7 +51,7 @@ impl OpenUploads {
         let open = self.all.lock().get(&path).cloned();
         match open {
             Some(upload) => upload.received().await,
-            None => find(path).await.map(|found| found.kept.written()).ok_or_else(unknown),
+            None => find(path).await.map(|found| found.spool.written()).ok_or_else(unknown),
         }
     }
 
@@ -68,18 +68,18 @@ impl OpenUploads {
         let (path, mut all) = (self.path(name), self.all.lock());
         check_number(&all, &path)?;
         if let Some(before) = all.get(&path) {
-            before.give_way();
+            before.preempt();
         }
         remove(&mut all, &path);
-        let kept = Kept::begin(&path, &parameters).map_err(|error| not_kept(&error))?;
-        let upload = Upload::new(kept, parameters, None);
+        let spool = Spool::begin(&path, &parameters).map_err(|error| spool_error(&error))?;
+        let upload = Upload::new(spool, parameters, None);
         self.store(&path, &upload, store)?;
         all.insert(path, upload.clone());
         Ok(upload)
     }
 
     /// Continues an upload. If a restart or a transient error interrupted it, `store` gets the file from the start.
-    pub async fn go_on<F>(
+    pub async fn resume<F>(
         &self,
         name: &str,
         store: impl FnOnce(AddParameters, File) -> F,
@@ -95,8 +95,8 @@ impl OpenUploads {
             Some(upload) => upload.clone(),
             None => {
                 check_number(&all, &path)?;
-                let Found { kept, parameters, stored } = found.ok_or_else(unknown)?;
-                let upload = Upload::new(kept, parameters, stored);
+                let Recovered { spool, parameters, stored } = found.ok_or_else(unknown)?;
+                let upload = Upload::new(spool, parameters, stored);
                 all.insert(path.clone(), upload.clone());
                 upload
             }
@@ -116,21 +116,21 @@ impl OpenUploads {
     where
         F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
     {
-        let (file, told) = upload.hand_out(path)?;
+        let (file, result) = upload.start_reading(path)?;
         let stored = store(upload.parameters(), file);
         let (uploads, path, upload) = (self.clone(), path.to_owned(), Arc::downgrade(upload));
         tokio::spawn(async move {
             let stored = stored.await;
-            told.send_replace(Some(stored.clone()));
+            result.send_replace(Some(stored.clone()));
             if let Some(upload) = upload.upgrade().filter(|_| !may_pass(&stored)) {
-                let finished = upload.on_disk(move |kept| kept.finish(stored.as_ref().ok()));
+                let finished = upload.on_disk(move |spool| spool.finish(stored.as_ref().ok()));
                 if let Err(error) = finished.await {
                     tracing::warn!(target: LOG, ?error, "an upload leaves its bytes behind");
                 }
             }
             // Keeps the upload for a client that missed the last response, or wants to resume.
-            sleep(kept::KEPT_TIME).await;
-            uploads.forget(&path, |upload| upload.is_told_by(&told));
+            sleep(spool::RETENTION).await;
+            uploads.forget(&path, |upload| upload.is_stored_by(&result));
         });
         Ok(())
     }
@@ -144,13 +144,13 @@ impl OpenUploads {
     }
 }
 
-async fn find(path: PathBuf) -> Option<Found> {
-    spawn_blocking(move || Kept::find(&path)).await.ok().flatten()
+async fn find(path: PathBuf) -> Option<Recovered> {
+    spawn_blocking(move || Spool::find(&path)).await.ok().flatten()
 }
 
 /// Closes the files in the background: freeing their space is slow, and the caller holds the lock.
 fn remove(all: &mut HashMap<PathBuf, Arc<Upload>>, path: &Path) {
-    let gone = (all.remove(path), kept::remove(path));
+    let gone = (all.remove(path), spool::remove(path));
     spawn_blocking(move || drop(gone));
 }
 

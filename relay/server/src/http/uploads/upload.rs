@@ -1,6 +1,6 @@
 //! One upload. Requests append parts to the spool, while a storing task reads it and sends the text to the cluster.
 
-use super::kept::{self, BYTES_MAX, Kept};
+use super::spool::{self, BYTES_MAX, Spool};
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
@@ -28,7 +28,7 @@ const READ_BYTES: usize = 256 << 10;
 #[derive(Debug)]
 pub struct Upload {
     parameters: AddParameters,
-    kept: Mutex<Kept>,
+    spool: Mutex<Spool>,
     arrived: watch::Sender<Arrived>,
     /// Held by the request that is appending.
     turn: tokio::sync::Mutex<()>,
@@ -51,7 +51,7 @@ pub fn may_pass(outcome: &ApiResult<AddedFile>) -> bool {
     outcome.as_ref().is_err_and(ApiError::may_pass)
 }
 
-pub fn not_kept(error: &io::Error) -> ApiError {
+pub fn spool_error(error: &io::Error) -> ApiError {
     let message = format!("this server's disk cannot take what comes: {error}");
     ApiError::new(StatusCode::INSUFFICIENT_STORAGE, "storage_full", message)
         .hint("make room on it and send this part again: what came before is kept for a while")
@@ -71,12 +71,12 @@ fn check_length(bytes: u64) -> ApiResult<()> {
 }
 
 impl Upload {
-    pub fn new(kept: Kept, parameters: AddParameters, stored: Option<AddedFile>) -> Arc<Upload> {
-        let arrived = Arrived { bytes: kept.written(), is_complete: stored.is_some() };
+    pub fn new(spool: Spool, parameters: AddParameters, stored: Option<AddedFile>) -> Arc<Upload> {
+        let arrived = Arrived { bytes: spool.written(), is_complete: stored.is_some() };
         let outcome = stored.map(Ok);
         Arc::new(Upload {
             parameters,
-            kept: Mutex::new(kept),
+            spool: Mutex::new(spool),
             arrived: watch::Sender::new(arrived),
             turn: tokio::sync::Mutex::default(),
             requests: watch::Sender::new(0),
@@ -89,63 +89,63 @@ impl Upload {
     }
 
     /// Sets up a new storing task: returns a reader for the spool at `path`, and a sender for the outcome.
-    pub fn hand_out(&self, path: &Path) -> ApiResult<(File, watch::Sender<Outcome>)> {
-        let bytes = kept::reader(path).map_err(|error| not_kept(&error))?;
-        let (told, outcome) = watch::channel(None);
+    pub fn start_reading(&self, path: &Path) -> ApiResult<(File, watch::Sender<Outcome>)> {
+        let bytes = spool::reader(path).map_err(|error| spool_error(&error))?;
+        let (result, outcome) = watch::channel(None);
         *self.outcome.lock() = outcome;
-        Ok((File { bytes: bytes.into(), at: 0, arrived: self.arrived.subscribe() }, told))
+        Ok((File { bytes: bytes.into(), at: 0, arrived: self.arrived.subscribe() }, result))
     }
 
     /// Whether a storing task is running.
     pub fn is_open(&self) -> bool {
         let outcome = self.outcome.lock();
-        let is_told = outcome.borrow().is_some();
-        !is_told && outcome.has_changed().is_ok()
+        let is_finished = outcome.borrow().is_some();
+        !is_finished && outcome.has_changed().is_ok()
     }
 
     /// Whether the upload needs a new storing task.
     pub fn is_interrupted(&self) -> bool {
-        let told = self.outcome.lock().borrow().as_ref().map(may_pass);
-        told.unwrap_or_else(|| self.is_left_alone())
+        let result = self.outcome.lock().borrow().as_ref().map(may_pass);
+        result.unwrap_or_else(|| self.is_orphaned())
     }
 
     /// Whether no task is storing the upload, or waiting to expire it.
-    pub fn is_left_alone(&self) -> bool {
+    pub fn is_orphaned(&self) -> bool {
         self.outcome.lock().has_changed().is_err()
     }
 
-    pub fn is_told_by(&self, told: &watch::Sender<Outcome>) -> bool {
-        self.outcome.lock().same_channel(&told.subscribe())
+    pub fn is_stored_by(&self, result: &watch::Sender<Outcome>) -> bool {
+        self.outcome.lock().same_channel(&result.subscribe())
     }
 
     /// Aborts the request that is appending.
-    pub fn give_way(&self) {
+    pub fn preempt(&self) {
         self.requests.send_modify(|requests| *requests += 1);
     }
 
     /// Runs `work` on a blocking thread. It completes even if the future is dropped.
     pub async fn on_disk<T: Send + 'static>(
         self: &Arc<Upload>,
-        work: impl FnOnce(&mut Kept) -> io::Result<T> + Send + 'static,
+        work: impl FnOnce(&mut Spool) -> io::Result<T> + Send + 'static,
     ) -> ApiResult<T> {
         let upload = self.clone();
         let done = spawn_blocking(move || {
-            let mut kept = upload.kept.lock();
-            let done = work(&mut kept);
+            let mut spool = upload.spool.lock();
+            let done = work(&mut spool);
             upload.arrived.send_if_modified(|arrived| {
-                let before = std::mem::replace(&mut arrived.bytes, kept.written());
+                let before = std::mem::replace(&mut arrived.bytes, spool.written());
                 before != arrived.bytes
             });
             done
         });
         match done.await {
-            Ok(done) => done.map_err(|error| not_kept(&error)),
+            Ok(done) => done.map_err(|error| spool_error(&error)),
             Err(_) => Err(ApiError::defect("an upload could not be written")),
         }
     }
 
     pub async fn received(self: &Arc<Upload>) -> ApiResult<u64> {
-        self.on_disk(Kept::commit).await
+        self.on_disk(Spool::commit).await
     }
 
     /// Appends the new bytes of a part, and returns the durable length.
@@ -233,9 +233,9 @@ impl Upload {
         if arrived.is_complete {
             return if end > arrived.bytes { Err(had_its_last_part()) } else { Ok(()) };
         }
-        self.on_disk(move |kept| {
+        self.on_disk(move |spool| {
             pieces.iter().try_for_each(|piece| {
-                kept.add(from, piece)?;
+                spool.add(from, piece)?;
                 from += piece.len() as u64;
                 Ok(())
             })
@@ -246,8 +246,8 @@ impl Upload {
     /// Waits for the storing task.
     pub async fn outcome(&self) -> ApiResult<AddedFile> {
         let mut outcome = self.outcome.lock().clone();
-        let told = outcome.wait_for(Option::is_some).await.ok().and_then(|outcome| outcome.clone());
-        told.unwrap_or_else(|| Err(ApiError::defect("an upload ended without an outcome")))
+        let result = outcome.wait_for(Option::is_some).await.ok().and_then(|outcome| outcome.clone());
+        result.unwrap_or_else(|| Err(ApiError::defect("an upload ended without an outcome")))
     }
 }
 
@@ -272,7 +272,7 @@ impl File {
         loop {
             let Arrived { bytes, is_complete } = *self.arrived.borrow_and_update();
             if self.at < bytes {
-                return self.read(bytes - self.at).await.map(Some).map_err(|error| not_kept(&error));
+                return self.read(bytes - self.at).await.map(Some).map_err(|error| spool_error(&error));
             }
             if is_complete {
                 return Ok(None);
@@ -361,11 +361,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("uploads/a");
         let parameters: AddParameters = serde_json::from_str("{}").unwrap();
-        let upload = Upload::new(Kept::begin(&path, &parameters).unwrap(), parameters, None);
+        let upload = Upload::new(Spool::begin(&path, &parameters).unwrap(), parameters, None);
         assert!(!upload.is_open());
-        let (_file, told) = upload.hand_out(&path).unwrap();
+        let (_file, result) = upload.start_reading(&path).unwrap();
         assert!(upload.is_open());
-        told.send_replace(Some(Err(had_its_last_part())));
+        result.send_replace(Some(Err(had_its_last_part())));
         assert!(!upload.is_open());
     }
 }

@@ -19,33 +19,33 @@ const LOG: &str = "relay::http::uploads::kept";
 pub const BYTES_MAX: u64 = 32 << 30;
 
 /// How long an upload is kept after its most recent part.
-pub const KEPT_TIME: Duration = Duration::from_secs(10 * 60);
+pub const RETENTION: Duration = Duration::from_secs(10 * 60);
 
 /// The most that a power failure can lose of a long part.
 const UNSYNCED_BYTES_MAX: u64 = 64 << 20;
 
 /// The two files of an upload. All methods block on the disk.
 #[derive(Debug)]
-pub struct Kept {
+pub struct Spool {
     path: PathBuf,
     /// Closed once the upload is finished, to save file descriptors.
-    log: Option<Growing>,
-    bytes: Option<Growing>,
+    log: Option<AppendFile>,
+    bytes: Option<AppendFile>,
     written: u64,
     durable: u64,
 }
 
 /// An upload left by an earlier process.
 #[derive(Debug)]
-pub struct Found {
-    pub kept: Kept,
+pub struct Recovered {
+    pub spool: Spool,
     pub parameters: AddParameters,
     pub stored: Option<AddedFile>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Line {
+enum Record {
     Begun(AddParameters),
     Received(u64),
     Stored(Box<AddedFile>),
@@ -53,12 +53,12 @@ enum Line {
 
 /// A file that tracks its own end, so that the remains of a failed write are overwritten.
 #[derive(Debug)]
-struct Growing {
+struct AppendFile {
     file: File,
     end: u64,
 }
 
-impl Growing {
+impl AppendFile {
     fn add(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.file.seek(SeekFrom::Start(self.end))?;
         self.file.write_all(bytes)?;
@@ -67,22 +67,23 @@ impl Growing {
     }
 }
 
-impl Kept {
+impl Spool {
     /// Creates both files. The caller has removed any earlier ones.
-    pub fn begin(path: &Path, parameters: &AddParameters) -> io::Result<Kept> {
+    pub fn begin(path: &Path, parameters: &AddParameters) -> io::Result<Spool> {
         let folder = folder_of(path);
         if !folder.exists() {
             make_folder(folder)?;
         }
-        let make = |ending| os::make_file(&path.with_extension(ending)).map(|file| Growing { file, end: 0 });
+        let make =
+            |ending| os::make_file(&path.with_extension(ending)).map(|file| AppendFile { file, end: 0 });
         let (bytes, log) = (Some(make("bytes")?), Some(make("log")?));
-        let mut kept = Kept { path: path.to_owned(), log, bytes, written: 0, durable: 0 };
-        kept.note(&Line::Begun(parameters.clone()))?;
-        Ok(kept)
+        let mut spool = Spool { path: path.to_owned(), log, bytes, written: 0, durable: 0 };
+        spool.note(&Record::Begun(parameters.clone()))?;
+        Ok(spool)
     }
 
     /// Reopens an upload. `None` if there is nothing to resume.
-    pub fn find(path: &Path) -> Option<Found> {
+    pub fn find(path: &Path) -> Option<Recovered> {
         let text = fs::read_to_string(path.with_extension("log")).ok()?;
         let mut end = 0;
         // Skips a torn last line.
@@ -94,21 +95,21 @@ impl Kept {
         let (mut begun, mut received, mut stored) = (None, 0, None);
         for line in lines {
             match line {
-                Line::Begun(parameters) => begun = Some(parameters),
-                Line::Received(bytes) => received = bytes,
-                Line::Stored(added) => stored = Some(*added),
+                Record::Begun(parameters) => begun = Some(parameters),
+                Record::Received(bytes) => received = bytes,
+                Record::Stored(added) => stored = Some(*added),
             }
         }
         let open = |ending, end| {
             let file = OpenOptions::new().write(true).open(path.with_extension(ending)).ok()?;
-            file.metadata().is_ok_and(|it| it.len() >= end).then_some(Growing { file, end })
+            file.metadata().is_ok_and(|it| it.len() >= end).then_some(AppendFile { file, end })
         };
         let (log, bytes) = match stored {
             Some(_) => (None, None),
             None => (Some(open("log", end)?), Some(open("bytes", received)?)),
         };
-        let kept = Kept { path: path.to_owned(), log, bytes, written: received, durable: received };
-        Some(Found { kept, parameters: begun?, stored })
+        let spool = Spool { path: path.to_owned(), log, bytes, written: received, durable: received };
+        Some(Recovered { spool, parameters: begun?, stored })
     }
 
     pub fn written(&self) -> u64 {
@@ -153,7 +154,7 @@ impl Kept {
         if let Some(bytes) = &self.bytes {
             bytes.file.sync_data()?;
         }
-        self.note(&Line::Received(self.written))?;
+        self.note(&Record::Received(self.written))?;
         self.sync_log()?;
         if self.durable > 0 {
             return Ok(());
@@ -167,14 +168,14 @@ impl Kept {
     pub fn finish(&mut self, added: Option<&AddedFile>) -> io::Result<()> {
         if let Some(added) = added {
             self.commit()?;
-            self.note(&Line::Stored(Box::new(added.clone())))?;
+            self.note(&Record::Stored(Box::new(added.clone())))?;
             self.sync_log()?;
         }
         self.log = None;
         self.bytes.take().map_or(Ok(()), |bytes| bytes.file.set_len(0))
     }
 
-    fn note(&mut self, line: &Line) -> io::Result<()> {
+    fn note(&mut self, line: &Record) -> io::Result<()> {
         let Some(log) = &mut self.log else { return Ok(()) };
         let mut line = serde_json::to_vec(line)?;
         line.push(b'\n');
@@ -233,60 +234,60 @@ mod tests {
 
     const TEXT: &[u8] = b"one two two";
 
-    fn begun(folder: &Path) -> (PathBuf, Kept) {
+    fn begun(folder: &Path) -> (PathBuf, Spool) {
         let path = folder.join("uploads/a");
-        let kept = Kept::begin(&path, &serde_json::from_str("{}").unwrap()).unwrap();
-        (path, kept)
+        let spool = Spool::begin(&path, &serde_json::from_str("{}").unwrap()).unwrap();
+        (path, spool)
     }
 
     #[test]
     fn only_what_was_committed_is_found_again() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, mut kept) = begun(folder.path());
-        assert_eq!(Kept::find(&path).unwrap().kept.written(), 0);
-        kept.add(0, &TEXT[..3]).unwrap();
-        assert_eq!(kept.commit().unwrap(), 3);
-        kept.add(1, &TEXT[1..7]).unwrap();
-        drop(kept);
+        let (path, mut spool) = begun(folder.path());
+        assert_eq!(Spool::find(&path).unwrap().spool.written(), 0);
+        spool.add(0, &TEXT[..3]).unwrap();
+        assert_eq!(spool.commit().unwrap(), 3);
+        spool.add(1, &TEXT[1..7]).unwrap();
+        drop(spool);
         // Simulates a power failure in the middle of a line.
         let log = path.with_extension("log");
         fs::write(&log, [fs::read(&log).unwrap(), b"{\"received\":7".to_vec()].concat()).unwrap();
 
-        let mut kept = Kept::find(&path).unwrap().kept;
-        assert_eq!(kept.written(), 3);
-        assert!(kept.add(4, &TEXT[4..]).is_err(), "a byte is missing before it");
-        kept.add(3, &TEXT[3..]).unwrap();
-        kept.commit().unwrap();
+        let mut spool = Spool::find(&path).unwrap().spool;
+        assert_eq!(spool.written(), 3);
+        assert!(spool.add(4, &TEXT[4..]).is_err(), "a byte is missing before it");
+        spool.add(3, &TEXT[3..]).unwrap();
+        spool.commit().unwrap();
         assert_eq!(fs::read(path.with_extension("bytes")).unwrap(), TEXT);
-        assert_eq!(Kept::find(&path).unwrap().kept.written(), TEXT.len() as u64);
+        assert_eq!(Spool::find(&path).unwrap().spool.written(), TEXT.len() as u64);
     }
 
     #[test]
     fn what_has_become_a_text_keeps_no_file_open() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, mut kept) = begun(folder.path());
-        kept.add(0, TEXT).unwrap();
+        let (path, mut spool) = begun(folder.path());
+        spool.add(0, TEXT).unwrap();
         let added =
             r#"{"id":"aaaaaaaaaaaaaaaa","name":"text","bytes":11,"chunks":1,"added_at":1,"expires_at":null}"#;
-        kept.finish(Some(&serde_json::from_str(added).unwrap())).unwrap();
-        let Found { kept: found, stored, .. } = Kept::find(&path).unwrap();
+        spool.finish(Some(&serde_json::from_str(added).unwrap())).unwrap();
+        let Recovered { spool: found, stored, .. } = Spool::find(&path).unwrap();
         assert_eq!((found.written(), stored.is_some()), (TEXT.len() as u64, true));
-        for kept in [kept, found] {
-            assert!(kept.log.is_none() && kept.bytes.is_none());
+        for spool in [spool, found] {
+            assert!(spool.log.is_none() && spool.bytes.is_none());
         }
     }
 
     #[test]
     fn bytes_that_are_lost_are_not_promised() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, mut kept) = begun(folder.path());
-        kept.add(0, TEXT).unwrap();
-        kept.commit().unwrap();
+        let (path, mut spool) = begun(folder.path());
+        spool.add(0, TEXT).unwrap();
+        spool.commit().unwrap();
         fs::write(path.with_extension("bytes"), &TEXT[1..]).unwrap();
-        assert!(Kept::find(&path).is_none());
+        assert!(Spool::find(&path).is_none());
         assert_eq!(all(&folder.path().join("uploads")), [path.clone(), path.clone()]);
         drop(remove(&path));
-        assert!(Kept::find(&path).is_none() && all(&folder.path().join("uploads")).is_empty());
+        assert!(Spool::find(&path).is_none() && all(&folder.path().join("uploads")).is_empty());
     }
 
     #[cfg(unix)]
