@@ -132,6 +132,7 @@ fn is_news(started_at: Time, at: Time) -> bool {
     started_at.since(at) < CLOCK_SKEW_MAX
 }
 
+#[expect(clippy::too_many_lines, reason = "one flat match over all events")]
 fn log(what: &What, room: &RoomName, hosted: bool) {
     match what {
         What::MemberJoined { .. } | What::MemberLeft { .. } if hosted => {}

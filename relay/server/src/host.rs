@@ -26,7 +26,7 @@ use relay::os;
 use relay::tls::{self, Certificates, TlsError};
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpSocket};
 use url::Host;
@@ -105,74 +105,39 @@ pub enum HostError {
 
 /// Listens, opens the directory, starts the nodes, and serves.
 pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
-    let RelayOptions {
-        listen,
-        nodes,
-        data,
-        room,
-        secret_file,
-        new_secret,
-        public_url,
-        tls,
-        memcached,
-        chaos,
-        domain,
-        threads,
-        config,
-    } = options;
-    if memcached.is_some() && nodes == 0 {
+    if options.memcached.is_some() && options.nodes == 0 {
         return Err(HostError::MemcachedNeedsNode);
     }
-    let (listener, addr) = bind(listen, "--listen").await?;
-    let for_memcached = match memcached {
+    let (listener, addr) = bind(options.listen, "--listen").await?;
+    let for_memcached = match options.memcached {
         Some(address) => Some(bind(address, "--memcached").await?),
         None => None,
     };
-    let data = match data {
-        Some(path) => path,
+    let data = match &options.data {
+        Some(path) => path.clone(),
         None => driver::user_directory()?.join(format!("relay-{}", addr.port())),
     };
-    let directory = DataDirectory::open(&data.join("relay"))?;
-    let only_here = addr.ip().is_loopback() && public_url.is_none();
-    if new_secret && only_here {
-        return Err(HostError::NoSecret);
-    }
-    let host = public_url.as_ref().and_then(PublicUrl::host);
-    let certificates =
-        tls.map(|source| Certificates::open(source, host.clone(), directory.path())).transpose()?;
-    let records = RoomRecords::open(directory.path())?;
-    if new_secret {
-        secret::make(directory.path())?;
-    }
-    let secret = secret::of_room(only_here, secret_file.as_deref(), directory.path())?;
-    let secret_file =
-        secret.as_ref().map(|_| secret_file.unwrap_or_else(|| secret::file_in(directory.path())));
+    let RelayFiles { directory, certificates, records, secret, secret_file } = open(&data, &options)?;
+    let RelayOptions { listen, room, public_url, config, .. } = options;
     let token = secret.as_deref().map(RoomToken::member);
-    let chaos = chaos.then(|| Arc::new(Chaos::new(os::random_bytes())));
+    let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes())));
     let hub = Hub::new(records, Gate::new(token.clone()), chaos.clone(), listen.port() != 0);
 
-    let scheme = if certificates.is_some() { "https" } else { "http" };
-    let observer = ObserverConfig {
-        hub: hub.clone(),
-        room: room.clone(),
-        data: data.join("guest"),
-        config: config.clone(),
+    let has_tls = certificates.is_some();
+    let scheme = if has_tls { "https" } else { "http" };
+    let (place, http) = match &public_url {
+        Some(url) => (Origin::Known(url.as_str().to_owned()), url.as_str().to_owned()),
+        None => (Origin::Here { scheme, listen: addr }, origin(scheme, addr)),
     };
-    let observer = ObserverNode::start_on_demand(observer)?;
-    let place = match &public_url {
-        Some(url) => Origin::Known(url.as_str().to_owned()),
-        None => Origin::Here { scheme, listen: addr },
-    };
-    let http = public_url.as_ref().map_or_else(|| origin(scheme, addr), |url| url.as_str().to_owned());
-    let domain = domain.unwrap_or_else(|| u64::from_le_bytes(os::random_bytes()));
+    let domain = options.domain.unwrap_or_else(|| u64::from_le_bytes(os::random_bytes()));
     let folder = data.display().to_string();
     let hosting = Hosting { hub: hub.clone(), room: room.clone(), http, data, domain, config };
-    let nodes = start_nodes(hosting, nodes, threads).await?;
+    let (observer, nodes) = start_nodes(hosting, options.nodes, options.threads).await?;
+
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
     let mut links = entrance.links(secret.map(Pass::Secret).as_ref());
     let (link, other_links) = (links.remove(0), links);
-    let admission = Admission { has_secret: token.is_some(), public_url };
     let state = AppState {
         nodes: nodes.clone(),
         observer: Some(observer.on_demand.clone()),
@@ -183,16 +148,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         entrance,
         uploads: OpenUploads::open(directory.path().join("uploads"), room.clone()),
     };
-    let routes = http::router(state).merge(crate::socket::router(hub.clone()));
-    let name = match host {
-        Some(Host::Domain(name)) => name,
-        _ => os::local_name(),
-    };
-    let tls = certificates.as_ref().map(|it| with_tls(it, name, routes.clone()));
-    let routes = Routes { admission: Arc::new(admission), router: routes, tls };
-    let server = Server::start(listener, routes);
-    let has_tls = certificates.is_some();
-    certificates.into_iter().for_each(Certificates::keep_up);
+    let server = serve(listener, state, hub.clone(), public_url, certificates);
     let (memcached, memcached_listener) = for_memcached
         .map(|(listener, bound)| (bound, memcached::Listener::start(listener, nodes.clone())))
         .unzip();
@@ -215,6 +171,55 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         server,
         _directory: directory,
     })
+}
+
+/// The relay's locked directory, and its contents.
+struct RelayFiles {
+    directory: DataDirectory,
+    certificates: Option<Certificates>,
+    records: RoomRecords,
+    secret: Option<String>,
+    secret_file: Option<PathBuf>,
+}
+
+fn open(data: &Path, options: &RelayOptions) -> Result<RelayFiles, HostError> {
+    let directory = DataDirectory::open(&data.join("relay"))?;
+    let path = directory.path();
+    let only_here = options.listen.ip().is_loopback() && options.public_url.is_none();
+    if options.new_secret && only_here {
+        return Err(HostError::NoSecret);
+    }
+    let host = options.public_url.as_ref().and_then(PublicUrl::host);
+    let certificates =
+        options.tls.clone().map(|source| Certificates::open(source, host, path)).transpose()?;
+    let records = RoomRecords::open(path)?;
+    if options.new_secret {
+        secret::make(path)?;
+    }
+    let secret = secret::of_room(only_here, options.secret_file.as_deref(), path)?;
+    let secret_file =
+        secret.as_ref().map(|_| options.secret_file.clone().unwrap_or_else(|| secret::file_in(path)));
+    Ok(RelayFiles { directory, certificates, records, secret, secret_file })
+}
+
+/// Serves the API, the page and the members' WebSocket, and starts renewing the certificate.
+fn serve(
+    listener: TcpListener,
+    state: AppState,
+    hub: Arc<Hub>,
+    public_url: Option<PublicUrl>,
+    certificates: Option<Certificates>,
+) -> Server {
+    let name = match public_url.as_ref().and_then(PublicUrl::host) {
+        Some(Host::Domain(name)) => name,
+        _ => os::local_name(),
+    };
+    let admission = Arc::new(Admission { has_secret: state.token.is_some(), public_url });
+    let router = http::router(state).merge(crate::socket::router(hub));
+    let tls = certificates.as_ref().map(|it| with_tls(it, name, router.clone()));
+    let server = Server::start(listener, Routes { admission, router, tls });
+    certificates.into_iter().for_each(Certificates::keep_up);
+    server
 }
 
 impl RunningRelay {
@@ -271,8 +276,14 @@ async fn start_nodes(
     hosting: Hosting,
     count: usize,
     threads: Option<usize>,
-) -> Result<Vec<NodeHandle>, HostError> {
+) -> Result<(ObserverNode, Vec<NodeHandle>), HostError> {
     let Hosting { hub, room, http, data, domain, config } = hosting;
+    let observer = ObserverNode::start_on_demand(ObserverConfig {
+        hub: hub.clone(),
+        room: room.clone(),
+        data: data.join("guest"),
+        config: config.clone(),
+    })?;
     let threads = if count == 0 { 0 } else { threads.unwrap_or_else(driver::cores).max(1) };
     let pool = Arc::new(ComputePool::new(threads).map_err(StartError::from)?);
     let mut nodes = Vec::with_capacity(count);
@@ -298,7 +309,7 @@ async fn start_nodes(
             connection.wait_for(|now| *now != Connection::Connecting { trouble: None }).await.is_err();
         nodes.push(node);
     }
-    Ok(nodes)
+    Ok((observer, nodes))
 }
 
 /// Divides `threads` evenly among `count` nodes, with at least one for each.

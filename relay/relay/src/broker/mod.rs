@@ -141,20 +141,8 @@ impl<L: Link> Broker<L> {
         profile: Profile,
         link: L,
     ) -> Result<ConnectionId, Refusal> {
-        if self.closed {
-            return Err(Refusal::ShuttingDown);
-        }
-        if !self.rooms.contains_key(name) && self.rooms.len() >= limits::ROOMS_MAX {
-            return Err(Refusal::TooManyRooms { rooms_max: limits::ROOMS_MAX as u32 });
-        }
         let is_new = matches!(claim, Claim::Fresh { .. });
-        let has_nothing = |room: &Room<L>| room.in_memory().is_some() && room.is_deserted();
-        if is_new && self.rooms.get(name).is_some_and(has_nothing) {
-            return Err(Refusal::Deserted);
-        }
-        if profile.observer && !self.is_founded(name) {
-            return Err(Refusal::Founding);
-        }
+        self.check_open(name, is_new, &profile)?;
         let takes_over = self.takes_over(name, node, &claim, &profile);
         let own = own_cluster(&claim);
         let is_unused = own.is_some_and(|own| self.unused.contains(&own));
@@ -219,6 +207,24 @@ impl<L: Link> Broker<L> {
         self.notify(name, node, joined);
         self.reached(name, level);
         Ok(connection)
+    }
+
+    /// Checks that the relay and the room currently accept such a node. `is_new`: it has no cluster yet.
+    fn check_open(&self, name: &RoomName, is_new: bool, profile: &Profile) -> Result<(), Refusal> {
+        if self.closed {
+            return Err(Refusal::ShuttingDown);
+        }
+        if !self.rooms.contains_key(name) && self.rooms.len() >= limits::ROOMS_MAX {
+            return Err(Refusal::TooManyRooms { rooms_max: limits::ROOMS_MAX as u32 });
+        }
+        let has_nothing = |room: &Room<L>| room.in_memory().is_some() && room.is_deserted();
+        if is_new && self.rooms.get(name).is_some_and(has_nothing) {
+            return Err(Refusal::Deserted);
+        }
+        if profile.observer && !self.is_founded(name) {
+            return Err(Refusal::Founding);
+        }
+        Ok(())
     }
 
     /// Routes a frame to another node of the same room. A frame to a node that is not connected is dropped: the sender learns this from

@@ -68,6 +68,7 @@ fn not_found() -> RequestError {
 }
 
 impl FakeCluster {
+    #[expect(clippy::too_many_lines, reason = "one flat match over all requests")]
     fn answer(&mut self, request: Request) -> Answer {
         if !self.healthy && request != Request::Cluster {
             return Err(error(ErrorCode::NoQuorum, "there is no leader"));
