@@ -30,15 +30,15 @@ impl FromStr for PublicUrl {
     type Err = ParsePublicUrlError;
 
     fn from_str(text: &str) -> Result<PublicUrl, ParsePublicUrlError> {
-        let url = Url::parse(text).map_err(|_| ParsePublicUrlError("this is no address"))?;
+        let url = Url::parse(text).map_err(|_| ParsePublicUrlError("this is not a URL"))?;
         if !matches!(url.scheme(), "https" | "http") {
-            return Err(ParsePublicUrlError("it begins neither with https:// nor with http://"));
+            return Err(ParsePublicUrlError("it must start with https:// or http://"));
         }
         if !url.username().is_empty() || url.password().is_some() {
-            return Err(ParsePublicUrlError("a name or password has no place in it"));
+            return Err(ParsePublicUrlError("it must not contain a user name or password"));
         }
         if url.path() != "/" || url.query().is_some() || url.fragment().is_some() {
-            return Err(ParsePublicUrlError("the page has to be at / there, so nothing may follow the host"));
+            return Err(ParsePublicUrlError("it must not have a path, query or fragment"));
         }
         Ok(PublicUrl(url.origin().ascii_serialization()))
     }

@@ -126,7 +126,7 @@ pub fn allow_open_files() {
         use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
         let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
         if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
-            tracing::debug!(target: LOG, %error, "the limit of open files stays");
+            tracing::debug!(target: LOG, %error, "cannot raise the limit on open files");
         }
     }
 }
@@ -151,6 +151,6 @@ pub fn set_low_latency(stream: &TcpStream) {
     #[cfg(target_os = "linux")]
     let made = made.and_then(|()| socket2::SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX));
     if let Err(error) = made {
-        tracing::debug!(target: LOG, %error, "a connection keeps its delay");
+        tracing::debug!(target: LOG, %error, "cannot set a socket's low-latency options");
     }
 }

@@ -38,7 +38,7 @@ const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 /// A full store accepts an occasional write to test the disk, so it is reported as available only after this long.
 const AVAILABLE_AFTER: Duration = Duration::from_secs(10);
 
-/// Logs the events of a node in a process of its own.
+/// Logs the events of a standalone node.
 pub(super) fn start(node: &NodeHandle) {
     tokio::spawn(EventLog::new(node, &[], false).run());
 }
@@ -84,7 +84,7 @@ impl EventLog {
                 Ok(Event::Happened(happening)) => self.log(&happening),
                 Ok(_) => {}
                 Err(RecvError::Lagged(events)) => {
-                    tracing::warn!(target: LOG, events, "more happened than could be told")
+                    tracing::warn!(target: LOG, events, "too many events: some were not logged")
                 }
                 Err(RecvError::Closed) => return,
             }
@@ -144,13 +144,13 @@ fn log(what: &What, room: &RoomName, hosted: bool) {
             tracing::info!(target: LOG, %room, %node, name, "member votes")
         }
         What::MemberDemoted { node, name } => {
-            tracing::info!(target: LOG, %room, %node, name, "member votes no more")
+            tracing::info!(target: LOG, %room, %node, name, "member no longer votes")
         }
         What::MemberRemoved { node, name } => {
             tracing::info!(target: LOG, %room, %node, name, "member removed")
         }
         What::MemberQuarantined { node, name, job } => {
-            tracing::warn!(target: LOG, %room, %node, name, %job, "member counted wrong, and gets no more to count");
+            tracing::warn!(target: LOG, %room, %node, name, %job, "member returned a wrong count, and gets no more tasks");
         }
         What::EntriesLost { node, name, entries } => {
             tracing::warn!(target: LOG, %room, %node, name, entries, "member lost log entries that it had acknowledged, and is sent them again: its disk may be failing, or its data folder is an old copy");
@@ -189,7 +189,7 @@ fn log(what: &What, room: &RoomName, hosted: bool) {
             tracing::info!(target: LOG, %room, %node, name, blocks, "damaged blocks replaced by copies");
         }
         What::FoundedAnew { node, name } => {
-            tracing::warn!(target: LOG, %room, %node, name, "most voters are gone for good: this member founds the cluster anew");
+            tracing::warn!(target: LOG, %room, %node, name, "most voters are permanently lost: this member takes over with a new cluster");
         }
         What::LevelRaised { level } => {
             tracing::info!(target: LOG, %room, level = level.get(), "the cluster is at a new level")

@@ -54,7 +54,7 @@ pub struct RelayOptions {
     pub memcached: Option<SocketAddr>,
     /// Allows fault injection through the API.
     pub chaos: bool,
-    /// The hosted nodes' failure domain: see [`crate::machine::domain`]. `None`: a domain of their own.
+    /// The hosted nodes' failure domain: see [`crate::machine::domain`]. `None`: a separate domain.
     pub domain: Option<u64>,
     /// Counting threads of all hosted nodes together; `None`: as many as the machine has cores.
     pub threads: Option<usize>,
@@ -83,7 +83,7 @@ pub struct RunningRelay {
 
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
-    #[error("{address} is in use: stop what listens there, or choose another address with {option}")]
+    #[error("{address} is in use: stop the program that uses it, or choose another address with {option}")]
     AddressInUse { address: SocketAddr, option: &'static str },
     #[error("--memcached needs a node to answer: leave --nodes 0 out")]
     MemcachedNeedsNode,

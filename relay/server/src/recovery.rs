@@ -39,7 +39,7 @@ pub enum RecoveryError {
     Data(#[from] DataError),
     #[error(transparent)]
     Rooms(#[from] RoomRecordsError),
-    #[error("{here} of {voters} voters are in {}: with them the cluster goes on, and nothing is to be recovered", path.display())]
+    #[error("{here} of {voters} voters are in {}: they are a majority, so the cluster needs no recovery", path.display())]
     NotLost { path: PathBuf, here: usize, voters: usize },
     #[error("{} cannot be read: {source}", path.display())]
     Unreadable { path: PathBuf, source: io::Error },

@@ -28,7 +28,7 @@ pub enum SecretError {
     TooShort { path: PathBuf },
     #[error("{} has an invitation, which only relays can make: choose a secret of your own", path.display())]
     Invitation { path: PathBuf },
-    #[error("the secret cannot be kept in {}: {source}", path.display())]
+    #[error("the secret cannot be saved in {}: {source}", path.display())]
     Unwritable { path: PathBuf, source: io::Error },
 }
 
@@ -65,10 +65,10 @@ fn read(path: &Path) -> Result<String, SecretError> {
     }
     let path = path.display();
     if secret.chars().count() < SECRET_CHARS_SAFE {
-        tracing::warn!(target: LOG, %path, "whoever has an invitation can find this secret by trying: take {SECRET_CHARS_SAFE} characters or more");
+        tracing::warn!(target: LOG, %path, "anyone with an invitation could guess this secret by brute force: use {SECRET_CHARS_SAFE} characters or more");
     }
     if !secret.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter)) {
-        tracing::warn!(target: LOG, %path, "chats may cut links with this secret short: take letters and digits only");
+        tracing::warn!(target: LOG, %path, "chat apps may truncate links with this secret: use letters and digits only");
     }
     Ok(secret.to_owned())
 }

@@ -30,7 +30,7 @@ pub struct StandaloneNode {
 
 #[derive(Debug, thiserror::Error)]
 pub enum StandaloneError {
-    #[error("{address} is in use: stop what listens there, or choose another address with {option}")]
+    #[error("{address} is in use: stop the program that uses it, or choose another address with {option}")]
     AddressInUse { address: SocketAddr, option: &'static str },
     #[error("cannot listen on {address}: {source}")]
     Listen { address: SocketAddr, source: io::Error },
@@ -39,7 +39,7 @@ pub enum StandaloneError {
     )]
     SecretNeeded { address: String },
     #[error(
-        "an invitation does not tell whom to answer at {address}: use the link with the room's secret, or leave --http out"
+        "a node that joins by invitation cannot authenticate clients at {address}: use the link with the room's secret, or leave --http out"
     )]
     Invited { address: SocketAddr },
     #[error(transparent)]

@@ -43,7 +43,7 @@ pub enum Fate {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FaultError {
-    #[error("{percent} percent are more than all")]
+    #[error("a loss rate of {percent} percent is over 100")]
     Percent { percent: u8 },
     #[error("a delay of {millis} ms is longer than {DELAY_MILLIS_MAX}")]
     Delay { millis: u32 },

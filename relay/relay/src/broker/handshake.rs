@@ -99,13 +99,13 @@ fn check_profile(profile: &Profile) -> Result<(), Refusal> {
     }
     let version = &profile.program.version;
     if version.len() > limits::PROGRAM_VERSION_BYTES_MAX || version.chars().any(char::is_control) {
-        return Err(protocol("the program's version is no version"));
+        return Err(protocol("the program's version is invalid"));
     }
     if !profile.program.speaks(profile.level) {
-        return Err(protocol("the cluster is said to be at a level that the program does not speak"));
+        return Err(protocol("the program does not support the cluster level that it reports"));
     }
     if profile.host.len() > limits::HOST_NAME_BYTES_MAX || profile.host.chars().any(char::is_control) {
-        return Err(protocol("the machine's name is no name"));
+        return Err(protocol("the host name is invalid"));
     }
     if profile.http.as_ref().is_some_and(|address| address.len() > limits::ADDRESS_BYTES_MAX) {
         return Err(protocol("the HTTP address is too long"));

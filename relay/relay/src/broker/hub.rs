@@ -126,7 +126,7 @@ impl Hub {
         let connection = admitted?;
         drop(records);
         if let Some(cluster) = takes_over {
-            tracing::warn!(target: LOG, %room, %cluster, "members of a cluster that was here before have the room again: the new one had stored nothing");
+            tracing::warn!(target: LOG, %room, %cluster, "the previous cluster has reclaimed the room: the new one had stored nothing");
         }
         self.persist_in_memory();
         self.founded.notify_waiters();
@@ -228,7 +228,7 @@ impl Hub {
         let Some(in_memory) = self.broker().in_memory() else { return };
         if let Err(error) = records.write_in_memory(&in_memory) {
             self.broker().not_recorded();
-            tracing::warn!(target: LOG, %error, "should the relay stop, it forgets the rooms whose members have no disk");
+            tracing::warn!(target: LOG, %error, "cannot save the rooms of in-memory clusters: a restart would lose them");
         }
     }
 
@@ -237,7 +237,7 @@ impl Hub {
         let Some((cluster, by)) = self.broker().decide_takeover(room) else { return };
         self.persist_in_memory();
         self.broker().announce_takeover(room, cluster, by);
-        tracing::warn!(target: LOG, %room, %by, %cluster, "most voters are gone for good: this member founds the cluster anew");
+        tracing::warn!(target: LOG, %room, %by, %cluster, "most voters are permanently lost: this member takes over with a new cluster");
     }
 
     fn broker(&self) -> MutexGuard<'_, Broker<Mailbox<RelayFrame>>> {
@@ -271,7 +271,7 @@ impl Attachment {
                     self.hub.broker().founded(self.connection);
                     let unused: Vec<ClusterId> = self.hub.broker().unused().collect();
                     if let Err(error) = records.write_unused(&unused) {
-                        tracing::warn!(target: LOG, %error, "should the relay stop, it forgets that a cluster has stored nothing");
+                        tracing::warn!(target: LOG, %error, "cannot save the list of clusters without data: a restart would lose it");
                     }
                     drop(records);
                     self.hub.persist_in_memory();
@@ -402,7 +402,7 @@ fn record(records: &mut RoomRecords, room: RoomName, cluster: ClusterId) -> Resu
 }
 
 fn not_recorded(room: &RoomName, error: &std::io::Error) -> Refusal {
-    tracing::error!(target: LOG, %room, %error, "whose the room is could not be recorded");
+    tracing::error!(target: LOG, %room, %error, "cannot save which cluster owns the room");
     Refusal::NotRecorded
 }
 

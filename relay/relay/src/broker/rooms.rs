@@ -26,7 +26,7 @@ pub struct RoomRecords {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[error("{} cannot be read ({source}): mend it, or remove it and the relay asks its nodes again", path.display())]
+#[error("{} cannot be read ({source}): repair it, or delete it so that the relay rebuilds it from its nodes", path.display())]
 pub struct RoomRecordsError {
     path: PathBuf,
     source: io::Error,

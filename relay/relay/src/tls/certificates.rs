@@ -32,13 +32,13 @@ pub enum Source {
 
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    #[error("the authority in {} cannot be used: {reason}. If you remove the file, a new one is made, and everybody has to trust that one anew", path.display())]
+    #[error("the authority in {} cannot be used: {reason}. If you remove the file, the relay creates a new authority, which every device then has to trust", path.display())]
     Authority { path: PathBuf, reason: String },
     #[error(
-        "the relay's own authority certifies addresses, and names that end with .local: take one of them, --acme {0} if others know that name too, or --tls-cert with a certificate for it"
+        "the relay's own authority certifies addresses, and names that end with .local: use one of those, --acme {0} if the name is public, or --tls-cert with a certificate for it"
     )]
     PublicName(String),
-    #[error("no certificate can be made: {0}")]
+    #[error("cannot create a certificate: {0}")]
     NotMade(#[from] rcgen::Error),
     #[error("the certificate that the relay made cannot be used: {0}")]
     Own(String),
@@ -47,7 +47,7 @@ pub enum TlsError {
     #[error("{} and {} do not belong together, or cannot be used: {source}", certificate.display(), key.display())]
     Pair { certificate: PathBuf, key: PathBuf, source: rustls::Error },
     #[error(
-        "no authority can be asked, because this machine trusts none: {0}. Install the package ca-certificates, or name a file with --acme-root"
+        "cannot order a certificate, because this machine has no root certificates: {0}. Install the package ca-certificates, or name a file with --acme-root"
     )]
     NoRoots(String),
 }
@@ -162,12 +162,12 @@ impl Supplier {
     fn reload(&self, resolver: &Resolver) {
         match self.make() {
             Ok(Some(made)) if resolver.certificate().is_none_or(|known| known.cert != made.cert) => {
-                tracing::info!(target: LOG, "another certificate is shown");
+                tracing::info!(target: LOG, "certificate replaced");
                 resolver.set_certificate(made);
             }
             Ok(_) => {}
             // The certificate file may have been replaced before its key, or the reverse.
-            Err(error) => tracing::warn!(target: LOG, %error, "the certificate stays as it was"),
+            Err(error) => tracing::warn!(target: LOG, %error, "keeping the current certificate"),
         }
     }
 

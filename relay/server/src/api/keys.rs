@@ -50,7 +50,7 @@ pub enum ValueView {
 
 /// The value, if requested. At most one of these fields is present.
 #[derive(ToSchema)]
-#[expect(dead_code, reason = "it only describes")]
+#[expect(dead_code, reason = "only used for the OpenAPI schema")]
 struct ValueFields {
     /// The value, if it is valid UTF-8.
     #[schema(nullable = false)]

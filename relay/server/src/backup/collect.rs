@@ -111,7 +111,8 @@ impl Collector {
             };
         }
         self.end(
-            "texts were deleted faster than they could be read: try again when less is going on".to_owned(),
+            "texts were deleted faster than they could be read: try again when the cluster is less busy"
+                .to_owned(),
         )
         .await
     }
@@ -168,7 +169,7 @@ impl Collector {
     }
 
     async fn end(self, why: String) -> Result<(), Disconnected> {
-        tracing::warn!(target: LOG, why, "a backup ends unfinished");
+        tracing::warn!(target: LOG, why, "backup failed");
         send(&self.out, self.writer.failure(why)).await
     }
 

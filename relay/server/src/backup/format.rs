@@ -83,7 +83,7 @@ const FAILURE: u8 = 5;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    #[error("it is no backup of wordraft")]
+    #[error("it is not a wordraft backup")]
     Foreign,
     #[error("it has version {theirs}, and this program reads up to {VERSION}: use a later program")]
     Version { theirs: u8 },

@@ -45,7 +45,7 @@ pub enum RestoreError {
     State(DecodeError),
     #[error("it lacks a part of a text or of a result")]
     Incomplete,
-    #[error("{} is not empty: name a folder that is, or is not there yet", path.display())]
+    #[error("{} is not empty: choose an empty or new folder", path.display())]
     Occupied { path: PathBuf },
     #[error("a part of a text cannot be stored: {0}")]
     Block(#[from] BlockError),

@@ -122,7 +122,7 @@ impl ComputePool {
         let job = Job { task, blocks, completions, active };
         if let Err(unsent) = self.tasks.send(job) {
             let Job { task, completions, .. } = unsent.0;
-            let failure = ComputeError::Unable("the counting threads are gone".to_owned());
+            let failure = ComputeError::Unable("the counting threads have stopped".to_owned());
             let _ = completions
                 .send(Completion::Input(Input::Computed { ticket: task.ticket, result: Err(failure) }));
         }

@@ -33,7 +33,7 @@ pub enum DataError {
     Unwritable { path: PathBuf, source: io::Error },
     #[error("{} is in use by another process: stop it, or choose another data directory", path.display())]
     InUse { path: PathBuf },
-    #[error("{} is no node key: restore it, or choose another data directory", path.display())]
+    #[error("{} is not a valid node key: restore it, or choose another data directory", path.display())]
     BadKey { path: PathBuf },
     #[error("{} has a log but no {KEY_FILE}: restore the key, or choose another data directory", path.display())]
     KeyMissing { path: PathBuf },
@@ -58,10 +58,10 @@ pub enum DataError {
 pub(super) fn remedy(error: &StorageError) -> &'static str {
     match error {
         StorageError::Full => "make room on this disk",
-        StorageError::Locked => "stop what else uses this directory",
+        StorageError::Locked => "stop the other process that uses this directory",
         StorageError::OtherFormat { .. } => "or choose another data directory",
         StorageError::Damaged(_) | StorageError::Failed(_) => {
-            "see to this disk, or choose another data directory"
+            "check this disk, or choose another data directory"
         }
     }
 }
@@ -123,7 +123,7 @@ impl DataDirectory {
                 Err(_) => Err(DataError::BadKey { path }),
             },
             Ok(_) => {
-                tracing::warn!(target: LOG, directory = %self.path.display(), "the log is gone: the node joins under a new id");
+                tracing::warn!(target: LOG, directory = %self.path.display(), "the log is missing: the node joins under a new id");
                 self.new_identity()
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => match has_log {
@@ -167,7 +167,7 @@ fn folders_in(parent: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<PathBuf> {
     folders
 }
 
-/// Where this program keeps a user's data.
+/// The default data directory of the current user.
 pub fn user_directory() -> Result<PathBuf, DataError> {
     use etcetera::BaseStrategy as _;
     let strategy = etcetera::choose_base_strategy().map_err(|_| DataError::NoHome)?;

@@ -77,7 +77,7 @@ pub enum NodeEnd {
     Refused(Refusal),
     #[error("the node's disk failed: {0}. Nothing that was acknowledged is lost: {remedy}, then start the node again", remedy = remedy(.0))]
     Storage(StorageError),
-    #[error("the node cannot go on: {0}")]
+    #[error("the node cannot continue: {0}")]
     Fatal(String),
 }
 
@@ -182,7 +182,7 @@ impl NodeHandle {
         let mut end = self.end.clone();
         match end.wait_for(Option::is_some).await {
             Ok(end) => end.clone().unwrap_or(NodeEnd::ShutDown),
-            Err(_) => NodeEnd::Fatal("its task is gone".to_owned()),
+            Err(_) => NodeEnd::Fatal("its task ended unexpectedly".to_owned()),
         }
     }
 

@@ -42,7 +42,7 @@ pub enum IdleError {
     Data(#[from] DataError),
     #[error("{} has no data of a cluster", path.display())]
     Nothing { path: PathBuf },
-    #[error("what {} has cannot be followed: {source}", path.display())]
+    #[error("the log in {} cannot be replayed: {source}", path.display())]
     Unknown { path: PathBuf, source: UnknownState },
 }
 

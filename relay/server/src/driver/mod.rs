@@ -43,7 +43,7 @@ pub struct NodeOptions {
     pub name: Option<String>,
     /// The advertised URL of this node's HTTP API.
     pub http: Option<String>,
-    /// The failure domain: see [`crate::machine::domain`]. `None`: a domain of its own.
+    /// The failure domain: see [`crate::machine::domain`]. `None`: a separate domain.
     pub domain: Option<u64>,
     /// Counting threads; `None`: as many as the machine has cores.
     pub threads: Option<usize>,
@@ -61,7 +61,7 @@ pub struct Launch {
     pub way: Way,
     pub name: Option<String>,
     pub http: Option<String>,
-    /// The failure domain. `None`: a domain of its own.
+    /// The failure domain. `None`: a separate domain.
     pub domain: Option<u64>,
     /// This node's share of the pool.
     pub threads: usize,

@@ -112,7 +112,7 @@ impl Drop for Recording {
         self.write(end);
         self.queue = None;
         if self.writer.take().is_some_and(|writer| writer.join().is_err()) {
-            tracing::error!(target: LOG, path = %self.path.display(), "the recording was not closed in order");
+            tracing::error!(target: LOG, path = %self.path.display(), "the recording was not closed cleanly");
         }
     }
 }
@@ -139,7 +139,7 @@ impl Writer {
         for record in records {
             if let Err(error) = self.file.write_all(&record) {
                 let path = self.path.display();
-                tracing::warn!(target: LOG, %path, "the recording has ended, and the node goes on: the file cannot be written: {error}");
+                tracing::warn!(target: LOG, %path, "the recording has ended, but the node keeps running: the file cannot be written: {error}");
                 // Truncating the partial record frees enough space for the end marker, unless the disk has failed.
                 let marked = self.file.set_len(self.whole_bytes);
                 let _ = marked.and_then(|()| self.file.write_all(&broken_off(End::DiskFailed)));

@@ -406,7 +406,7 @@ impl Runner {
         // Makes the pool skip this node's queued tasks, which releases the stores.
         drop(completed);
         if tokio::task::spawn_blocking(move || drop((storage, recording))).await.is_err() {
-            tracing::error!(target: LOG, "the node's files were not closed in order");
+            tracing::error!(target: LOG, "the node's files were not closed cleanly");
         }
     }
 }

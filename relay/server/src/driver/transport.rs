@@ -99,7 +99,7 @@ enum LinkError {
     Broken,
     #[error("the relay has been silent for too long")]
     Silent,
-    #[error("what answers is no relay of this kind: {0}")]
+    #[error("the server is not a wordraft relay: {0}")]
     NoRelay(String),
 }
 

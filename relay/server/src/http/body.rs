@@ -82,10 +82,10 @@ pub fn text(body: Body, reading: Reading) -> impl Stream<Item = ApiResult<Bytes>
 async fn next_piece(pieces: &mut BodyDataStream) -> Option<ApiResult<Bytes>> {
     match tokio::time::timeout(limits::UPLOAD_IDLE_MAX, pieces.next()).await {
         Ok(piece) => Some(piece?.map_err(|error| {
-            ApiError::bad_request(format!("the text broke off: {error}")).hint("send it again")
+            ApiError::bad_request(format!("the upload was interrupted: {error}")).hint("send it again")
         })),
         Err(_elapsed) => {
-            let message = format!("nothing of the text came for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
+            let message = format!("no data arrived for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
             let error = ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", message);
             Some(Err(error.hint("send it again, and without long pauses")))
         }

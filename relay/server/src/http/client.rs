@@ -10,7 +10,7 @@ use percent_encoding::percent_decode_str;
 /// The display name, percent-encoded because header values are ASCII.
 pub const NAME_HEADER: HeaderName = HeaderName::from_static("wordraft-client");
 
-/// A secret that permits deleting whatever was added with it.
+/// A secret that permits deleting the texts and jobs added with it.
 pub const KEY_HEADER: HeaderName = HeaderName::from_static("wordraft-client-key");
 
 /// A shorter one could be guessed.

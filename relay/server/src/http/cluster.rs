@@ -94,7 +94,7 @@ pub async fn members(access: Access, _: NoParameters) -> ApiResult<Json<MemberLi
     request_body = Option<Transfer>,
     responses(
         (status = 200, body = ClusterView),
-        (status = 409, description = "`conflict`: it is not online, or there is no other voter"),
+        (status = 409, description = "`conflict`: the member is offline, or there is no other voter"),
         (status = 413, description = "`too_large`"),
     ),
 )]
@@ -114,7 +114,7 @@ pub async fn transfer(
     };
     let Transfer { to } = wanted.unwrap_or_default();
     if key.is_given() && to.is_none() {
-        let message = "a transfer that may be repeated has to say who is to lead";
+        let message = "a transfer with an Idempotency-Key must name the new leader";
         return Err(ApiError::bad_request(message).hint(r#"send {"to":"NODE"}"#));
     }
     access.node.transfer_leadership(to).await?;
@@ -128,8 +128,8 @@ pub async fn transfer(
     delete, path = "/cluster/members/{node}/quarantine", tag = "cluster", operation_id = "pardon_member",
     params(("node" = NodeId, Path)),
     responses(
-        (status = 204, description = "It gets tasks again"),
-        (status = 409, description = "`conflict`: no member pardons itself"),
+        (status = 204, description = "The member gets tasks again"),
+        (status = 409, description = "`conflict`: a member cannot pardon itself"),
     ),
 )]
 pub async fn pardon(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> ApiResult<StatusCode> {
@@ -146,8 +146,8 @@ pub async fn pardon(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
     params(("node" = NodeId, Path)),
     request_body = PolicyChange,
     responses(
-        (status = 204, description = "It is decided"),
-        (status = 409, description = "`conflict`: no member blocks itself, or some members run an earlier program"),
+        (status = 204, description = "The policy is set"),
+        (status = 409, description = "`conflict`: a member cannot block itself, or some members run an earlier program"),
         (status = 413, description = "`too_large`"),
     ),
 )]
@@ -170,7 +170,7 @@ pub async fn set_policy(
     delete, path = "/cluster/members/{node}", tag = "cluster", operation_id = "remove_member",
     params(("node" = NodeId, Path)),
     responses(
-        (status = 204, description = "It is no member any more"),
+        (status = 204, description = "The member was removed"),
         (status = 409, description = "`conflict`: it is online, or too few voters would be left"),
     ),
 )]
@@ -215,7 +215,7 @@ impl query::Parameters for BackupParameters {
     params(BackupParameters),
     responses((
         status = 200, body = Binary, content_type = "application/octet-stream",
-        headers(("wordraft-bytes" = u64, description = "About how many bytes are to come")),
+        headers(("wordraft-bytes" = u64, description = "The estimated size in bytes")),
     )),
 )]
 pub async fn backup(access: Access, Query(parameters): Query<BackupParameters>) -> ApiResult<Response> {

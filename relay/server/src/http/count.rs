@@ -74,12 +74,12 @@ impl query::Parameters for Parameters {
     ),
     responses(
         (status = 200, body = CountedFile),
-        (status = 202, body = CountedFile, description = "The same through a proxy, if the count takes longer than 15 s"),
+        (status = 202, body = CountedFile, description = "Sent instead of 200 through a proxy, if the count takes longer than 15 s"),
         (status = 408, description = "`timeout`: the text stopped arriving"),
-        (status = 409, description = "`job_cancelled`: somebody cancelled it; `conflict`: fewer members than `verify`"),
+        (status = 409, description = "`job_cancelled`: the job was cancelled; `conflict`: fewer members than `verify`"),
         (status = 413, description = "`too_large`, or `unreadable_file`"),
         (status = 415, description = "`unreadable_file`: the hint says what to do"),
-        (status = 422, description = "`job_failed`; `key_reused`: the `Idempotency-Key` was sent with something else"),
+        (status = 422, description = "`job_failed`; `key_reused`: the `Idempotency-Key` was used for a different request"),
         (status = 507, description = "`storage_full`"),
     ),
 )]
@@ -133,7 +133,7 @@ async fn counted(
                 .hint("the text is stored for a day: see GET documents"))
         }
         JobState::Cancelled { .. } => {
-            Err(ApiError::new(StatusCode::CONFLICT, "job_cancelled", "somebody cancelled the job")
+            Err(ApiError::new(StatusCode::CONFLICT, "job_cancelled", "the job was cancelled")
                 .hint("count it again"))
         }
         JobState::Deleted(deleted) => Err(deleted_result(deleted).into()),
@@ -150,7 +150,7 @@ fn still_there(job: JobId, error: RequestError) -> ApiError {
     if !is_down(&error) {
         return error.into();
     }
-    let message = format!("job {job} was submitted, and the cluster cannot say now what became of it");
+    let message = format!("job {job} was submitted, but its outcome is not known yet");
     ApiError::new(StatusCode::GATEWAY_TIMEOUT, "unknown_outcome", message)
         .hint(format!("ask for jobs/{job} later"))
 }

@@ -26,15 +26,15 @@ const SECRET: &str = "secret";
 /// Errors common to all routes of a room. A route's own description of a status takes precedence.
 const REFUSALS: [(u16, &str); 9] = [
     (307, "`not_leader`: another node leads, and `redirect=1` was given"),
-    (400, "`bad_request`: a parameter, header or body that cannot be read, or that the route does not have"),
+    (400, "`bad_request`: an invalid or unknown parameter, header or body"),
     (401, "`secret_needed`: the room requires its secret"),
     (
         403,
-        "`wrong_secret`; `only_watches` or `expired`: what the link allows; `wrong_origin`: a page of another site; `behind_proxy`: this server is for its own machine",
+        "`wrong_secret`; `only_watches` or `expired`: the link is view-only or has expired; `wrong_origin`: a cross-site request; `behind_proxy`: this server accepts only local requests",
     ),
     (404, "`not_found`"),
     (408, "`timeout`: the request stopped arriving"),
-    (429, "`busy`: a limit on waiting work is reached"),
+    (429, "`busy`: too many requests are waiting"),
     (503, "`no_quorum`, `not_ready` or `no_node`: nothing was changed"),
     (504, "`timeout` or `unknown_outcome`: a change may have happened"),
 ];
@@ -43,16 +43,16 @@ const REFUSALS: [(u16, &str); 9] = [
 #[openapi(
     info(
         title = "wordraft",
-        description = "Counts words of texts and keeps keys, on a cluster of browser tabs and servers. \
-                       Any node answers for the whole cluster. Times are microseconds since 1970, sizes bytes.",
+        description = "Word counts and a key-value store on a cluster of browser tabs and servers. \
+                       Any node answers for the whole cluster. Times are microseconds since 1970, and sizes are in bytes.",
     ),
     tags(
-        (name = "texts", description = "Files in, texts kept on several members"),
-        (name = "counts", description = "How often each word stands in texts"),
-        (name = "questions", description = "What texts say about a word"),
+        (name = "texts", description = "Upload files, and manage the replicated texts"),
+        (name = "counts", description = "Count words and phrases (n-grams)"),
+        (name = "questions", description = "Search, compare and analyse texts"),
         (name = "keys", description = "Linearizable keys with versions, times to live and watches"),
         (name = "cluster", description = "The members and their leader"),
-        (name = "server", description = "This process, for whoever watches it"),
+        (name = "server", description = "Health checks, metrics and documentation"),
     ),
     // Event payloads are listed explicitly, because OpenAPI treats an event stream as text.
     components(schemas(ErrorView, Happened, KeyEventView, ProgressView)),
@@ -62,7 +62,7 @@ struct Frame;
 /// Arbitrary bytes.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
-#[expect(dead_code, reason = "it only describes")]
+#[expect(dead_code, reason = "only used for the OpenAPI schema")]
 pub struct Binary(Vec<u8>);
 
 /// Routes with their description.
@@ -76,7 +76,7 @@ impl Described {
     pub fn new(state: &AppState) -> Described {
         let mut description = <Frame as utoipa::OpenApi>::openapi();
         if state.token.is_some() {
-            let token = "What a link has after the `#`, if that begins with `watch.`, `contribute.` or `join.`. Otherwise it is the \
+            let token = "The token is the part of a link after the `#`, if that begins with `watch.`, `contribute.` or `join.`. Otherwise it is the \
                          room's secret, and the token is derived from it:\n\n    \
                          printf %s \"$SECRET\" | b3sum --no-names --derive-key 'wordraft 2026 room token: member'\n\n\
                          Each route names the permission that it needs: `view`, `contribute` or `manage`. Each includes the one \
@@ -190,7 +190,7 @@ fn redirected() -> Parameter {
         .name(redirect::PARAMETER)
         .parameter_in(ParameterIn::Query)
         .required(Required::False)
-        .description(Some("`1`: rather be sent to the node that leads than have the request passed on"))
+        .description(Some("`1`: redirect to the leader instead of forwarding the request"))
         .schema(Some(schema))
         .build()
 }
@@ -203,9 +203,9 @@ fn is_refusal(status: &str) -> bool {
 fn refuse(status: &str, answer: &mut Response) {
     let json = ContentBuilder::new().schema(Some(Ref::from_schema_name("Error"))).build();
     let header = match status {
-        "307" => Some(("Location", "The same at the node that leads")),
+        "307" => Some(("Location", "The same URL on the leader")),
         "401" => Some(("WWW-Authenticate", "`Bearer`")),
-        "429" | "503" => Some(("Retry-After", "Seconds after which it is worth trying again")),
+        "429" | "503" => Some(("Retry-After", "Seconds to wait before retrying")),
         _ => None,
     };
     let mut refusal = ResponseBuilder::from(std::mem::take(answer)).content("application/json", json);

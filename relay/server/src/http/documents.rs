@@ -136,10 +136,10 @@ pub async fn describe(
         description = "The file", example = json!("one two two"),
     ),
     responses(
-        (status = 201, body = AddedFile, headers(("Location", description = "Where the document is"))),
-        (status = 202, body = AddedFile, description = "The same through a proxy, if that takes longer than 15 s"),
+        (status = 201, body = AddedFile, headers(("Location", description = "The document's URL"))),
+        (status = 202, body = AddedFile, description = "Sent instead of 201 through a proxy, if storing takes longer than 15 s"),
         (status = 408, description = "`timeout`: the text stopped arriving"),
-        (status = 409, description = "`conflict`: there is no room for more documents"),
+        (status = 409, description = "`conflict`: the limit on documents is reached"),
         (status = 413, description = "`too_large`, or `unreadable_file`"),
         (status = 415, description = "`unreadable_file`: the hint says what to do"),
         (status = 422, description = "`key_reused`: the `Idempotency-Key` was sent with another text"),
@@ -196,7 +196,7 @@ impl AddParameters {
         let mut options = read_options(encoding.as_deref(), column, taken_as.as_deref())?;
         if rows {
             let column = options.as_mut().and_then(|options| options.column.as_mut()).ok_or_else(|| {
-                ApiError::bad_request("nothing says which column has the texts of the rows")
+                ApiError::bad_request("rows=true requires the column that contains the text")
                     .hint("add column=NAME")
             })?;
             column.by_row = true;
@@ -270,8 +270,8 @@ fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<Missing
     delete, path = "/documents/{document}", tag = "texts", operation_id = "delete_document",
     params(("document" = DocumentId, Path)),
     responses(
-        (status = 204, description = "It is deleted"),
-        (status = 409, description = "`conflict`: a running job counts it"),
+        (status = 204, description = "Deleted"),
+        (status = 409, description = "`conflict`: a running job is counting the text"),
     ),
 )]
 pub async fn remove(access: Access, Id(document): Id<DocumentId>, _: NoParameters) -> ApiResult<StatusCode> {
@@ -321,7 +321,7 @@ pub fn attachment(name: &str) -> HeaderValue {
 #[derive(ToSchema)]
 #[schema(rename_all = "lowercase")]
 pub enum TakenAs {
-    #[expect(dead_code, reason = "it only describes")]
+    #[expect(dead_code, reason = "only used for the OpenAPI schema")]
     Plain,
 }
 
@@ -335,14 +335,12 @@ pub fn read_options(
         None => {}
         Some("plain") if encoding.is_none() && column.is_none() => return Ok(None),
         Some("plain") => {
-            let error = ApiError::bad_request(
-                "as=plain takes the bytes as they come, in no encoding and with all columns",
-            );
+            let error = ApiError::bad_request("as=plain cannot be combined with encoding or column");
             return Err(error.hint("leave out one of them"));
         }
         Some(other) => {
             let error = ApiError::bad_request(format!("a file cannot be taken as \"{other}\""));
-            return Err(error.hint("leave `as` out, or send as=plain to have the bytes taken as they come"));
+            return Err(error.hint("leave `as` out, or send as=plain to use the bytes unchanged"));
         }
     }
     let named = |name: &str| {

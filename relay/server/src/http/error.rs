@@ -74,7 +74,7 @@ impl ApiError {
     pub fn wrong_origin() -> ApiError {
         let message = "pages of another site may not use this relay";
         ApiError::new(StatusCode::FORBIDDEN, "wrong_origin", message)
-            .hint("open the page of this relay itself; if a proxy stands in front, start it with --public-url https://HOST")
+            .hint("open the page of this relay itself; behind a proxy, start the relay with --public-url https://HOST")
     }
 
     pub fn defect(message: &'static str) -> ApiError {

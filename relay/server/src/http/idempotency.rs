@@ -17,7 +17,7 @@ pub struct IdempotencyKey(Option<String>);
 
 impl IntoParams for IdempotencyKey {
     fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Parameter> {
-        let description = "Makes the request safe to send again: it gets what the first one made";
+        let description = "Makes the request safe to retry: a retry returns the original result";
         let schema = ObjectBuilder::new()
             .schema_type(Type::String)
             .min_length(Some(1))

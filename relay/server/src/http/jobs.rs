@@ -25,14 +25,14 @@ impl Options {
         let &Options { mode, top, verify, sequence } = self;
         if !(1..=limits::VERIFY_MAX).contains(&verify) {
             let max = limits::VERIFY_MAX;
-            return Err(ApiError::bad_request(format!("verify={verify}: 1 to {max} members can"))
+            return Err(ApiError::bad_request(format!("verify={verify}: choose 1 to {max} members"))
                 .hint("leave verify out, and every part is counted by one member"));
         }
         check_top(top)?;
         let kind = JobKind::of_sequence(sequence).ok_or_else(|| {
             let max = NgramLength::MAX;
-            ApiError::bad_request(format!("sequence={sequence}: 1 to {max} words in a row can be counted"))
-                .hint("leave sequence out, and words are counted by themselves")
+            ApiError::bad_request(format!("sequence={sequence}: phrases (n-grams) can have 1 to {max} words"))
+                .hint("omit sequence to count single words")
         })?;
         Ok((JobOptions { mode, top: top.min(limits::SUMMARY_TOP_MAX as u32), verify }, kind))
     }
@@ -77,8 +77,8 @@ pub async fn list(access: Access, sender: Sender, _: NoParameters) -> ApiResult<
     params(IdempotencyKey),
     request_body = Submission,
     responses(
-        (status = 202, body = Submitted, headers(("Location", description = "Where the job is"))),
-        (status = 409, description = "`conflict`: fewer members than `verify`, or some that do not know `sequence`"),
+        (status = 202, body = Submitted, headers(("Location", description = "The job's URL"))),
+        (status = 409, description = "`conflict`: fewer members than `verify`, or some do not support `sequence`"),
         (status = 413, description = "`too_large`"),
         (status = 422, description = "`key_reused`: the `Idempotency-Key` was sent with other documents or options"),
     ),
@@ -142,8 +142,8 @@ impl query::Parameters for EndParameters {
     delete, path = "/jobs/{job}", tag = "counts", operation_id = "cancel_job",
     params(("job" = JobId, Path), EndParameters),
     responses(
-        (status = 204, description = "It does not run any more, or is deleted"),
-        (status = 409, description = "`conflict`: one that is to be deleted still runs"),
+        (status = 204, description = "The job has stopped, or was deleted"),
+        (status = 409, description = "`conflict`: a running job cannot be deleted"),
     ),
 )]
 pub async fn cancel(

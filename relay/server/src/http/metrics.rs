@@ -20,9 +20,9 @@ const OF_THE_PROGRAM: [Metric<()>; 1] =
     [gauge("build_info", "1, with the version of the program.", |()| true.into())];
 
 const OF_THE_RELAY: [Metric<Traffic>; 4] = [
-    gauge("relay_rooms", "Rooms that have a cluster or somebody in them.", |of| of.rooms.into()),
+    gauge("relay_rooms", "Rooms that have a cluster or a connected member.", |of| of.rooms.into()),
     gauge("relay_connections", "Members that are connected.", |of| of.connections.into()),
-    counter("relay_dropped_frames_total", "Pieces of texts and results whose reader was too slow.", |of| {
+    counter("relay_dropped_frames_total", "Bulk frames dropped because their reader was too slow.", |of| {
         of.dropped_frames.into()
     }),
     counter("relay_slow_readers_total", "Members that were cut off because they read too slowly.", |of| {
@@ -36,21 +36,19 @@ const OF_ALL_NODES: [Metric<Option<Measured>>; 1] =
 const OF_A_NODE: [Metric<Measured>; 25] = [
     gauge("raft_has_leader", "1 while the node knows who leads.", |of| of.node.has_leader.into()),
     gauge("raft_is_leader", "1 while the node leads.", |of| of.node.is_leader.into()),
-    counter("raft_leader_changes_total", "Leaders that the node has seen come.", |of| {
+    counter("raft_leader_changes_total", "Leader changes that the node has seen.", |of| {
         of.node.leader_changes.into()
     }),
-    counter("raft_proposals_committed_total", "Entries of the log that were decided.", |of| {
-        of.node.committed.into()
-    }),
-    counter("raft_proposals_applied_total", "Decided entries that the node has carried out.", |of| {
+    counter("raft_proposals_committed_total", "Committed log entries.", |of| of.node.committed.into()),
+    counter("raft_proposals_applied_total", "Log entries that the node has applied.", |of| {
         of.node.applied.into()
     }),
-    counter("raft_proposals_failed_total", "Changes asked of the node that were given up undecided.", |of| {
-        of.node.failed.into()
-    }),
-    gauge("raft_proposals_pending", "Changes asked of the node that are not decided yet.", |of| {
-        of.node.pending.into()
-    }),
+    counter(
+        "raft_proposals_failed_total",
+        "Proposals that the node gave up on before they were committed.",
+        |of| of.node.failed.into(),
+    ),
+    gauge("raft_proposals_pending", "Proposals that are not yet committed.", |of| of.node.pending.into()),
     histogram("disk_sync_duration_seconds", "How long writes to the log take, with their sync.", |of| {
         (&of.syncs).into()
     }),
@@ -59,13 +57,13 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
     }),
     gauge("voters", "Members that vote.", |of| of.node.quorum.voters.into()),
     gauge("voters_online", "Voters that are connected.", |of| of.node.quorum.online.into()),
-    gauge("failure_tolerance", "Voters that may still go away without harm.", |of| {
+    gauge("failure_tolerance", "Voters that can fail without a loss of quorum.", |of| {
         of.node.quorum.can_lose.into()
     }),
-    gauge("machine_failure_tolerance", "Machines that may still be lost without harm.", |of| {
+    gauge("machine_failure_tolerance", "Machines that can fail without a loss of quorum.", |of| {
         of.node.quorum.machines_can_lose.into()
     }),
-    gauge("servers_offline", "Servers without a vote that were here within the last hour.", |of| {
+    gauge("servers_offline", "Offline non-voting servers seen within the last hour.", |of| {
         of.node.servers_offline.into()
     }),
     gauge("members_quarantined", "Members that counted wrong and get no tasks.", |of| {
@@ -74,7 +72,7 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
     gauge("members_lost_entries", "Members that lost log entries within the last day.", |of| {
         of.node.lost_entries.into()
     }),
-    gauge("trouble", "1 while the node is in trouble, with the code of it.", |of| {
+    gauge("trouble", "1 while the node has a problem, labelled with its code.", |of| {
         // A JSON string has the quotes that a label needs.
         of.node.trouble.map_or(Value::None, |trouble| Value::Labelled(format!("code={}", json!(trouble))))
     }),
@@ -84,20 +82,20 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
     gauge("store_bytes", "Texts, results and partials that the node stores.", |of| {
         of.node.store_bytes.into()
     }),
-    gauge("store_room_bytes", "What the node still takes, by its limit and its disk.", |of| {
+    gauge("store_room_bytes", "Remaining capacity, given the store's limit and disk.", |of| {
         of.room.map_or(Value::None, Value::from)
     }),
-    gauge("texts_lost", "Texts of which no member has all parts any more.", |of| of.node.texts_lost.into()),
-    gauge("texts_unavailable", "Texts of which parts are only on members that are away.", |of| {
+    gauge("texts_lost", "Texts with parts that no member has.", |of| of.node.texts_lost.into()),
+    gauge("texts_unavailable", "Texts with parts that are only on offline members.", |of| {
         of.node.texts_unavailable.into()
     }),
     counter("blocks_damaged_total", "Stored blocks that were found damaged.", |of| {
         of.node.store.damaged.into()
     }),
-    counter("blocks_repaired_total", "Damaged blocks that the node has again.", |of| {
+    counter("blocks_repaired_total", "Damaged blocks that were repaired.", |of| {
         of.node.store.repaired.into()
     }),
-    counter("blocks_scrubbed_total", "Blocks that were read only to see that they are whole.", |of| {
+    counter("blocks_scrubbed_total", "Blocks verified by background scrubbing.", |of| {
         of.node.store.scrubbed.into()
     }),
 ];

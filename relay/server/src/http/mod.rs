@@ -139,7 +139,7 @@ async fn wrong_method(method: axum::http::Method) -> ApiError {
     ApiError::new(
         axum::http::StatusCode::METHOD_NOT_ALLOWED,
         "method_not_allowed",
-        format!("{method} is not possible here"),
+        format!("{method} is not allowed here"),
     )
-    .hint("the Allow header names the methods that are")
+    .hint("see the Allow header for the supported methods")
 }

@@ -15,9 +15,9 @@ const INDEX: &str = "index.html";
 const NOT_BUILT: &str = "\
 wordraft runs, but its page is not built yet.
 
-If `cargo xtask run` is building it, it comes by itself. Otherwise:    cargo xtask page
+If `cargo xtask run` is building it, it will appear shortly. Otherwise:    cargo xtask page
 
-The API is here all the same, under /api/v1/rooms/lobby/, and so is the command line.
+The API is already available under /api/v1/rooms/lobby/, and so is the command line.
 ";
 
 const NOT_BUILT_REFRESH_SECONDS: HeaderValue = HeaderValue::from_static("5");

@@ -61,7 +61,7 @@ async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
                 Ok(accepted) => break accepted,
                 // Probably out of file descriptors: wait for clients to disconnect.
                 Err(error) => {
-                    tracing::debug!(target: LOG, %error, "a client of memcached was not taken in");
+                    tracing::debug!(target: LOG, %error, "cannot accept a memcached client");
                     tokio::time::sleep(std::time::Duration::from_millis(50)).await;
                 }
             }

@@ -77,7 +77,7 @@ impl Acme {
         resolver.set_challenge(None);
         match obtained {
             Ok(()) => {
-                tracing::info!(target: LOG, name, "the certificate is there");
+                tracing::info!(target: LOG, name, "certificate obtained");
                 self.failures = 0;
                 Duration::ZERO
             }
@@ -115,7 +115,7 @@ impl Acme {
         let text = self.title() + pem;
         if let Err(error) = os::replace_file(&self.directory, FILE_NAME, text.as_bytes()) {
             let directory = self.directory.display();
-            tracing::warn!(target: LOG, %directory, %error, "the certificate cannot be kept: the next start asks for another");
+            tracing::warn!(target: LOG, %directory, %error, "cannot save the certificate: the next start will order a new one");
         }
     }
 }

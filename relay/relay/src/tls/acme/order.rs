@@ -35,26 +35,28 @@ const NO_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
 
 #[derive(Debug, thiserror::Error)]
 pub enum OrderError {
-    #[error("the authority cannot be asked: {0}. Check --acme-directory, and this machine's connection")]
+    #[error(
+        "cannot reach the certificate authority: {0}. Check --acme-directory, and this machine's connection"
+    )]
     Unreachable(String),
     #[error("the authority refuses: {0}")]
     Refused(String),
     #[error(
         "the authority does not find this relay at port 443 of {name}: {reason}. The name has to lead to this machine, and the \
-         port to the relay: take --listen 0.0.0.0:443, or forward it"
+         port to the relay: use --listen 0.0.0.0:443, or forward it"
     )]
     NotFound { name: String, reason: String },
-    #[error("the authority does not verify names by TLS (tls-alpn-01): take another with --acme-directory")]
+    #[error("the authority does not verify names by TLS (tls-alpn-01): choose another with --acme-directory")]
     NoProof,
-    #[error("the account with the authority cannot be kept: {0}")]
+    #[error("cannot save the ACME account: {0}")]
     Account(#[from] io::Error),
     #[error("the authority's answer has no certificate: {0}")]
     Pem(#[from] pem::Error),
     #[error("the certificate cannot be used: {0}")]
     Certificate(#[from] rustls::Error),
-    #[error("the certificate that came has to be renewed already: check this machine's clock")]
+    #[error("the new certificate is already due for renewal: check this machine's clock")]
     Clock,
-    #[error("no proof can be made: {0}")]
+    #[error("cannot create the challenge certificate: {0}")]
     Proof(#[from] rcgen::Error),
 }
 

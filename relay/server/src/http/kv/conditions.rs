@@ -28,7 +28,7 @@ pub fn of_change(headers: &HeaderMap) -> ApiResult<Condition> {
 }
 
 fn impossible() -> ApiError {
-    ApiError::bad_request("this condition cannot be put on a change")
+    ApiError::bad_request("this precondition is not supported for writes")
         .hint("send If-Match: \"VERSION\", If-Match: *, or If-None-Match: *")
 }
 
@@ -89,7 +89,7 @@ fn tags(headers: &HeaderMap, name: HeaderName) -> ApiResult<Option<Tags>> {
         return Ok(Some(Tags::Any));
     }
     listed(&list).map(|tags| Some(Tags::Listed(tags))).ok_or_else(|| {
-        ApiError::bad_request(format!("{name} is no list of tags"))
+        ApiError::bad_request(format!("{name} is not a list of entity tags"))
             .hint("send \"VERSION\", as an ETag has it, or *")
     })
 }

@@ -32,7 +32,7 @@ pub const TTL_HEADER: HeaderName = HeaderName::from_static("wordraft-ttl");
 pub const CHANGED_BY_HEADER: HeaderName = HeaderName::from_static("wordraft-changed-by");
 
 const KEY: &str = "UTF-8, up to 512 bytes, percent-encoded; slashes too";
-const IF_MATCH: &str = "A version, such as `\"17\"`: only if the key has it. `*`: only if the key is there";
+const IF_MATCH: &str = "A version, such as `\"17\"`: only if the key has it. `*`: only if the key exists";
 const CONDITION: &str = "`conflict`: the condition does not hold";
 
 /// A key from the rest of the path: percent-encoded UTF-8, which may contain slashes.
@@ -69,27 +69,27 @@ impl Parameters for ReadParameters {
         ReadParameters,
         (
             "If-Match" = Option<String>, Header, nullable = false, pattern = r#"^(\*|(W/)?"[^"]*"(, *(W/)?"[^"]*")*)$"#,
-            description = "Only in one of these versions, such as `\"17\"`",
+            description = "Only if the key has one of these versions, such as `\"17\"`",
         ),
         (
             "If-None-Match" = Option<String>, Header, nullable = false, pattern = r#"^(\*|(W/)?"[^"]*"(, *(W/)?"[^"]*")*)$"#,
-            description = "Only in other versions than these",
+            description = "Only if the key has none of these versions",
         ),
     ),
     responses(
         (
             status = 200, body = inline(Binary), content_type = "application/octet-stream", description = "The value",
             headers(
-                ("ETag", description = "Its version"),
-                ("wordraft-ttl" = u64, description = "Seconds that it has left, if they are counted"),
-                ("wordraft-changed-by", description = "Who put the value there, percent-encoded"),
+                ("ETag", description = "The key's version"),
+                ("wordraft-ttl" = u64, description = "Seconds until the key expires, if it has a time to live"),
+                ("wordraft-changed-by", description = "Who set the value, percent-encoded"),
             ),
         ),
         (
-            status = 304, description = "It still has the version of `If-None-Match`",
-            headers(("ETag", description = "Its version")),
+            status = 304, description = "The key still has the version in `If-None-Match`",
+            headers(("ETag", description = "The key's version")),
         ),
-        (status = 412, description = CONDITION, headers(("ETag", description = "Its version"))),
+        (status = 412, description = CONDITION, headers(("ETag", description = "The key's version"))),
     ),
 )]
 pub async fn get(
@@ -139,7 +139,7 @@ impl Parameters for PutParameters {
         ),
         (
             "If-None-Match" = Option<String>, Header, nullable = false, pattern = r"^\*$",
-            description = "`*`: only if it is not there",
+            description = "`*`: only if the key does not exist",
         ),
     ),
     request_body(
@@ -148,15 +148,15 @@ impl Parameters for PutParameters {
     ),
     responses(
         (
-            status = 200, body = KeyChanged, description = "It has a new value",
-            headers(("ETag", description = "Its version")),
+            status = 200, body = KeyChanged, description = "The key was updated",
+            headers(("ETag", description = "The key's version")),
         ),
         (
-            status = 201, body = KeyChanged, description = "It was not there before",
-            headers(("ETag", description = "Its version")),
+            status = 201, body = KeyChanged, description = "The key was created",
+            headers(("ETag", description = "The key's version")),
         ),
-        (status = 409, description = "`conflict`: there is no room for more keys"),
-        (status = 412, description = CONDITION, headers(("ETag", description = "Its version"))),
+        (status = 409, description = "`conflict`: the limit on keys is reached"),
+        (status = 412, description = CONDITION, headers(("ETag", description = "The key's version"))),
         (status = 413, description = "`too_large`: the value"),
     ),
 )]
@@ -189,8 +189,8 @@ pub async fn put(
         ),
     ),
     responses(
-        (status = 204, description = "It is deleted"),
-        (status = 412, description = CONDITION, headers(("ETag", description = "Its version"))),
+        (status = 204, description = "Deleted"),
+        (status = 412, description = CONDITION, headers(("ETag", description = "The key's version"))),
     ),
 )]
 pub async fn remove(
@@ -258,12 +258,12 @@ impl Parameters for ListParameters {
         ListParameters,
         (
             "Last-Event-ID" = Option<String>, Header, nullable = false,
-            description = "Of the last event that was seen, to watch on",
+            description = "The id of the last event received, to resume a watch",
         ),
     ),
     responses(
         (status = 200, content((KeyList = "application/json"), (String = "text/event-stream"))),
-        (status = 409, description = "`conflict`: there is no such change to watch on after"),
+        (status = 409, description = "`conflict`: the version to resume from does not exist"),
     ),
 )]
 pub async fn list(
@@ -275,7 +275,7 @@ pub async fn list(
     let limit = limit.unwrap_or(limits::KEYS_PAGE_DEFAULT);
     if limit == 0 || limit as usize > limits::KEYS_PAGE_MAX {
         let message = format!("a page has 1 to {} keys", limits::KEYS_PAGE_MAX);
-        return Err(ApiError::bad_request(message).hint("go on with the cursor of the page before"));
+        return Err(ApiError::bad_request(message).hint("use the cursor to get the next page"));
     }
     if prefix.len() > limits::KEY_BYTES_MAX {
         let message = format!("no key has this prefix: keys have at most {} bytes", limits::KEY_BYTES_MAX);
@@ -295,7 +295,7 @@ fn last_event(headers: &HeaderMap) -> ApiResult<Option<Version>> {
     let Some(id) = headers.get("last-event-id") else { return Ok(None) };
     let version = id.to_str().ok().and_then(|id| id.parse().ok());
     version.map(Some).ok_or_else(|| {
-        ApiError::bad_request("this Last-Event-ID is none of an event of keys")
+        ApiError::bad_request("this Last-Event-ID is not the id of a key event")
             .hint("leave it out, and list the keys")
     })
 }

@@ -54,9 +54,9 @@ pub struct Received {
         description = "These bytes of the file", example = json!("one two two"),
     ),
     responses(
-        (status = 201, body = AddedFile, headers(("Location", description = "Where the document is"))),
-        (status = 202, body = Received, description = "There is more to come; or, through a proxy, the file is being stored, and what `POST documents` answers follows"),
-        (status = 404, description = "`not_found`: nothing of it is here. Begin anew"),
+        (status = 201, body = AddedFile, headers(("Location", description = "The document's URL"))),
+        (status = 202, body = Received, description = "More parts are expected. Through a proxy, also sent while the file is being stored, followed by the body of `POST documents`"),
+        (status = 404, description = "`not_found`: the upload is unknown or has expired; start over"),
         (status = 408, description = "`timeout`: the text stopped arriving"),
         (status = 409, description = "`conflict`: bytes are missing before this part, or the part is being sent again"),
         (status = 413, description = "`too_large`, or `unreadable_file`"),

@@ -125,7 +125,7 @@ impl OpenUploads {
             if let Some(upload) = upload.upgrade().filter(|_| !may_pass(&stored)) {
                 let finished = upload.on_disk(move |spool| spool.finish(stored.as_ref().ok()));
                 if let Err(error) = finished.await {
-                    tracing::warn!(target: LOG, ?error, "an upload leaves its bytes behind");
+                    tracing::warn!(target: LOG, ?error, "cannot clean up after an upload");
                 }
             }
             // Keeps the upload for a client that missed the last response, or wants to resume.
@@ -166,5 +166,5 @@ fn check_number(all: &HashMap<PathBuf, Arc<Upload>>, path: &Path) -> ApiResult<(
 }
 
 fn unknown() -> ApiError {
-    ApiError::not_found("nothing of this upload is here").hint("send it again from its first byte")
+    ApiError::not_found("this upload is unknown or has expired").hint("send it again from its first byte")
 }

@@ -200,7 +200,7 @@ pub fn remove(path: &Path) -> Option<File> {
     for ending in ["log", "bytes"] {
         match fs::remove_file(path.with_extension(ending)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                tracing::warn!(target: LOG, path = %path.display(), %error, "what is left of an upload cannot be removed");
+                tracing::warn!(target: LOG, path = %path.display(), %error, "cannot delete an upload's files");
             }
             _ => {}
         }

@@ -54,12 +54,12 @@ pub fn may_pass(outcome: &ApiResult<AddedFile>) -> bool {
 pub fn spool_error(error: &io::Error) -> ApiError {
     let message = format!("this server's disk cannot take what comes: {error}");
     ApiError::new(StatusCode::INSUFFICIENT_STORAGE, "storage_full", message)
-        .hint("make room on it and send this part again: what came before is kept for a while")
+        .hint("free some disk space and send this part again: the earlier parts are kept for a while")
 }
 
 fn had_its_last_part() -> ApiError {
-    ApiError::new(StatusCode::CONFLICT, "conflict", "this upload has had its last part")
-        .hint("give another file a name of its own")
+    ApiError::new(StatusCode::CONFLICT, "conflict", "this upload is already complete")
+        .hint("use a new upload name for each file")
 }
 
 fn check_length(bytes: u64) -> ApiResult<()> {
@@ -195,11 +195,11 @@ impl Upload {
             let message =
                 format!("this part begins with byte {}, and only {here} bytes are here", part.first);
             return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message)
-                .hint(format!("go on with byte {here}")));
+                .hint(format!("resume at byte {here}")));
         }
         if part.total.is_some_and(|total| total < here) {
             return Err(ApiError::bad_request(format!(
-                "the file is to end before byte {here}, which is here"
+                "the total length is less than the {here} bytes already received"
             )));
         }
         check_length(part.total.or(part.end).unwrap_or(0))?;
@@ -279,15 +279,13 @@ impl File {
             }
             let error = match timeout(limits::UPLOAD_IDLE_MAX, self.arrived.changed()).await {
                 Ok(Ok(())) => continue,
-                Ok(Err(_gone)) => {
-                    ApiError::new(StatusCode::CONFLICT, "conflict", "the upload was begun anew")
-                }
+                Ok(Err(_gone)) => ApiError::new(StatusCode::CONFLICT, "conflict", "the upload was restarted"),
                 Err(_elapsed) => {
                     let message = format!("no further part came for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
                     ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", message)
                 }
             };
-            return Err(error.hint("go on with the first byte that is missing"));
+            return Err(error.hint("resume at the first missing byte"));
         }
     }
 
