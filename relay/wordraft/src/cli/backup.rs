@@ -49,7 +49,7 @@ pub async fn backup(global: &Global, arguments: BackupArguments, output: &mut Ou
     };
     tokio::select! {
         saved = save(global, &file, output) => saved,
-        // What there is of the file goes with the other branch.
+        // Dropping the other branch deletes the unfinished file.
         _ = signals::received() => Err(Failure::interrupted()),
     }
 }
@@ -64,7 +64,7 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
     let mut file =
         if is_piped { None } else { Some(beside(path).map_err(|error| Failure::unwritable(path, &error))?) };
     let response = match client.send(client.request(Method::GET, "backup?incomplete=true")).await {
-        // An earlier program gives whole ones only.
+        // Earlier versions do not know the parameter.
         Err(failure) if failure.api_code() == Some("bad_request") => {
             client.send(client.request(Method::GET, "backup")).await?
         }
@@ -79,7 +79,7 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
         output.flush()?;
         return check_complete(&manifest, "it");
     };
-    // An earlier one may have what is missing now.
+    // The earlier backup may contain what is missing now.
     let keeps_earlier = !manifest.missing.is_empty() && path.exists();
     let path = if keeps_earlier { incomplete_beside(path) } else { path.to_owned() };
     backup::keep(file, &path).map_err(|error| Failure::unwritable(&path, &error))?;
@@ -122,7 +122,7 @@ fn missing(Missing { texts, results }: &Missing) -> Option<String> {
     (!parts.is_empty()).then(|| format!("parts {}", parts.join(" and ")))
 }
 
-/// Hands on what comes, and makes sure that it is a whole backup.
+/// Streams the response into `take`, and verifies that it is a complete backup.
 async fn receive(
     client: &Client,
     mut response: Response,
@@ -226,10 +226,10 @@ fn described(manifest: &Manifest, bytes: u64) -> Result<serde_json::Value, Failu
     Ok(described)
 }
 
-/// A file that only its owner reads, in the same folder.
+/// Creates a private temporary file in the folder of `path`.
 fn beside(path: &Path) -> io::Result<NamedTempFile> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    // Its place would be taken by the backup, of /dev/null too.
+    // The final rename would replace any special file, even /dev/null.
     if fs::metadata(path).is_ok_and(|there| !there.is_file()) {
         return Err(io::Error::other("it is no file"));
     }

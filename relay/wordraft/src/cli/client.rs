@@ -16,17 +16,16 @@ use server::person;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// A relay that does not take a connection within this time is not there.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long an answer may keep silent. Event streams send a sign of life more often than that.
+/// Event streams send keep-alives more often than this.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// One room on one relay.
+/// An HTTP client for one room on one relay.
 #[derive(Clone)]
 pub struct Client {
     http: reqwest::Client,
-    /// Without a bound on silence: the connection's own counts from the request on, however much of a text is still sent.
+    /// Has no read timeout, because reqwest's keeps running while the request body is still being sent.
     uploads: reqwest::Client,
     link: Link,
 }
@@ -45,7 +44,7 @@ struct ErrorDetails {
     hint: String,
 }
 
-/// Who asks. Only a contributor needs to be known again.
+/// Headers that identify the user. Only contributors need a persistent key.
 fn who(link: &Link) -> HeaderMap {
     let contributes = link.token().is_some_and(|token| token.permission() == Permission::Contribute);
     let name = utf8_percent_encode(&person::name(), NON_ALPHANUMERIC).to_string();
@@ -63,10 +62,10 @@ impl Client {
     }
 
     pub(super) fn with_read_timeout(link: Link, read_timeout: Duration) -> Result<Client, Failure> {
-        // Fails only when there is one already, which is as good.
+        // Fails only if a provider is already installed.
         let _installed = rustls::crypto::ring::default_provider().install_default();
         let builder = || {
-            // Clients without a name get answers that the first release understands.
+            // Clients without a user agent get responses in the format of the first release.
             let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
             let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
             let builder = builder.default_headers(who(&link));
@@ -75,7 +74,7 @@ impl Client {
                 None => builder,
             }
         };
-        // The system's own bound would break off what a busy relay takes slowly: `upload` has one of its own.
+        // The TCP timeout would abort uploads to a busy relay. `upload` detects stalls itself.
         #[cfg(target_os = "linux")]
         let uploads = || builder().tcp_user_timeout(None);
         #[cfg(not(target_os = "linux"))]
@@ -90,17 +89,16 @@ impl Client {
         Ok(Client { http: built(&|| builder().read_timeout(read_timeout))?, uploads: built(&uploads)?, link })
     }
 
-    /// No proxy stands between this machine and itself, unless somebody put one there who knows what it lets through.
+    /// Whether the relay is on a loopback address, where no proxy is expected to limit request sizes.
     pub fn is_on_this_machine(&self) -> bool {
         self.link.origin().split_once("://").is_some_and(|(_, host)| is_loopback(host))
     }
 
-    /// A request below `/api/v1/rooms/ROOM/`.
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
         self.request_of(&self.http, method, path)
     }
 
-    /// The same for a long body. Whoever sends it has to notice when it stands still.
+    /// A request without a read timeout, for a long body. The caller must detect stalls.
     pub fn upload_request(&self, method: Method, path: &str) -> RequestBuilder {
         self.request_of(&self.uploads, method, path)
     }
@@ -114,7 +112,7 @@ impl Client {
         }
     }
 
-    /// Sends a request; an answer other than success is a failure.
+    /// Sends a request, and turns an error status into a failure.
     pub async fn send(&self, request: RequestBuilder) -> Result<Response, Failure> {
         let (http, request) = request.build_split();
         let request = request.map_err(|error| self.unreachable(&error))?;
@@ -129,7 +127,7 @@ impl Client {
         self.read(self.send(request).await?, Duration::MAX).await
     }
 
-    /// Reads an answer to its end. One that takes long shows signs of life, more often than every `silence_max`.
+    /// Reads a JSON response. A slow one must send keep-alives more often than `silence_max`.
     pub async fn read<T: DeserializeOwned>(
         &self,
         mut response: Response,
@@ -140,7 +138,7 @@ impl Client {
             match timeout(silence_max, response.chunk()).await {
                 Ok(Ok(Some(piece))) => body.extend_from_slice(&piece),
                 Ok(Ok(None)) => break,
-                // An answer that took long says so when the work fails after it began.
+                // If the work fails after the status was sent, the error is in the body.
                 Ok(Err(error)) => {
                     return Err(late_refusal(&body).unwrap_or_else(|| self.unreadable(&error)));
                 }
@@ -158,7 +156,7 @@ impl Client {
         self.send(self.request(Method::DELETE, path)).await.map(drop)
     }
 
-    /// Writes an answer out as it comes.
+    /// Streams a response to standard output.
     pub async fn copy(&self, mut response: Response, output: &mut Output) -> Result<(), Failure> {
         while let Some(piece) = response.chunk().await.map_err(|error| self.unreadable(&error))? {
             output.bytes(&piece)?;
@@ -166,7 +164,7 @@ impl Client {
         Ok(())
     }
 
-    /// A change was on its way when the connection failed.
+    /// The connection failed after a change was sent, so its outcome is unknown.
     fn unanswered(&self, error: &reqwest::Error) -> Failure {
         let message =
             format!("{} did not answer; the change may have happened: {}", self.link.origin(), cause(error));
@@ -213,7 +211,7 @@ impl Client {
     }
 }
 
-/// The error that stands in an answer which began as a success.
+/// Parses an error from the body of a response with a success status.
 fn late_refusal(body: &[u8]) -> Option<Failure> {
     let ErrorBody { error: ErrorDetails { code, message, hint } } = serde_json::from_slice(body).ok()?;
     let kind = match code.as_str() {
@@ -246,13 +244,12 @@ fn kind(status: StatusCode, code: &str) -> Kind {
         (_, StatusCode::SERVICE_UNAVAILABLE | StatusCode::BAD_GATEWAY | StatusCode::TOO_MANY_REQUESTS) => {
             Kind::Unavailable
         }
-        // Cloudflare's own, for a server that it does not reach.
+        // Cloudflare's codes for an unreachable origin.
         (_, status) if (520..=530).contains(&status.as_u16()) => Kind::Unavailable,
         _ => Kind::Failed,
     }
 }
 
-/// What an error comes down to: that is what the user can do something about.
 fn cause(error: &reqwest::Error) -> String {
     deepest(error).to_string()
 }

@@ -1,4 +1,4 @@
-//! A job on the cluster: brings the texts, has them counted, and shows what came out.
+//! Runs a count on the cluster: uploads the texts, submits the job and prints its result.
 
 use super::client::Client;
 use super::count::{Counting, write_report};
@@ -16,10 +16,10 @@ use server::api::{JobView, Options, RefusedFile, Submission};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Longer than a new cluster takes to agree on what its members can do.
+/// Longer than a new cluster takes to agree on its protocol level.
 const LEARNING_TIME: Duration = Duration::from_secs(20);
 
-/// Has the cluster count `sequence` words in a row.
+/// Counts n-grams of length `sequence`; 1 counts words.
 pub async fn run(
     global: &Global,
     arguments: Counting,
@@ -45,7 +45,7 @@ pub async fn run(
     counted
 }
 
-/// What the cluster has to be rid of when this process gives up, or was asked to leave nothing.
+/// The job and temporary texts to remove from the cluster after a signal, or with `--forget`.
 #[derive(Clone, Default)]
 struct LeftBehind(Arc<Mutex<Traces>>);
 
@@ -64,14 +64,13 @@ impl LeftBehind {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Nobody waits for the job any more.
     async fn cancel(&self, client: &Client) {
         if let Some(job) = self.traces().job {
             let _ended_already = client.delete(&format!("jobs/{job}")).await;
         }
     }
 
-    /// A text that is not deleted now goes by itself after a day.
+    /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
         for document in self.traces().documents {
             if let Err(failure) = client.delete(&format!("documents/{document}")).await {
@@ -131,7 +130,7 @@ async fn run_on_cluster(
     bar.finish_and_clear();
     watch::check_done(ended?)?;
     left_behind.note(|traces| traces.job = None);
-    // A table in CSV is read by itself, and may be longer than a report. So are words of which some are hidden.
+    // CSV output and lists with hidden words are fetched separately, not as part of the report.
     let in_report = if arguments.csv || !hidden.is_empty() { 0 } else { top };
     let path = format!("jobs/{id}?top={in_report}");
     let later = |failure: Failure| {
@@ -181,7 +180,7 @@ async fn run_on_cluster(
     reading::check_refused(&refused)
 }
 
-/// Also where no progress is shown: nothing else says why it takes so long.
+/// Printed even without a progress bar, since nothing else explains the delay.
 fn tell_absent(members: &[String]) {
     if !members.is_empty() {
         let names = members.iter().map(|name| printable(name).to_string()).collect::<Vec<_>>().join(" and ");
@@ -189,7 +188,7 @@ fn tell_absent(members: &[String]) {
     }
 }
 
-/// Sends the files, and tells which of them have no text.
+/// Uploads the files. Returns the stored texts and the unreadable files.
 async fn bring(
     client: &Client,
     arguments: &Counting,
@@ -210,7 +209,7 @@ async fn bring(
     Ok((documents, refused))
 }
 
-/// That all members can count words in a row, a cluster learns soon after its start.
+/// Retries n-gram jobs while a new cluster has not yet reached the protocol level that they need.
 async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
     let start = Instant::now();
     loop {

@@ -1,4 +1,4 @@
-//! `wordraft documents`.
+//! `wordraft documents`: lists, adds, prints and deletes stored texts.
 
 use super::client::Client;
 use super::failure::Failure;
@@ -76,7 +76,7 @@ enum Command {
     },
 }
 
-/// Requests on their way: each mostly waits for disks.
+/// Concurrent requests. Each mostly waits for disks.
 const REMOVED_AT_ONCE: usize = 16;
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
@@ -96,7 +96,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     }
 }
 
-/// `copies`: of texts that are stored several times, as the API has it.
+/// `copies` is the API's parameter: whether to include duplicates of a text.
 async fn chosen(client: &Client, which: &str, copies: Option<bool>) -> Result<Vec<DocumentView>, Failure> {
     let copies = copies.map(|copies| ("copies", copies));
     let request = client.request(Method::GET, "documents").query(copies.as_slice());
@@ -104,7 +104,7 @@ async fn chosen(client: &Client, which: &str, copies: Option<bool>) -> Result<Ve
     client.fetch(request).await.map(|DocumentList { documents }| documents)
 }
 
-/// Each text once, as questions take them.
+/// The selected texts, without duplicates.
 pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentView>, Failure> {
     chosen(client, which, Some(false)).await
 }
@@ -189,7 +189,7 @@ async fn add(
         Ok(())
     })
     .await;
-    // Also of those that were stored before something went wrong.
+    // Set the fields of the stored texts even if a later upload failed.
     let described =
         if described.is_empty() { Ok(()) } else { fields::describe(client, described).await.map(drop) };
     if output.is_json() {

@@ -1,4 +1,4 @@
-//! How a command can end other than well: exit codes, and messages that say what to do.
+//! The error type of all commands: an exit code, a message, and a hint on what to do.
 
 use super::logging;
 use super::output::printable_lines;
@@ -11,14 +11,14 @@ use std::process::ExitCode;
 /// The kinds that scripts can tell apart by the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Whoever read the standard output has gone; nobody is left to be told anything.
+    /// Broken pipe on standard output. The command exits silently.
     OutputClosed,
     Failed,
     Usage,
     /// No relay, no leader or no quorum.
     Unavailable,
     NotAllowed,
-    /// Not found, or in conflict with what is there.
+    /// Not found, or a conflict.
     NotFound,
     TimedOut,
     Interrupted,
@@ -49,7 +49,7 @@ impl Kind {
         Kind::Interrupted,
     ];
 
-    /// What its exit code says.
+    /// Describes the exit code in the manual page.
     pub const fn meaning(self) -> &'static str {
         match self {
             Kind::OutputClosed => "Done; a relay or node: stopped on request",
@@ -68,15 +68,14 @@ impl Kind {
     }
 }
 
-/// Why a command did not do what it was asked for, and what would help.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Failure {
     kind: Kind,
-    /// The code of the API's error, where there is one.
+    /// The API's error code, if the relay answered with one.
     code: Option<String>,
     message: String,
     hint: Option<String>,
-    /// The other side was there, and then it was not.
+    /// Whether an established connection was lost.
     is_cut: bool,
 }
 
@@ -93,7 +92,6 @@ impl Failure {
         Failure::new(Kind::Usage, message)
     }
 
-    /// Something else is there already.
     pub fn conflict(message: impl Into<String>) -> Failure {
         Failure::new(Kind::NotFound, message)
     }
@@ -142,7 +140,7 @@ impl Failure {
         Failure { code: Some(code.into()), ..self }
     }
 
-    /// What the API says of a file that it cannot read, if this is an error of this code.
+    /// Converts an API error with this `code` into a report of an unreadable file.
     pub fn refused_file(&self, name: &str, code: &str) -> Option<RefusedFile> {
         let Failure { message, hint, .. } = self;
         (self.code.as_deref() == Some(code)).then(|| RefusedFile {
@@ -152,7 +150,6 @@ impl Failure {
         })
     }
 
-    /// Of the API's error, if the relay answered with one.
     pub fn api_code(&self) -> Option<&str> {
         self.code.as_deref()
     }
@@ -165,7 +162,7 @@ impl Failure {
         self.is_cut
     }
 
-    /// The same, when somebody has waited in vain for it to pass.
+    /// Adds how long the request was retried.
     pub fn after(self, minutes: u64) -> Failure {
         Failure { message: format!("{}; it has been like this for {minutes} minutes", self.message), ..self }
     }
@@ -178,7 +175,7 @@ impl Failure {
         ExitCode::from(self.kind.exit_code())
     }
 
-    /// Tells the user, in the shape that the API's errors have too when JSON is wanted.
+    /// Prints the failure to standard error. With `json`, it has the format of the API's errors.
     pub fn report(&self, json: bool) {
         match self.kind {
             Kind::OutputClosed => {}

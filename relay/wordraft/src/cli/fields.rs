@@ -1,4 +1,4 @@
-//! What people say about their texts: on the command line, by the folder that a file is in, or in a table.
+//! Sets the metadata fields of texts, from options, folder names or a table.
 
 use super::client::Client;
 use super::failure::Failure;
@@ -15,7 +15,7 @@ use std::path::Path;
 /// The field that names the group of a text.
 pub const GROUP: &str = "group";
 
-/// What a table calls the texts themselves.
+/// Accepted headers of the column that identifies the text.
 const NAMES: [&str; 5] = ["text", "name", "file", "document", "id"];
 
 /// Said of each text
@@ -40,14 +40,13 @@ impl Fields {
         self.fields.iter().cloned().chain(group).collect()
     }
 
-    /// The same, with the folder that the text came from as its group.
+    /// All fields, with the input's folder as the group.
     pub fn with_folder(&self, input: &Input) -> TextFields {
         let group = input.folder().map(|folder| (GROUP.to_owned(), folder));
         group.into_iter().chain(self.all()).collect()
     }
 }
 
-/// Says what is wrong with them before anything is sent.
 pub fn check(fields: &TextFields) -> Result<(), Failure> {
     check_fields(fields).map_err(Failure::usage)
 }
@@ -66,7 +65,7 @@ pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Desc
     Ok(Described { described })
 }
 
-/// Says what a table says: one row for each text, one column for each field.
+/// Sets fields from a table with one row per text and one column per field.
 pub async fn take_table(client: &Client, path: &Path, output: &mut Output) -> Result<(), Failure> {
     let texts = read_table(path)?;
     let Described { described } = describe(client, texts).await?;

@@ -1,5 +1,5 @@
-//! Where a node without `--data` keeps its data: in the folder for its room at this relay. A relay's address may change, and with it the
-//! folder's name, so a node that has none here looks for one of the room's cluster.
+//! Finds the data folder of a node without `--data`. The default folder is named after the relay's address and the
+//! room. Addresses change, so if that folder has no data, the node looks for another one with the same cluster id.
 
 use super::Global;
 use super::client::Client;
@@ -15,10 +15,10 @@ use server::http::CLUSTER_HEADER;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// A relay that starts at the same time as its nodes is there soon after.
+/// Short, because a relay often starts at the same time as its nodes.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
 
-/// The folder of the room's cluster from when its relay had another address. `None`: a node keeps its data in the usual place.
+/// Finds this cluster's folder from an earlier address of the relay. `None`: use the default folder.
 pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<PathBuf>, Failure> {
     if has_data_here(relay).map_err(|error| unusable(&error))? {
         return Ok(None);
@@ -42,7 +42,7 @@ pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<
     Ok(found.cloned())
 }
 
-/// Waits for the relay, which alone can say it. `None`: it does not, or nobody is there.
+/// Asks the relay for the room's cluster id, waiting until it is reachable. `None`: it refuses, or knows none.
 async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
     let client = Client::new(global.relay.clone()).ok()?;
     let mut has_told = false;
@@ -60,13 +60,13 @@ async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
     }
 }
 
-/// What the relay itself knows while all members are away.
+/// The cluster id that the relay has recorded, which is available while all members are offline.
 async fn recorded_cluster(client: &Client) -> Option<ClusterId> {
     let answer = client.request(Method::GET, "cluster").send().await.ok()?;
     answer.headers().get(CLUSTER_HEADER)?.to_str().ok()?.parse().ok()
 }
 
-/// Whether a node that starts now has data from before.
+/// Whether the node starts without data.
 pub fn is_new(relay: &RelayAddress, data: Option<&Path>) -> bool {
     match data {
         Some(folder) => !DataDirectory::has_log(folder),
@@ -74,7 +74,7 @@ pub fn is_new(relay: &RelayAddress, data: Option<&Path>) -> bool {
     }
 }
 
-/// Looks whether somebody mistook a folder.
+/// Warns if `folder` belongs to a relay instead of a node.
 pub fn check(folder: &Path) {
     if folder.join("relay").is_dir() && !DataDirectory::has_log(folder) {
         tracing::warn!(
@@ -84,7 +84,7 @@ pub fn check(folder: &Path) {
     }
 }
 
-/// Whoever mistypes a room's name is alone there.
+/// Warns if the node founded a new cluster, which often means a mistyped room name.
 pub async fn tell_if_alone(node: NodeHandle) {
     let mut events = node.events();
     let mut view = node.cluster().await.ok();

@@ -1,4 +1,4 @@
-//! Texts that a command is given: files, or the standard input.
+//! Expands a command's file arguments: files, directories, glob patterns and standard input.
 
 use super::failure::{Failure, Kind};
 use glob::{MatchOptions, Pattern};
@@ -25,7 +25,7 @@ impl Input {
         Input { path: Some(path), name }
     }
 
-    /// As it stands in messages and reports.
+    /// The name used in messages and reports.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -47,14 +47,14 @@ impl Input {
         file.map_err(|error| Failure::input(&self.name, &error))
     }
 
-    /// Bytes of the text, where that is known beforehand.
+    /// The size, if the input is a regular file.
     pub fn bytes(&self) -> Option<u64> {
         let metadata = self.path.as_ref()?.metadata().ok()?;
         metadata.is_file().then_some(metadata.len())
     }
 }
 
-/// Turns arguments into inputs. Finds out early about those that cannot be read, and that no stream is read twice.
+/// Expands arguments into inputs. Fails early on unreadable files, or if standard input is given twice.
 pub fn all(paths: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
     let mut inputs = Vec::with_capacity(paths.len());
     for path in paths {
@@ -72,8 +72,7 @@ pub fn all(paths: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
     Ok(inputs)
 }
 
-/// Where to look for files, and what they are called from there. A pattern arrives here when the shell does not know it,
-/// or when it is quoted.
+/// Splits a directory, or a glob that the shell did not expand, into a base directory and a relative pattern.
 fn pattern_of(path: &Path) -> Option<(PathBuf, String)> {
     if path.is_dir() {
         return Some((path.to_owned(), "**/*".to_owned()));
@@ -87,8 +86,7 @@ fn pattern_of(path: &Path) -> Option<(PathBuf, String)> {
     (!pattern.is_empty() && !path.exists()).then(|| (directory, pattern.into_owned()))
 }
 
-/// The files that `pattern` stands for, in the order of their names. Hidden ones have to be named, and links to
-/// directories are not followed.
+/// The matching files, sorted by name. Wildcards skip hidden files, and symlinks to directories are not followed.
 fn matching(path: &Path, directory: &Path, pattern: &str) -> Result<Vec<Input>, Failure> {
     let name = path.display();
     let options = MatchOptions {
@@ -103,7 +101,7 @@ fn matching(path: &Path, directory: &Path, pattern: &str) -> Result<Vec<Input>, 
     let is_hidden = |entry: &DirEntry| entry.file_name().as_encoded_bytes().starts_with(b".");
     let root = if directory.as_os_str().is_empty() { Path::new(".") } else { directory };
     let mut inputs = Vec::new();
-    // As the cluster has them, too.
+    // The same order as in the cluster.
     let by_name = |one: &DirEntry, other: &DirEntry| {
         let [one, other] = [one, other].map(|entry| entry.file_name().to_string_lossy());
         by_name(&one, &other).then_with(|| one.cmp(&other))
@@ -126,7 +124,7 @@ fn matching(path: &Path, directory: &Path, pattern: &str) -> Result<Vec<Input>, 
     Ok(inputs)
 }
 
-/// The names that stored documents get: paths, without the directories that all of them are in.
+/// Names for the stored documents: their paths without the common parent directory.
 pub fn document_names(inputs: &[Input]) -> Vec<String> {
     let directories = inputs.iter().filter_map(|input| input.path.as_deref()?.parent());
     let shared = directories.reduce(|shared, directory| {
@@ -141,12 +139,11 @@ pub fn document_names(inputs: &[Input]) -> Vec<String> {
 }
 
 impl Input {
-    /// The name of the folder that it is in.
     pub fn folder(&self) -> Option<String> {
         Some(self.path.as_deref()?.parent()?.file_name()?.to_string_lossy().into_owned())
     }
 
-    /// Anything that is there and no file, a named pipe for instance, is opened once, when its turn has come.
+    /// Does not open the input: a named pipe can be opened only once.
     fn is_missing(&self) -> bool {
         self.path.as_ref().is_some_and(|path| path.metadata().is_err())
     }

@@ -1,4 +1,4 @@
-//! `wordraft link`.
+//! `wordraft link`: creates invitation links.
 
 use super::client::Client;
 use super::failure::Failure;
@@ -64,7 +64,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     Ok(())
 }
 
-/// What a link gives is made here, from the secret: the relay only checks it.
+/// Derives an invitation from the secret locally. The relay only verifies it.
 fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Result<Option<Pass>, Failure> {
     let given = link.pass();
     if permission == Permission::Manage && until.is_none() {

@@ -149,7 +149,7 @@ async fn show(client: &Client, job: JobId, top: u32, output: &mut Output) -> Res
     }
 }
 
-/// With --json every event is a line of its own.
+/// Shows a job's progress, or with `--json` one event per line.
 async fn follow(client: &Client, job: JobId, output: &mut Output) -> Result<(), Failure> {
     let bar = progress::job();
     let ended = watch::until_ended(client, job, |told| {
@@ -196,7 +196,7 @@ async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) 
     table.write("No word begins so.", output)
 }
 
-/// The first words of a result, from page to page.
+/// Fetches the first `limit` words of a result, page by page.
 pub async fn read_words(
     client: &Client,
     job: JobId,

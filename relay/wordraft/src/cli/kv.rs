@@ -118,7 +118,7 @@ impl FromStr for Expected {
     }
 }
 
-/// A URL takes these two as something else, however they are encoded.
+/// Rejects `.` and `..`, which URLs treat as path segments even when percent-encoded.
 fn reachable(text: &str) -> Result<Key, String> {
     match text {
         "." | ".." => Err("this key cannot be part of a URL: choose another one".to_owned()),
@@ -134,7 +134,7 @@ impl Value {
             _ => Input::new(PathBuf::from("-")),
         };
         let mut value = Vec::new();
-        // One byte more tells that it is too long, however long it is.
+        // One extra byte is enough to detect an oversized value.
         let mut limited = input.open()?.take(limits::VALUE_BYTES_MAX as u64 + 1);
         limited.read_to_end(&mut value).map_err(|error| Failure::input(input.name(), &error))?;
         if value.len() > limits::VALUE_BYTES_MAX {
@@ -237,7 +237,7 @@ async fn list(
         let cursor = found.cursor.take().map(|cursor| ("cursor", cursor));
         let request = client.request(Method::GET, "kv").query(&parameters).query(&cursor.as_slice());
         let page: KeyList = client.fetch(consistency(request, stale)).await?;
-        // A watch that begins at the first page misses nothing of the later ones.
+        // Keep the first page's version, so that a watch from there misses no change.
         if found.version == Version::ZERO {
             found.version = page.version;
         }
@@ -270,7 +270,7 @@ async fn list(
     table.write("No key has this prefix. `wordraft kv put KEY VALUE` creates one.", output)
 }
 
-/// Goes on where it was when the connection broke off. With --json every event is a line of its own.
+/// Prints changes, and resumes after a lost connection. With `--json`, prints one event per line.
 async fn follow(client: &Client, prefix: &str, output: &mut Output) -> Result<(), Failure> {
     let prefix = url_part(prefix);
     let path = format!("kv?watch=true&values=true&prefix={prefix}");
@@ -284,7 +284,7 @@ async fn follow(client: &Client, prefix: &str, output: &mut Output) -> Result<()
 
 fn tell(event: &Event, output: &mut Output) -> Result<(), Failure> {
     let happened = event.name.as_str();
-    // Whoever was cut off comes back, and misses nothing.
+    // After `cut`, the watch reconnects without losing events.
     if matches!(happened, "watching" | "cut") {
         return Ok(());
     }

@@ -8,10 +8,9 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::str::FromStr;
 
-/// Where a relay listens when nobody says otherwise.
 pub const DEFAULT: &str = "http://127.0.0.1:3000/r/lobby";
 
-/// A room on a relay, and the right to be there.
+/// The address of a room, with its secret or invitation.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Link {
     /// Scheme, host and port, without a slash at the end.
@@ -45,12 +44,11 @@ impl Link {
         format!("{self}#SECRET{}", authority.unwrap_or_default())
     }
 
-    /// Whether it is what a command takes when it is told none.
     pub fn is_default(&self) -> bool {
         DEFAULT.parse().is_ok_and(|default: Link| default == *self)
     }
 
-    /// The same, with this secret or invitation if it has none.
+    /// Adds a secret or invitation, unless the link has one.
     pub fn or_pass(self, pass: Option<Pass>) -> Link {
         let fragment = Fragment { pass: self.fragment.pass.or(pass), ..self.fragment };
         Link { fragment, ..self }
@@ -68,18 +66,18 @@ impl Link {
         self.fragment.pass.as_ref()
     }
 
-    /// What is shown to the relay; the secret itself is never sent.
+    /// The credential sent to the relay. The secret itself is never sent.
     pub fn token(&self) -> Option<Credential> {
         self.pass().map(Pass::credential)
     }
 
-    /// Whose certificate to expect; `None`: one that this machine trusts already.
+    /// The pinned certificate authority. `None`: use the system's trust store.
     pub fn authority(&self) -> Option<Fingerprint> {
         self.fragment.authority
     }
 }
 
-/// Without the secret, so that it can stand in messages and logs.
+/// Omits the secret, so that links can appear in messages and logs.
 impl fmt::Display for Link {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/r/{}", self.origin, self.room)

@@ -1,4 +1,4 @@
-//! The local network instead of a link: a relay that is found, and one that lets itself be found.
+//! Finds and announces relays in the local network with mDNS.
 
 use super::failure::{Failure, Kind};
 use super::link::Link;
@@ -49,7 +49,7 @@ impl Search {
     }
 }
 
-/// The only one that fits.
+/// Picks the matching relay. Fails unless there is exactly one.
 fn choose<'a>(found: &'a [FoundRelay], room: Option<&RoomName>) -> Result<&'a FoundRelay, Failure> {
     let fits = |relay: &&FoundRelay| room.is_none_or(|room| relay.room == *room);
     let fitting: Vec<&FoundRelay> = found.iter().filter(fits).collect();
@@ -107,7 +107,7 @@ fn read_secret(file: &Path) -> Result<Pass, Failure> {
         .ok_or_else(|| Failure::usage(format!("{name} is empty, but must contain the room's secret")))
 }
 
-/// A relay that cannot be announced still does its work for those who have its link.
+/// A failure is only logged: the relay is still reachable by its link.
 pub fn announce(running: &RunningRelay) -> Option<Announcement> {
     let link: Link = running.link.parse().ok()?;
     let url = || link.origin().parse().ok().map(Certificate::Url);

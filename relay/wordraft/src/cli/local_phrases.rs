@@ -1,5 +1,5 @@
-//! Phrases of texts in this process. They wait in a file until all texts have been read: so it takes no more memory than a part of
-//! them, however long the texts are.
+//! Counts n-grams locally, in two passes to bound memory. The first partitions the n-grams and spills them to a
+//! temporary file; the second counts one partition at a time per thread.
 
 use super::failure::Failure;
 use super::input::Input;
@@ -20,16 +20,16 @@ use words::{
     Totals,
 };
 
-/// Phrases stay in memory up to this size.
+/// The spill file stays in memory up to this size.
 const MEMORY_BYTES: usize = 64 << 20;
 
-/// Of text for each part: its different phrases fit into a processor's cache.
+/// Bytes of text per partition, so that its distinct n-grams fit in the CPU cache.
 const PART_BYTES: u64 = 256 << 10;
 const PARTS_MAX: u64 = 1024;
 
 const BLOCK_BYTES: usize = 8 << 10;
 
-/// What was found in all texts.
+/// The partitioned n-grams of all texts.
 pub struct Phrases {
     found: NgramPartitions,
     shelf: Shelf,
@@ -38,7 +38,7 @@ pub struct Phrases {
     threads: usize,
 }
 
-/// With the texts of each input.
+/// The first pass. Also returns the texts found in each input.
 pub fn find(
     mode: Mode,
     length: NgramLength,
@@ -79,7 +79,7 @@ pub fn find(
 }
 
 impl Phrases {
-    /// With the `top` most frequent ones of those that are shown, and what each text has.
+    /// An overview with the `top` most frequent n-grams that are not hidden, and the totals of each text.
     pub fn overview(&self, top: usize, hidden: &Hidden) -> Result<(Overview, Vec<Totals>), Failure> {
         let mut looked_at = top;
         loop {
@@ -94,7 +94,7 @@ impl Phrases {
         }
     }
 
-    /// All that come so often at least, the most frequent first.
+    /// All n-grams that occur at least `min` times, most frequent first.
     pub fn by_count(&self, min: u64) -> Result<impl Iterator<Item = (Vec<u8>, u64)>, Failure> {
         Ok(self.found.by_count(self.look(0, min)?))
     }
@@ -125,7 +125,7 @@ impl Phrases {
     }
 }
 
-/// Lanes that nobody is in, with their numbers.
+/// A pool of numbered per-thread counters.
 struct Lanes {
     idle: Vec<(usize, NgramThreadCounter)>,
     made: usize,
@@ -133,7 +133,7 @@ struct Lanes {
 }
 
 impl Lanes {
-    /// So many lanes for the next text.
+    /// Takes `count` counters for the next text, and returns them with the text's number.
     fn take(
         &mut self,
         count: usize,
@@ -151,7 +151,6 @@ impl Lanes {
     }
 }
 
-/// A text that is being counted.
 struct Counting<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
@@ -161,7 +160,7 @@ struct Counting<'a> {
 }
 
 impl Counting<'_> {
-    /// Each lane by a thread.
+    /// Runs one thread per counter.
     fn count(self, lanes: &mut [(usize, NgramThreadCounter)]) -> Result<(), Failure> {
         let [first, others @ ..] = lanes else { return Ok(()) };
         std::thread::scope(|scope| {
@@ -173,14 +172,14 @@ impl Counting<'_> {
                 .fold(own, Result::and)
         })?;
         if !self.pieces.were_utf_8() {
-            // It is read again as something else.
+            // The caller reads it again in another encoding.
             return Ok(());
         }
         let seam = self.seam.into_inner().unwrap_or_else(PoisonError::into_inner);
         seam.close(&mut first.1).map_err(|error| uncountable(self.input, &error))
     }
 
-    /// Ends when there are no more pieces. When one cannot be counted, the other threads need not go on.
+    /// Counts pieces until none is left. An error also stops the other threads.
     fn count_in(&self, (number, lane): &mut (usize, NgramThreadCounter)) -> Result<(), Failure> {
         let mut buffer = ReadBuffer::new();
         loop {
@@ -214,13 +213,13 @@ fn uncountable(input: &Input, error: &dyn std::fmt::Display) -> Failure {
     Failure::failed(format!("{} cannot be counted: {error}", input.name()))
 }
 
-/// Blocks of all parts, in the order in which they came.
+/// An append-only temporary file with the blocks of all partitions.
 struct Shelf(Mutex<Kept>);
 
 struct Kept {
     file: SpooledTempFile,
     end: u64,
-    /// Where each begins, and how long it is; by part and lane.
+    /// Offset and length of each block, by partition and counter.
     places: BTreeMap<(usize, usize), Vec<(u64, usize)>>,
     /// Why a block could not be read again.
     unreadable: Option<io::Error>,
@@ -243,7 +242,7 @@ impl Shelf {
         Ok(())
     }
 
-    /// Of a part, for each lane.
+    /// The blocks of one partition, for each counter.
     fn blocks(&self, part: usize, lanes: usize) -> Vec<Blocks<'_>> {
         let kept = lock(&self.0);
         let of_lane = |lane| -> Blocks<'_> {

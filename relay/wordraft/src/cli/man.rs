@@ -1,4 +1,4 @@
-//! `wordraft man`: the manual page, made from what the program says of itself.
+//! `wordraft man` and `wordraft completions`, both generated from the argument definitions.
 
 use super::failure::{Failure, Kind};
 use super::output::Output;
@@ -16,7 +16,7 @@ pub struct Arguments {
     dir: Option<PathBuf>,
 }
 
-/// What the options do not tell themselves.
+/// Environment variables that belong to no option.
 const ENVIRONMENT: [(&str, &str); 3] = [
     ("RUST_LOG", "Log levels by module, such as debug; by default warn,relay=info,wordraft=info"),
     ("NO_COLOR", "Any value disables colours"),
@@ -75,7 +75,7 @@ fn page() -> io::Result<Vec<u8>> {
     Ok(page)
 }
 
-/// A command that has others below it is told by them.
+/// Writes a section for each leaf command.
 fn describe(command: &Command, page: &mut Vec<u8>) -> io::Result<()> {
     if command.has_subcommands() {
         return command.get_subcommands().try_for_each(|command| describe(command, page));
@@ -86,7 +86,7 @@ fn describe(command: &Command, page: &mut Vec<u8>) -> io::Result<()> {
     let mut text = Roff::new();
     text.text([roman(about.to_string())]);
     text.to_writer(page)?;
-    // What all commands have is told once, and sections are too large a thing for the options of one.
+    // Omit the global options, which are listed once, and the option headings.
     let own = command.clone().mut_args(|argument| {
         let is_common = argument.is_global_set() || matches!(argument.get_id().as_str(), "help" | "version");
         let is_hidden = argument.is_hide_set();

@@ -1,5 +1,5 @@
-//! The command line: reads arguments, asks a relay or works alone, prints. Data goes to the standard output,
-//! everything else to the standard error.
+//! The command line: parses arguments and runs a command, either against a relay's HTTP API or locally. Data goes to
+//! standard output, everything else to standard error.
 
 /// Like `eprintln!`, without its panic when the standard error is closed: after that, a command would hang instead of exiting.
 macro_rules! print_message {
@@ -116,7 +116,6 @@ enum Command {
     Man(man::Arguments),
 }
 
-/// Runs the command that the process was started with.
 pub fn main() -> ExitCode {
     let Cli { global, command } = match Cli::try_parse() {
         Ok(cli) => cli,
@@ -124,7 +123,7 @@ pub fn main() -> ExitCode {
     };
     let mut output = Output::new(global.json);
     let end = match command {
-        // It needs nobody else, and so neither a runtime nor a log: small texts are counted before these would be there.
+        // Local counts skip the async runtime and logging, which take longer to start than a small text to count.
         Command::Count(arguments) if arguments.is_local() => {
             alone(&global, || count::run_local(arguments, &mut output))
         }
@@ -142,7 +141,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Help goes to the standard output, as always; what is wrong has the shape that was asked for.
+/// Prints help or a usage error. With `--json`, the error is JSON.
 fn refuse(error: &clap::Error) -> ExitCode {
     if !error.use_stderr() || !std::env::args_os().any(|word| word == "--json") {
         error.exit();
@@ -156,7 +155,6 @@ fn refuse(error: &clap::Error) -> ExitCode {
 
 fn alone(global: &Global, run: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
     if global.logging.format() == logging::LogFormat::Json {
-        // There is nothing to be left out.
         let _frugal = global.logging.start();
     }
     signals::exit_at_once(global.json);
@@ -170,13 +168,13 @@ fn connect(global: &Global, command: Command, output: &mut Output) -> Result<(),
     let runtime = start_runtime()?;
     runtime.spawn(log.tell_left_out());
     let end = runtime.block_on(run(global, command, output));
-    // Work that was interrupted may still hold a thread: nobody waits for it.
+    // Do not wait for interrupted work that still blocks a thread.
     runtime.shutdown_background();
     end
 }
 
 async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(), Failure> {
-    // These have something to do before they end.
+    // These commands handle signals themselves, to clean up first.
     if !matches!(
         command,
         Command::Relay(_) | Command::Node(_) | Command::Count(_) | Command::Ngrams(_) | Command::Backup(_)
@@ -230,9 +228,8 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     end
 }
 
-/// Half of the processors carry messages and answer requests; logs, blocks and counting have threads of their own. A worker more
-/// than there is work for costs: on two processors, two workers took 585 µs of processor time for a write to three nodes and
-/// their relay, one takes 337 µs.
+/// Uses half of the cores for messages and requests; the log, blocks and counting have their own threads. Idle workers
+/// cost CPU time: on two cores, a write to three nodes and their relay takes 585 µs with two workers, 337 µs with one.
 fn start_runtime() -> Result<tokio::runtime::Runtime, Failure> {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     tokio::runtime::Builder::new_multi_thread()

@@ -32,7 +32,6 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     cluster_job::run(global, arguments.counting, arguments.length, output).await
 }
 
-/// Counts in this process.
 pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let Arguments { length, counting } = arguments;
     counting.check_local()?;

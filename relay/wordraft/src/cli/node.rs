@@ -73,7 +73,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     } = arguments;
     if matches!(global.relay.pass(), Some(Pass::Invitation(invitation)) if invitation.permission() == Permission::View)
     {
-        // The relay would say so too, when there is a folder with a new node already.
+        // The relay would refuse too, but only after a data folder had been created.
         return Err(Failure::not_allowed(Refusal::OnlyWatches.to_string()));
     }
     let relay = RelayAddress {

@@ -1,4 +1,4 @@
-//! A node whose data belongs to another cluster than its room does: what each of the two has, and the ways out.
+//! Handles a node whose data belongs to a different cluster than its room.
 
 use super::Global;
 use super::backup::amounts;
@@ -14,8 +14,8 @@ use std::time::Duration;
 /// The relay has just refused the node, so it answers soon or not at all.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Whether the node can join the room's cluster without any loss. It can if it has received nothing of its own cluster, or if that has
-/// stored nothing, which only its one voter can know. It then comes back under a new id; its log stays in the folder under another name.
+/// Resets the node to join the room's cluster, if that loses no data: the node has received nothing, or it is the only
+/// voter of an unused cluster. It gets a new id, and its old log is renamed. Returns whether it was reset.
 pub fn start_over(folder: &Path) -> bool {
     let Ok(idle) = IdleNode::open_member(folder) else { return false };
     let is_alone = idle.known.membership.all_voters() == BTreeSet::from([idle.node]);
@@ -23,7 +23,7 @@ pub fn start_over(folder: &Path) -> bool {
     loses_nothing && idle.step_back().is_ok()
 }
 
-/// What a person can do who has data on both sides.
+/// A hint that describes both clusters and lists the operator's options.
 pub async fn ways_out(global: &Global, folder: &Path) -> String {
     let own = IdleNode::open(folder).map(|IdleNode { cluster, known, .. }| {
         let Manifest { keys, texts, results, .. } = manifest(Some(cluster), known.last.index, &known.machine);

@@ -1,4 +1,4 @@
-//! The standard output: buffered, quiet about a reader that has gone, coloured only where that helps.
+//! Terminal output: buffered standard output, colours, and escaping and truncation of untrusted text.
 
 use super::failure::Failure;
 use serde::Serialize;
@@ -7,10 +7,8 @@ use std::io::{self, BufWriter, IsTerminal as _, Stdout, Write as _};
 use terminal_size::{Width, terminal_size};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
-/// Of a terminal that does not tell.
 const COLUMNS_DEFAULT: usize = 80;
 
-/// Where a command writes its data.
 pub struct Output {
     stdout: BufWriter<Stdout>,
     json: bool,
@@ -24,19 +22,18 @@ impl Output {
         Output { stdout: BufWriter::with_capacity(64 << 10, stdout), json, coloured }
     }
 
-    /// Whether a person reads it, and what is written could command the terminal.
+    /// On a terminal, untrusted text must go through [`printable`].
     pub fn is_terminal(&self) -> bool {
         io::stdout().is_terminal()
     }
 
-    /// How wide the terminal is. None: a program or a file gets the lines, however long they are.
+    /// The terminal's width. `None` for a pipe or file.
     pub fn columns(&self) -> Option<usize> {
         let told = || std::env::var("COLUMNS").ok()?.parse().ok().filter(|columns| *columns > 0);
         let columns = || terminal_size().map(|(Width(columns), _)| columns.into()).or_else(told);
         self.is_terminal().then(|| columns().unwrap_or(COLUMNS_DEFAULT))
     }
 
-    /// Whether data is wanted as JSON.
     pub fn is_json(&self) -> bool {
         self.json
     }
@@ -49,7 +46,7 @@ impl Output {
         writeln!(self.stdout, "{line}").map_err(Failure::output)
     }
 
-    /// One object, on lines of its own for a person, on one line for a program.
+    /// Writes a value: pretty-printed on a terminal, otherwise on one line.
     pub fn json(&mut self, value: &impl Serialize) -> Result<(), Failure> {
         let text = if io::stdout().is_terminal() {
             serde_json::to_string_pretty(value)
@@ -83,7 +80,7 @@ pub fn message(text: fmt::Arguments<'_>) {
     let _closed = writeln!(io::stderr(), "{text}");
 }
 
-/// The same without a newline.
+/// Like [`message`], without a newline.
 pub fn prompt(text: &str) {
     let _closed = write!(io::stderr(), "{text}");
 }
@@ -98,8 +95,7 @@ fn colours_are_wanted() -> bool {
         && std::env::var_os("TERM").is_none_or(|terminal| terminal != "dumb")
 }
 
-/// Text from outside as it can be shown on a terminal: nothing in it moves the cursor, changes colours or the
-/// direction of writing.
+/// Escapes control characters and bidirectional overrides, so that untrusted text is safe to print on a terminal.
 pub fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
@@ -113,12 +109,12 @@ pub fn printable(text: &str) -> String {
     shown
 }
 
-/// The same of a text with lines, which stays one.
+/// Like [`printable`], but keeps line breaks.
 pub fn printable_lines(text: &str) -> String {
     text.strip_suffix('\n').unwrap_or(text).split('\n').map(printable).collect::<Vec<_>>().join("\n")
 }
 
-/// The beginning of a text that is too wide, with a mark that there is more.
+/// Truncates a text to its first `columns` columns, with an ellipsis.
 pub fn first_columns(text: &str, columns: usize) -> String {
     if text.width() <= columns {
         return text.to_owned();
@@ -131,7 +127,7 @@ pub fn first_columns(text: &str, columns: usize) -> String {
     cut
 }
 
-/// The end of it.
+/// Truncates a text to its last `columns` columns, with an ellipsis.
 pub fn last_columns(text: &str, columns: usize) -> String {
     if text.width() <= columns {
         return text.to_owned();
@@ -144,7 +140,7 @@ pub fn last_columns(text: &str, columns: usize) -> String {
     format!("{}{}", if columns > 0 { "…" } else { "" }, cut.as_str())
 }
 
-/// About: an emoji may take more columns than its characters do one by one.
+/// Approximate: an emoji sequence can be wider than the sum of its characters.
 fn fitting(letters: impl Iterator<Item = char>, columns: usize) -> impl Iterator<Item = char> {
     let mut taken = 0;
     letters.take_while(move |letter| {

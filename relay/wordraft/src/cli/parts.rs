@@ -1,5 +1,5 @@
-//! Long texts travel in parts: proxies on the way let no long request through, or none that takes minutes, and a relay that is
-//! started again goes on with what it has.
+//! Resumable uploads. Long texts are sent in parts, because proxies limit the size and duration of a request, and so
+//! that an upload survives a restart of the relay.
 
 use super::failure::{Failure, Kind};
 use super::retry::retry_while_unavailable;
@@ -14,16 +14,16 @@ use server::api::AddedFile;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Each is held in memory until it has arrived. Cloudflare takes 100 MB, and others less.
+/// A part stays in memory until it is acknowledged. Cloudflare allows 100 MB, other proxies less.
 pub const PART_BYTES: usize = 4 << 20;
 
-/// A slow pipe's part leaves after this time: the cluster gives up a text of which nothing comes for two minutes.
+/// A part from a slow pipe is sent after this time, because the cluster aborts uploads that idle for two minutes.
 const PART_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// A relay that forgets what it has acknowledged, again and again, is none to go on with.
+/// How often an upload is started if the relay keeps losing acknowledged parts.
 const BEGINNINGS_MAX: usize = 3;
 
-/// The code of the API's error for an upload that is not there.
+/// The API's error code for an unknown upload.
 const UNKNOWN: &str = "not_found";
 
 struct Part {
@@ -45,7 +45,7 @@ struct Received {
     received: u64,
 }
 
-/// `open` gives the text from its beginning, more than once where it can. One that fits into one part is sent as a whole.
+/// Uploads a text, in a single request if it fits in one part. `open` is called again if the upload must restart.
 pub async fn send<P: Pieces>(
     line: &Line<'_>,
     part_bytes: usize,
@@ -64,12 +64,12 @@ pub async fn send<P: Pieces>(
             Ok(Some(added)) => return Ok(added),
             Ok(None) => part.first + part.bytes,
             Err(failure) if !is_unknown(&failure, &part) => return Err(failure),
-            // A relay of an earlier release knows nothing of parts.
+            // Earlier relays do not support resumable uploads.
             Err(_) if part.first == 0 => {
                 return line.send_whole(pieces_of(&part, 0).chain(pieces)).await;
             }
             Err(failure) if beginnings == BEGINNINGS_MAX => return Err(failure),
-            // It has lost its folder, or was away for too long.
+            // The relay has lost its folder, or the upload has expired.
             Err(_) => {
                 beginnings += 1;
                 pieces = open()?;
@@ -80,19 +80,19 @@ pub async fn send<P: Pieces>(
     }
 }
 
-/// Whether the relay knows nothing of an upload, or even of uploads.
+/// Whether the relay does not know this upload, or lacks the route.
 fn is_unknown(failure: &Failure, part: &Part) -> bool {
     failure.api_code() == Some(UNKNOWN) || (part.first == 0 && failure.kind() == Kind::NotFound)
 }
 
-/// Returns what the text became, if this was its last part.
+/// Returns the stored file after the last part.
 async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<AddedFile>, Failure> {
     let end = part.first + part.bytes;
     let total = if part.is_last { end.to_string() } else { "*".to_owned() };
     let mut is_sent = false;
     let send = async || {
         let mut from = part.first;
-        // What has arrived of it does not travel again.
+        // On a retry, skip the bytes that the relay already has.
         if std::mem::replace(&mut is_sent, true) {
             from = match line.client.get::<Received>(path).await {
                 Ok(Received { received }) if received >= part.first => received.min(end),
@@ -118,7 +118,7 @@ async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<Ad
     retry_while_unavailable(line.timeouts.retry, part.first > 0, line.bar, send).await
 }
 
-/// Without so many bytes at the front.
+/// The part without its first `arrived` bytes.
 fn pieces_of(part: &Part, mut arrived: u64) -> impl Pieces + use<> {
     let mut pieces = part.pieces.clone();
     for piece in &mut pieces {
@@ -150,14 +150,14 @@ async fn next(pieces: &mut impl Pieces, first: u64, bytes_max: usize) -> Result<
                 part.is_last = true;
                 break;
             }
-            // Whoever reads the text has noted why.
+            // The reader thread has recorded the original error.
             Err(error) => return Err(Failure::failed(format!("the text cannot be read: {error}"))),
         }
     }
     Ok(part)
 }
 
-/// By chance, so that nobody else has it.
+/// A random upload id.
 pub fn name() -> String {
     let mut name = [0; 16];
     getrandom::fill(&mut name).expect("the operating system gives randomness");
@@ -210,7 +210,7 @@ mod tests {
             config: NodeConfig::default(),
         });
         let relay = relay.await.unwrap();
-        // The last part has some bytes, or none; or there is only one.
+        // Cases: a short last part, an empty last part, a single part.
         for part_bytes in [24, 8, 1000] {
             let added = send_text(format!("http://{}", relay.addr), part_bytes).await;
             assert_eq!(added.first.document.bytes, TEXT.len() as u64, "parts of {part_bytes}");
@@ -218,7 +218,7 @@ mod tests {
         relay.shutdown().await;
     }
 
-    /// What a relay has of an upload, as `PUT uploads/NAME` takes it.
+    /// A mock of `PUT uploads/NAME`.
     #[derive(Default)]
     struct Forgetful {
         text: Vec<u8>,
@@ -226,7 +226,7 @@ mod tests {
     }
 
     impl Forgetful {
-        /// It loses all once, when the second part comes.
+        /// Loses the upload once, when the second part arrives.
         fn take(&mut self, range: &str, part: &[u8]) -> Response {
             let (first, total) = range.strip_prefix("bytes ").unwrap().split_once('/').unwrap();
             let first = first.split('-').next().unwrap();

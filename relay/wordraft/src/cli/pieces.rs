@@ -1,4 +1,4 @@
-//! A text in pieces, of which each thread takes the next one when it has counted the one before.
+//! Hands out numbered pieces of an input to the counting threads, and validates UTF-8 on the way.
 
 use super::failure::Failure;
 use super::input::Input;
@@ -15,8 +15,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 pub enum Pieces {
-    /// A file as long as it was when it was opened. All threads read from it at the same time: taking turns cost a third
-    /// of what a second thread brings.
+    /// A regular file, up to its length when opened. Threads read concurrently, because taking turns costs a third of
+    /// the second thread's speed-up.
     #[cfg(unix)]
     File {
         file: File,
@@ -28,18 +28,18 @@ pub enum Pieces {
 }
 
 pub struct Stream {
-    /// None: there is nothing more to be read, or no need for it.
+    /// `None` at the end of the stream, or after [`Pieces::end`].
     source: Option<Box<dyn Read + Send>>,
     next: u64,
 }
 
-/// Whether a text is to be UTF-8, and whether it is. As for every reader, its first foreign letters and what follows them
-/// decide; what is invalid later is damage.
+/// Checks the assumption that a file is UTF-8. As in encoding detection, only the window after the first non-ASCII byte
+/// decides; later invalid bytes count as damage.
 #[cfg(unix)]
 pub struct Utf8 {
     is_wanted: bool,
     is_broken: AtomicBool,
-    /// The first piece with foreign letters, as far as is known.
+    /// The lowest index of a non-ASCII piece seen so far.
     first: AtomicU64,
 }
 
@@ -47,7 +47,7 @@ pub struct Utf8 {
 const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
 
 impl Pieces {
-    /// The bytes of a plain text, if they are UTF-8 as far as can be seen. [`Pieces::were_utf_8`] tells when all are read.
+    /// Opens a file that looks like plain UTF-8. Confirm with [`Pieces::were_utf_8`] after reading it.
     pub fn of_utf_8(input: &Input) -> Result<Option<Pieces>, Failure> {
         #[cfg(unix)]
         if let Some(bytes) = input.bytes()
@@ -85,7 +85,7 @@ impl Pieces {
     pub fn of(input: &Input) -> Result<Pieces, Failure> {
         #[cfg(unix)]
         if let Some(file) = input.open_file()? {
-            // Files that the system makes up have no length, or a wrong one.
+            // Virtual files, as in /proc, report no length or a wrong one.
             let bytes =
                 file.metadata().map_or(0, |metadata| if metadata.is_file() { metadata.len() } else { 0 });
             if bytes > READ_BYTES as u64 {
@@ -100,7 +100,7 @@ impl Pieces {
         Pieces::Stream(Mutex::new(Stream { source: Some(source), next: 0 }))
     }
 
-    /// Reads the next piece, and tells which one it is.
+    /// Reads the next piece, and returns it with its index.
     pub fn next<'a>(&self, buffer: &'a mut ReadBuffer) -> io::Result<Option<(u64, &'a [u8])>> {
         match self {
             #[cfg(unix)]
@@ -124,7 +124,7 @@ impl Pieces {
         }
     }
 
-    /// Nobody gets another piece.
+    /// Stops handing out pieces.
     pub fn end(&self) {
         match self {
             #[cfg(unix)]
@@ -152,14 +152,14 @@ impl Utf8 {
     }
 }
 
-/// Whether a piece of a file is UTF-8. Its neighbours may have a part of its first and last letter.
+/// Whether a piece is valid UTF-8, given that its first and last character may extend into its neighbours.
 #[cfg(unix)]
 fn is_utf_8(file: &File, start: u64, piece: &[u8]) -> io::Result<bool> {
     let is_inner = |byte: &&u8| **byte & 0xC0 == 0x80;
     let first = if start > 0 { piece.iter().take(3).take_while(is_inner).count() } else { 0 };
     let tail = &piece[piece.len().saturating_sub(3).max(first)..];
     let last = match str::from_utf8(tail) {
-        // Its beginning may be the end of a letter.
+        // The tail may start in the middle of a character.
         Err(_) => tail.iter().rev().take_while(is_inner).count() + 1,
         Ok(_) => 0,
     };
@@ -172,13 +172,13 @@ fn is_utf_8(file: &File, start: u64, piece: &[u8]) -> io::Result<bool> {
         && (last == 0 || is_letter_across(file, start + piece.len() as u64)?))
 }
 
-/// Whether these bytes begin a letter that has more.
+/// Whether the bytes are the start of an incomplete character.
 #[cfg(unix)]
 fn is_cut_off(bytes: &[u8]) -> bool {
     str::from_utf8(bytes).is_err_and(|error| error.valid_up_to() == 0 && error.error_len().is_none())
 }
 
-/// Whether a letter of several bytes begins before this place in a file and ends behind it.
+/// Whether a multi-byte character spans this offset.
 #[cfg(unix)]
 fn is_letter_across(file: &File, place: u64) -> io::Result<bool> {
     let mut around = [0; 6];

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(120);
 
-/// A bar over bytes; a spinner if nobody knows how many there will be.
+/// A progress bar over bytes, or a spinner if the total is unknown.
 pub fn bytes(what: &str, total: Option<u64>) -> ProgressBar {
     let (bar, template) = match total {
         Some(total) => (
@@ -31,7 +31,6 @@ pub fn hits() -> ProgressBar {
     bar
 }
 
-/// A bar for a job of which nothing is known yet.
 pub fn job() -> ProgressBar {
     let bar = bytes("waiting", Some(0));
     let template = "{prefix:<10} {bar:32} {bytes:>11} of {total_bytes}  {wide_msg}";

@@ -1,15 +1,15 @@
-//! Links as QR codes, for cameras that look at a terminal.
+//! Renders links as QR codes on the terminal.
 
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
 
-/// Black on white, whatever the terminal's own colours are: not every phone reads a code with the two exchanged.
+/// Black on white in any terminal theme: some phones cannot read inverted codes.
 const COLOURS: &str = "\x1b[38;5;16;48;5;231m";
 const NO_COLOURS: &str = "\x1b[0m";
 
-/// Two dots of the code are one character. `None`: the text is too long for any code.
+/// Draws two modules per character. `None`: the text is too long for a QR code.
 pub fn code(text: &str) -> Option<String> {
-    // On a screen nothing is smudged: the smallest code is read best.
+    // A screen needs little error correction, and smaller codes scan better.
     let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
     let lines = code.render::<Dense1x2>().build();
     Some(lines.lines().map(|line| format!("{COLOURS}{line}{NO_COLOURS}\n")).collect())

@@ -1,4 +1,4 @@
-//! How files are read, and what is said about those that are not read as they should be.
+//! Options for extracting text from files, and warnings about files that could not be read properly.
 
 use super::failure::Failure;
 use super::output::{printable, printable_lines};
@@ -33,13 +33,13 @@ fn encoding(name: &str) -> Result<&'static Encoding, String> {
 }
 
 impl Reading {
-    /// `None`: bytes are taken as they come.
+    /// `None`: use the raw bytes.
     pub fn options(&self) -> Option<Options> {
         let column = self.column.clone().map(|name| TextColumn { name, by_row: self.by_row });
         self.taken_as.is_none().then_some(Options { encoding: self.encoding, column })
     }
 
-    /// The same as parameters of a request.
+    /// The options as query parameters.
     pub fn parameters(&self) -> Vec<(&'static str, &str)> {
         let encoding = self.encoding.map(|encoding| ("encoding", encoding.name()));
         let column = self.column.as_deref().map(|column| ("column", column));
@@ -52,7 +52,7 @@ impl Reading {
     }
 }
 
-/// Tells of a text what its reader should know.
+/// Warns about a guessed encoding, and prints the notes from text extraction.
 pub fn remark(name: &str, about: &Metadata) {
     let guess = about.encoding.filter(|found| found.by == Evidence::Guess).map(|found| found.encoding.name());
     remark_on(name, guess, &about.notes);
@@ -68,7 +68,7 @@ pub fn remark_on(name: &str, guess: Option<&str>, notes: &[impl ToString]) {
     notes.iter().for_each(|note| print_message!("wordraft: {name}: {}", printable_lines(&note.to_string())));
 }
 
-/// What is left to say when all others are done: some files could not be read.
+/// Fails if any file was unreadable. Called last, after the other files have been processed.
 pub fn check_refused(refused: &[RefusedFile]) -> Result<(), Failure> {
     let line = |RefusedFile { name, message, .. }: &RefusedFile| format!("{name} cannot be read: {message}");
     match refused {
@@ -83,7 +83,7 @@ pub fn check_refused(refused: &[RefusedFile]) -> Result<(), Failure> {
     }
 }
 
-/// The first text of a file, for lists and tables that a command goes by.
+/// Extracts the first text of a file, such as a word list or a table of fields.
 pub fn first_text(path: &Path) -> Result<Vec<u8>, Failure> {
     let name = path.display().to_string();
     let file = File::open(path).map_err(|error| Failure::input(&name, &error))?;

@@ -17,7 +17,7 @@ use std::fmt::Write as _;
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
-/// Texts and results that are named one by one.
+/// The maximum number of texts or results listed by name.
 const NAMED_MAX: usize = 10;
 
 /// Rebuild a cluster from one server's data, if the majority of its voters is lost for good
@@ -57,7 +57,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     Ok(())
 }
 
-/// Somebody who can reach the cluster, and finds it at work, is about to make a second one.
+/// Refuses to recover a cluster that still has a quorum, which would cause a split brain.
 async fn check_that_it_is_lost(global: &Global, survivor: &IdleNode) -> Result<(), Failure> {
     let view = Client::new(global.relay.clone())?.get::<ClusterView>("cluster").await;
     match view {

@@ -8,12 +8,10 @@ fn now() -> Time {
     Time::from_micros(u64::try_from(since.as_micros()).unwrap_or(u64::MAX))
 }
 
-/// How long ago something was.
 pub fn ago(at: Time) -> String {
     format!("{} ago", length(now().since(at)))
 }
 
-/// How long it is until something will be.
 pub fn until(at: Time) -> String {
     length(at.since(now()))
 }

@@ -148,7 +148,7 @@ impl Memcached {
     pub fn address(&self) -> Option<SocketAddr> {
         let address = self.memcached?;
         if !address.ip().is_loopback() {
-            // The protocol has no way to ask who somebody is.
+            // The memcached protocol has no authentication.
             tracing::warn!(%address, "whoever reaches this address can read and change the keys of memcached's clients");
         }
         Some(address)
@@ -162,7 +162,6 @@ pub struct LevelMax {
     level_max: Option<u8>,
 }
 
-/// What a person has chosen for a node.
 pub fn config(store_max: Option<u64>, LevelMax { level_max }: &LevelMax) -> NodeConfig {
     NodeConfig {
         store_bytes_max: store_max.unwrap_or(limits::UNBOUNDED),
@@ -180,7 +179,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
         }))?;
         output.flush()?;
     }
-    // A person at a terminal gets the whole link; logs are kept, and read by others.
+    // Print the secret only on a terminal: logs are stored, and read by others.
     let link = running.link.split('#').next();
     let authority = running.link.find("&ca=").map(|at| &running.link[at..]);
     let secret_file = running.secret_file.as_ref().map(|file| file.display());
@@ -188,7 +187,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
         LogFormat::Text if std::io::stderr().is_terminal() => {
             print_message!("open {}", running.link);
             running.other_links.iter().for_each(|link| print_message!("or   {link}"));
-            // A phone is never this machine.
+            // A phone cannot reach a loopback address.
             let code = if running.addr.ip().is_loopback() { None } else { qr::code(&running.link) };
             output::prompt(&code.unwrap_or_default());
         }
@@ -221,7 +220,7 @@ fn not_started(error: HostError) -> Failure {
     }
 }
 
-/// A directory that cannot be used as it is.
+/// Chooses the exit code for an unusable data folder.
 pub fn unusable(error: &DataError) -> Failure {
     match error {
         DataError::InUse { .. } | DataError::NoFreeSlot { .. } => Failure::conflict(error.to_string()),

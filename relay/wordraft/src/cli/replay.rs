@@ -1,4 +1,4 @@
-//! `wordraft replay`: a node lives through its recording again.
+//! `wordraft replay`: feeds recorded inputs to a node, prints a transcript, and checks that the outputs match.
 
 use super::failure::Failure;
 use super::output::{Output, printable};
@@ -11,7 +11,6 @@ use std::io::{self, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 
-/// What is read of the file at a time.
 const PIECE_BYTES: usize = 256 << 10;
 
 /// Replay a recording of `wordraft node --record`, and check that the node behaves in the same way
@@ -64,7 +63,7 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
                     break Ending::Enough;
                 }
                 let mut told = vec![transcript.teller.input(&input)];
-                // A recording may be of the very input that brought its node down.
+                // The recording may contain the input that made the node panic.
                 let handled = catch_unwind(AssertUnwindSafe(|| {
                     let told = transcript.teller.output(replay.step(at, input));
                     (told, replay.inspect())
@@ -92,9 +91,9 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
 
 enum Ending {
     Marked(End),
-    /// Nobody wrote an end.
+    /// The recording has no end marker.
     Cut(Rest),
-    /// The rest was not asked for.
+    /// `--to` was reached.
     Enough,
 }
 
@@ -113,7 +112,7 @@ impl Ending {
     }
 }
 
-/// The file, read as it is needed.
+/// Reads a recording incrementally.
 struct Tape {
     name: String,
     file: File,
@@ -163,7 +162,7 @@ struct Transcript<'a> {
     output: &'a mut Output,
     teller: Teller,
     began_at: Time,
-    /// Inputs since the last one shown, of which there was nothing to say.
+    /// The number of inputs skipped since the last one shown.
     routine: u64,
     steps: bool,
 }
@@ -203,7 +202,7 @@ impl<'a> Transcript<'a> {
             self.routine += 1;
             return Ok(());
         }
-        // What came in stands before what came of it, even where it is routine itself.
+        // Always show the input above its effects, even if it is routine.
         let lines = told.iter().enumerate().filter(|(line, told)| *line == 0 || is_wanted(told));
         let lines: Vec<&str> = lines.map(|(_, told)| told.text.as_str()).collect();
         let micros = at.since(self.began_at).as_micros() as u64;
@@ -230,7 +229,7 @@ impl<'a> Transcript<'a> {
         }
     }
 
-    /// Until somebody presses Enter. Whoever closes the input wants to see the rest.
+    /// With `--step`, waits for Enter. End of input turns stepping off.
     fn wait(&mut self) -> Result<(), Failure> {
         if self.steps {
             self.output.flush()?;

@@ -50,7 +50,7 @@ pub async fn retry_while_unavailable<T>(
 mod tests {
     use super::*;
 
-    /// What comes of these answers, and how many of them were asked for.
+    /// Returns the outcome and the number of attempts.
     async fn ask(is_known: bool, answers: &[Result<u8, Kind>]) -> (Result<u8, Kind>, usize) {
         let (mut asked, bar) = (0, ProgressBar::hidden());
         let next = async || {

@@ -16,14 +16,14 @@ pub async fn rollback(client: &Client, key: &str) {
         for (number, document) in (0..).map_while(|number| Some((number, key.document(route, number)?))) {
             match client.delete(&format!("documents/{document}")).await {
                 Ok(()) => missing = 0,
-                // They are numbered, and those after the first one are sent several at a time.
+                // Texts after the first are stored concurrently, so their numbers can have gaps.
                 Err(failure) if failure.kind() == Kind::NotFound => {
                     missing += 1;
                     if number == 0 || missing == SMALL_TEXTS_AT_ONCE {
                         break;
                     }
                 }
-                // Whoever may not delete them could not store any.
+                // A link that cannot delete texts cannot have stored any.
                 Err(failure) if failure.kind() == Kind::NotAllowed => break,
                 Err(failure) => {
                     tracing::warn!("incomplete parts of a text may still be stored: {failure}");

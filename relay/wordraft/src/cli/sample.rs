@@ -1,4 +1,4 @@
-//! `wordraft sample`: text to try things with.
+//! `wordraft sample`: generates reproducible text for trials and benchmarks.
 
 use super::failure::Failure;
 use super::output::Output;
@@ -21,7 +21,6 @@ pub struct Arguments {
     words: u32,
 }
 
-/// Lines are generated and written in pieces of this size.
 const PIECE_BYTES: usize = 256 << 10;
 
 pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {

@@ -1,4 +1,4 @@
-//! What Ctrl-C and a polite kill do.
+//! Handles SIGINT and SIGTERM: the first signal starts a clean exit, the second exits immediately.
 
 use super::failure::Failure;
 use super::table_file;
@@ -6,20 +6,19 @@ use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// What is left to tidy up gets so long.
 const CLEANUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Set when a signal has come and the process is about to end.
 static ENDING: AtomicBool = AtomicBool::new(false);
 
-/// Returns only if no signal has come: with one, how the process ends is decided, whatever a command says about it.
+/// Never returns once a signal has arrived, so that the signal handler decides the exit code.
 pub async fn give_way() {
     if ENDING.load(Ordering::SeqCst) {
         std::future::pending::<()>().await;
     }
 }
 
-/// The same where no runtime is there: a text that ends because its sender was interrupted too is not taken for a whole one.
+/// The blocking form of [`give_way`]. Input that ended because its sender was interrupted must not count as complete.
 pub fn give_way_at_once() {
     while ENDING.load(Ordering::SeqCst) {
         std::thread::park();
@@ -42,7 +41,7 @@ where
     });
 }
 
-/// Ends the process at the first signal, where no runtime is there to wait for it.
+/// Exits at the first signal. For commands without an async runtime.
 #[cfg(unix)]
 pub fn exit_at_once(json: bool) {
     use signal_hook::consts::{SIGINT, SIGTERM};
@@ -56,7 +55,7 @@ pub fn exit_at_once(json: bool) {
     }
 }
 
-/// The system ends it.
+/// The default handler ends the process.
 #[cfg(not(unix))]
 pub fn exit_at_once(_json: bool) {}
 
@@ -67,7 +66,7 @@ fn exit(json: bool) -> ! {
     std::process::exit(i32::from(failure.kind().exit_code()))
 }
 
-/// Waits for a stop that this signal has begun, unless another comes meanwhile.
+/// Waits for a graceful shutdown, unless a second signal arrives.
 pub async fn stop(signal: &str, stopping: impl Future<Output = ()>) -> Result<(), Failure> {
     tracing::info!(signal, "stopping; a second time stops at once");
     tokio::select! {
@@ -76,7 +75,7 @@ pub async fn stop(signal: &str, stopping: impl Future<Output = ()>) -> Result<()
     }
 }
 
-/// Returns when the process is asked to end, and by what.
+/// Waits for a termination signal, and returns its name.
 #[cfg(unix)]
 pub async fn received() -> &'static str {
     use tokio::signal::unix::{SignalKind, signal};
@@ -90,7 +89,6 @@ pub async fn received() -> &'static str {
     }
 }
 
-/// Returns when the process is asked to end, and by what.
 #[cfg(not(unix))]
 pub async fn received() -> &'static str {
     interrupted().await

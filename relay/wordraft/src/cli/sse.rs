@@ -7,16 +7,14 @@ use reqwest::{Method, Response};
 /// An event is a line of JSON; the largest is a key's value of which every byte has to be escaped.
 const EVENT_BYTES_MAX: usize = 8 << 20;
 
-/// An event of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
     pub name: String,
     pub data: String,
-    /// Where to go on after this one; empty where a stream says nothing of it.
+    /// The id to resume from; empty if the stream has none.
     pub id: String,
 }
 
-/// A stream of events that is being read.
 pub struct Events {
     client: Client,
     response: Response,
@@ -24,7 +22,7 @@ pub struct Events {
 }
 
 impl Events {
-    /// `last_id`: that of the last event of the stream that broke off, or empty.
+    /// `last_id` is the event to resume after, or empty.
     pub async fn open(client: &Client, path: &str, last_id: &str) -> Result<Events, Failure> {
         let mut request = client.request(Method::GET, path);
         if !last_id.is_empty() {
@@ -49,13 +47,13 @@ impl Events {
     }
 }
 
-/// Puts pieces of a stream together to events.
+/// An incremental parser of server-sent events.
 #[derive(Default)]
 struct Lines {
     buffer: Vec<u8>,
     name: String,
     data: String,
-    /// Of the latest event that had one.
+    /// The last event id received.
     id: String,
 }
 
@@ -68,7 +66,7 @@ impl Lines {
         Ok(())
     }
 
-    /// An empty line ends an event; lines that begin with a colon are signs of life.
+    /// An empty line ends an event. Lines that begin with a colon are keep-alives.
     fn next_event(&mut self) -> Option<Event> {
         while let Some(end) = self.buffer.iter().position(|&byte| byte == b'\n') {
             let line: Vec<u8> = self.buffer.drain(..=end).collect();

@@ -98,7 +98,7 @@ enum LeaderCommand {
     },
 }
 
-/// Of the digest of a state: enough to see that two differ.
+/// Enough of a state digest to see that two differ.
 const DIGEST_CHARACTERS: usize = 8;
 
 const CLEAR_SCREEN: &[u8] = b"\x1b[H\x1b[2J\x1b[3J";
@@ -175,7 +175,7 @@ async fn fetch(client: &Client) -> Result<ClusterView, Failure> {
     client.get("cluster").await
 }
 
-/// Of a member, or of one that is blocked or was removed.
+/// Resolves an id or name, including those of blocked members. Removed members need an id.
 fn id_of(view: &ClusterView, member: &str) -> Result<NodeId, Failure> {
     let blocked: Vec<NodeId> =
         view.blocked.iter().filter(|blocked| blocked.name == member).map(|blocked| blocked.node).collect();
@@ -233,7 +233,7 @@ fn headline(view: &ClusterView) -> String {
     let leads = leader_of(view)
         .map_or_else(|| "no leader".to_owned(), |leader| format!("leader {}", printable(&leader.name)));
     let QuorumView { voters, online, can_lose, machines, machines_can_lose, .. } = view.quorum;
-    // An earlier program does not tell.
+    // Earlier versions do not report machines.
     let machines = match (machines, machines_can_lose) {
         (0, _) => String::new(),
         (1, _) => ", all on one machine".to_owned(),
@@ -247,7 +247,7 @@ fn headline(view: &ClusterView) -> String {
     )
 }
 
-/// All that is wrong or may go wrong, each with its remedy. An earlier relay names the worst only.
+/// All problems and warnings, with their remedies. Earlier relays report only the worst.
 fn problem_lines(view: &ClusterView, output: &Output) -> Vec<String> {
     let plain = |line: &String| printable(line).to_string();
     if view.problems.is_empty() {
@@ -378,7 +378,7 @@ fn write_answers(list: &MemberList, output: &mut Output) -> Result<(), Failure> 
 mod tests {
     use super::*;
 
-    /// A cluster of one, whose names command terminals.
+    /// A single-node cluster with terminal escape codes in its names.
     fn view(leads: bool) -> ClusterView {
         let (node, evil) = ("aaaaaaaaaaaaaaaa", "\u{1b}[2J");
         let view = serde_json::json!({

@@ -1,4 +1,4 @@
-//! `--output FILE`: the whole table in a file, in the form that its name asks for.
+//! `--output FILE`: exports a table in the format of the file's extension.
 
 use super::failure::Failure;
 use super::size::counted;
@@ -10,10 +10,10 @@ use tables::{Format, Row, Sheet};
 use tempfile::NamedTempFile;
 use words::CountReport;
 
-/// Of the file that is not whole yet, where an interrupted process finds it.
+/// The temporary file, for the signal handler to delete.
 static UNFINISHED: Mutex<Option<PathBuf>> = Mutex::new(None);
 
-/// A file that appears when all of it is there.
+/// An output file that is written under a temporary name, then renamed.
 pub struct TableFile {
     path: PathBuf,
     form: Format,
@@ -21,7 +21,7 @@ pub struct TableFile {
 }
 
 impl TableFile {
-    /// Finds out before anything is counted whether it can be written.
+    /// Call this before counting, so that an unwritable path fails early.
     pub fn create(path: &Path) -> Result<TableFile, Failure> {
         let ending = path.extension().unwrap_or_default().to_string_lossy();
         let form = Format::from_extension(&ending).ok_or_else(|| {
@@ -47,7 +47,7 @@ impl TableFile {
         self.write_by(|form, out| tables::write(form, report, rows, out))
     }
 
-    /// `report`: the same for programs.
+    /// Writes `sheet`, or `report` if the format is JSON.
     pub fn write_sheet(self, sheet: &Sheet<'_>, report: &impl Serialize) -> Result<(), Failure> {
         let left_out = sheet.rows.len().saturating_sub(tables::ROWS_MAX) as u64;
         if self.form == Format::Workbook && left_out > 0 {
@@ -86,10 +86,10 @@ impl TableFile {
     }
 }
 
-/// For a process that ends at once.
+/// Deletes the temporary file before an exit that runs no destructors.
 pub fn remove_unfinished() {
     if let Some(path) = UNFINISHED.lock().ok().and_then(|mut unfinished| unfinished.take()) {
-        // It may have got its name meanwhile.
+        // It may have been renamed already.
         let _removed = std::fs::remove_file(path);
     }
 }

@@ -1,4 +1,4 @@
-//! Where the certificate of `wordraft relay` comes from.
+//! The TLS options of `wordraft relay`: its own authority, a given certificate, or ACME.
 
 use super::failure::Failure;
 use ::relay::tls::{AcmeOptions, Source, own_authority_covers};

@@ -43,7 +43,7 @@ fn time(text: &str) -> Option<Time> {
     Some(if behind { there + offset } else { Time::ZERO + there.since(Time::ZERO + offset) })
 }
 
-/// As many as wanted, of digits alone.
+/// Parses exactly `N` unsigned numbers.
 fn numbers<const N: usize>(text: &str, between: char) -> Option<[u32; N]> {
     let parts = text.split(between).map(|part| part.parse().ok().filter(|_| !part.starts_with('+')));
     parts.collect::<Option<Vec<u32>>>()?.try_into().ok()

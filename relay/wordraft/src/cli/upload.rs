@@ -1,4 +1,5 @@
-//! Sends texts to the cluster as they are read.
+//! Streams files to the cluster, several at a time. Timeouts measure stalls rather than total time, so that large files
+//! and slow pipes work.
 
 use super::client::Client;
 use super::failure::{Failure, Kind};
@@ -21,20 +22,19 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
-/// How much is read, and handed to the connection, at a time: little enough for a slow line to be done with in good time.
+/// Small enough for a slow connection to send within the timeout.
 const PIECE_BYTES: usize = 64 << 10;
 
 /// Pieces that are read ahead.
 const PIECES_WAITING: usize = 8;
 
-/// How long the other side is waited for.
 #[derive(Clone, Copy, Debug)]
 pub struct Timeouts {
-    /// Until it takes the next piece.
+    /// For the relay to accept the next piece.
     piece: Duration,
-    /// Until it answers, and goes on answering, when all pieces are handed over: some may still be on a slow line.
+    /// For the response and between its keep-alives. The last pieces may still be in transit on a slow connection.
     answer: Duration,
-    /// Until it is back.
+    /// For an unavailable relay to return.
     pub retry: Duration,
 }
 
@@ -44,25 +44,24 @@ const TIMEOUTS: Timeouts = Timeouts {
     retry: retry::RETRY_TIME_MAX,
 };
 
-/// Where a transfer stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     /// The connection has a piece, and has not asked for the next one.
     Sending,
-    /// The connection asks, and the text has nothing ready, for instance because it comes from a slow pipe.
+    /// Waiting for the input, such as a slow pipe.
     Reading,
     /// All of the text was handed over.
     Sent,
 }
 
-/// Texts on their way at a time: each small one is mostly waiting for disks.
+/// Concurrent uploads. Small ones mostly wait for disks.
 const UPLOADS_AT_ONCE: usize = 8;
 
-/// The code of the API's error for a file that nobody can read.
+/// The API's error code for a file without readable text.
 const UNREADABLE: &str = "unreadable_file";
 
-/// Stores the texts in inputs as documents of these names, for good or for a day. `stored` gets them in the order of the inputs.
-/// Returns the files in which there is no text. After any other failure no further one is begun.
+/// Uploads the inputs under `names`, permanently or for a day, and calls `stored` in input order. Returns the
+/// unreadable files. After any other failure, no more uploads are started.
 pub async fn all(
     client: &Client,
     inputs: &[Input],
@@ -134,12 +133,12 @@ async fn upload(
             let bytes = piece.as_ref().map_or(0, |piece| piece.len() as u64);
             bar.inc(bytes);
             if read_bytes.fetch_add(bytes, Ordering::Relaxed) == 0 {
-                // Whoever was away takes it again.
+                // The relay is back: clear the "waiting" message.
                 bar.set_message("");
             }
         }))
     };
-    // A file that cannot be read any further is why the transfer broke off.
+    // Report a read error rather than the aborted request that it caused.
     let explain = |answer| match broken.lock().ok().and_then(|mut broken| broken.take()) {
         Some(error) => Err(Failure::input(input.name(), &error)),
         None => answer,
@@ -147,7 +146,7 @@ async fn upload(
     let added = if !client.is_on_this_machine() || input.bytes().is_none() {
         explain(parts::send(&line, parts::PART_BYTES, open).await)
     } else {
-        // Here it is soon sent anew, while a relay takes half as long again for parts.
+        // Resending over loopback is cheap, and a resumable upload takes 50% longer.
         let send = async || explain(line.send_whole(open()?).await);
         retry::retry_while_unavailable(timeouts.retry, false, bar, send).await
     };
@@ -158,7 +157,7 @@ async fn upload(
     added
 }
 
-/// A relay that has lost what it had gets a text once more, if there is still one.
+/// Fails unless the input can be read again to restart an upload.
 fn check_again(input: &Input) -> Result<(), Failure> {
     if input.bytes().is_some() {
         return Ok(());
@@ -167,13 +166,13 @@ fn check_again(input: &Input) -> Result<(), Failure> {
     Err(Failure::failed(message).hint("save it to a file, and upload that"))
 }
 
-/// The way of one text to the relay.
+/// The upload of one file.
 pub struct Line<'a> {
     pub timeouts: Timeouts,
     pub client: &'a Client,
-    /// What people call the text.
+    /// The file's name in messages.
     text: &'a str,
-    /// The same text is stored once under a key, however often it is sent.
+    /// The idempotency key, which makes retries safe.
     pub key: String,
     pub bar: &'a ProgressBar,
     parameters: Vec<(&'static str, String)>,
@@ -202,14 +201,14 @@ impl Line<'_> {
             response = self.client.send(request.query(&self.parameters).body(body)) => response,
             failure = stalled(watched, self.timeouts, self.text) => Err(failure),
         };
-        // Only now: the end of the body is no news to whoever watches.
+        // Dropping the sender earlier would wake `stalled`.
         drop(stage);
-        // A text may be stored for hours while there are signs of life.
+        // Storing may take hours, as long as keep-alives arrive.
         self.client.read(response?, self.timeouts.answer).await
     }
 }
 
-/// Returns when the other side has been waited for in vain. One that has nothing to take yet is not waited for.
+/// Returns when the relay stalls. Time spent waiting for the input does not count.
 async fn stalled(mut stage: watch::Receiver<Stage>, timeouts: Timeouts, name: &str) -> Failure {
     loop {
         let (limit, message) = match *stage.borrow_and_update() {
@@ -226,21 +225,20 @@ async fn stalled(mut stage: watch::Receiver<Stage>, timeouts: Timeouts, name: &s
 
 type Broken = Arc<Mutex<Option<io::Error>>>;
 
-/// A text as it is read.
 pub trait Pieces: Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static {}
 
 impl<T: Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static> Pieces for T {}
 
-/// Reading blocks, so it has a thread of its own; a slow cluster slows it down.
+/// Reads on a separate thread. The bounded channel provides back-pressure.
 fn read(mut source: Box<dyn Read + Send>, broken: Broken) -> impl Pieces {
     let (sender, mut pieces) = mpsc::channel(PIECES_WAITING);
     std::thread::spawn(move || {
         let mut buffer = vec![0; PIECE_BYTES];
         loop {
-            // What a pipe has goes at once: the cluster gives up a text of which nothing comes for long.
+            // Forward short reads immediately: the cluster aborts idle uploads.
             let sent = match source.read(&mut buffer) {
                 Ok(0) => return,
-                // As large as what came: of a slow pipe, many pieces wait.
+                // Allocate only what was read: a slow pipe produces many small pieces.
                 Ok(bytes) => sender.blocking_send(Ok(Bytes::copy_from_slice(&buffer[..bytes]))),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => Ok(()),
                 Err(error) => {
@@ -259,7 +257,7 @@ fn read(mut source: Box<dyn Read + Send>, broken: Broken) -> impl Pieces {
     futures_util::stream::poll_fn(move |context| pieces.poll_recv(context))
 }
 
-/// The pieces as a body that tells how far the connection has come with it.
+/// Wraps the pieces in a request body that reports its [`Stage`].
 fn body(mut pieces: impl Pieces, stage: watch::Sender<Stage>) -> impl Stream<Item = io::Result<Bytes>> {
     futures_util::stream::poll_fn(move |context| {
         let polled = pieces.poll_next_unpin(context);
@@ -330,7 +328,7 @@ mod tests {
         };
         let impatient = async {
             has_begun.await.unwrap();
-            // Begun later, and given up before the text is through.
+            // An ordinary request times out while the upload is still running.
             let failure = client.get::<AddedFile>("cluster").await.unwrap_err();
             assert_eq!(failure.kind(), Kind::TimedOut, "{failure}");
             go_on.send(()).unwrap();
@@ -341,7 +339,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_relay_that_takes_nothing_or_never_answers_is_given_up() {
-        // More than connections hold back; and so little that it is gone at once.
+        // One text that overflows the socket buffers, and one that fits in them.
         for (bytes, timeouts, said) in [
             (
                 64 << 20,

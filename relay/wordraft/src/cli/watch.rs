@@ -1,4 +1,4 @@
-//! Follows jobs and the cluster, through restarts of the relay and changes of the leader.
+//! Follows streams of server-sent events, and resumes them after a relay restart or a change of leader.
 
 use super::client::Client;
 use super::failure::{Failure, Kind};
@@ -15,13 +15,12 @@ const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Between two attempts to reach it.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// What is told about a job.
 pub enum Told {
     Progress(ProgressView),
     Job(Box<JobView>),
 }
 
-/// Returns the job when it has ended, in whatever way. `tell` hears of everything on the way.
+/// Calls `notify` for each event of a job, and returns the job when it is done, cancelled or failed.
 pub async fn until_ended(
     client: &Client,
     job: JobId,
@@ -44,8 +43,8 @@ pub async fn until_ended(
     })
 }
 
-/// Hands out events until `take` has what it wants, and connects again when the stream breaks off. A relay that was never
-/// heard of, `heard_at` being None, is not waited for.
+/// Passes events to `take` until it breaks, reconnecting as needed. Fails immediately if the relay has never answered
+/// (`heard_at` is `None`).
 pub async fn events<T>(
     client: &Client,
     path: &str,
@@ -101,7 +100,7 @@ pub fn parse<T: DeserializeOwned>(json: &str) -> Result<T, Failure> {
     })
 }
 
-/// A job that did not come to a result is a failure.
+/// Turns a cancelled or failed job into a failure.
 pub fn check_done(view: JobView) -> Result<JobView, Failure> {
     match view.state {
         StateView::Done | StateView::Running => Ok(view),

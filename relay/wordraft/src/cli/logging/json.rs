@@ -1,4 +1,4 @@
-//! Messages for programs: an object a line.
+//! Formats log events as JSON Lines.
 
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -14,7 +14,7 @@ use tracing_subscriber::registry::LookupSpan;
 
 pub struct JsonLines;
 
-/// What a message says, by name; the text itself is called `message`.
+/// The fields of a log event. Its text is the field `message`.
 #[derive(Default)]
 pub struct Fields(pub Map<String, Value>);
 
@@ -26,14 +26,14 @@ struct Line<'a> {
     #[serde(flatten)]
     said: BTreeMap<&'a str, &'a Value>,
     target: &'a str,
-    /// The same once more, where the first release had it.
+    /// The same fields, nested as in the first release.
     fields: &'a Map<String, Value>,
 }
 
-/// Names that a field cannot have beside `fields`.
+/// Reserved top-level keys. Fields with these names appear only inside `fields`.
 const TAKEN: [&str; 5] = ["timestamp", "level", "message", "target", "fields"];
 
-/// Where a library that writes by way of the crate `log` says what it is called.
+/// The field with the target of events that come from the `log` crate.
 const TARGET_OF_LOG: &str = "log.target";
 
 impl<S, N> FormatEvent<S, N> for JsonLines

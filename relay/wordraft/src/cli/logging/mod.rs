@@ -1,4 +1,4 @@
-//! What is told on the standard error while a command works: which lines, and how they look.
+//! Logging to standard error: level filters, and the text, JSON and journald formats.
 
 mod json;
 mod rate_limit;
@@ -48,7 +48,7 @@ impl Logging {
         self.log_format
     }
 
-    /// From here on messages are written. Returns who tells, once a minute, of those that were left out.
+    /// Installs the global subscriber. Returns its rate limiter, which can report suppressed messages.
     pub fn start(self) -> RateLimit {
         let rate_limit = RateLimit::default();
         // If the standard error is closed, reporting that there would panic.
@@ -73,9 +73,9 @@ impl Logging {
         rate_limit
     }
 
-    /// Libraries are heard when something is wrong, this program from the chosen level on.
+    /// Libraries log only warnings and errors; this program logs from the chosen level up.
     fn filter(self) -> EnvFilter {
-        // Whoever needs certificates and finds none says so as an error.
+        // Missing system certificates are reported as an error where they are needed.
         let others = "warn,rustls_platform_verifier=off";
         let of_this_program =
             |level: &str| EnvFilter::new(format!("{others},relay={level},wordraft={level}"));
@@ -90,13 +90,12 @@ impl Logging {
     }
 }
 
-/// Whether every line is an object by now, the last words of a command too.
+/// Whether the log is JSON, in which case a command's final error must be JSON too.
 pub fn is_json() -> bool {
     JSON.load(Ordering::Relaxed)
 }
 
-/// As the journal of systemd takes them: it has a clock of its own, and reads the level from a number in front
-/// (sd-daemon(3)), so that `journalctl -p warning` works.
+/// The format for journald: no timestamp, and a priority prefix (sd-daemon(3)) so that `journalctl -p warning` works.
 struct JournalLines(Format<Full, ()>);
 
 impl JournalLines {
@@ -128,7 +127,7 @@ where
 }
 
 mod journal {
-    /// Whether the standard error leads into systemd's journal, as `JOURNAL_STREAM` says (systemd.exec(5)).
+    /// Whether standard error is connected to the journal, according to `JOURNAL_STREAM` (systemd.exec(5)).
     #[cfg(target_os = "linux")]
     pub fn is_reader() -> bool {
         let said = std::env::var("JOURNAL_STREAM").unwrap_or_default();
