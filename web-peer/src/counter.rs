@@ -1,4 +1,4 @@
-//! A counting worker: runs one task at a time, over inputs that were brought to it, and hands back what comes out.
+//! A counting worker. It has no storage: the node sends it a task's input blocks, and it returns the output blocks.
 
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
 use base::time::Time;
@@ -25,7 +25,7 @@ pub enum ToCounter {
         function: Function,
         inputs: Vec<BlockName>,
     },
-    /// The inputs so far were for a task that will not follow.
+    /// Discards the inputs received so far.
     Forget,
 }
 
@@ -40,14 +40,14 @@ pub enum FromCounter {
         ticket: Ticket,
         result: Result<TaskOutput, ComputeError>,
     },
-    /// The text has words that only dictionaries tell apart, and this counter has none.
+    /// Segmenting the text needs dictionaries, which this worker lacks.
     NeedsDictionaries,
     Crashed {
         message: String,
     },
 }
 
-/// Starts listening. Never returns the memory it listens with: it lives as long as its worker.
+/// Installs the message handler for the lifetime of the worker.
 pub fn run() {
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
     let target = scope.clone();
@@ -81,7 +81,7 @@ impl Desk {
                 self.inputs.insert(name, bytes);
             }
             (ToCounter::Run { ticket, function, inputs }, _) => {
-                // Who adds up counts what lies between the parts.
+                // Reducers need them too, for the words at the edges of partials.
                 let asks_dictionaries = function.mode().is_words();
                 let mut blocks =
                     DeskBlocks { ticket, desk: self, asks_dictionaries, lacks_dictionaries: false };
@@ -93,7 +93,7 @@ impl Desk {
                 self.inputs.clear();
                 let _torn_down = post(&self.scope, &answer);
             }
-            // An input without its bytes is missed when the task asks for it.
+            // The task reports a missing input when it tries to read it.
             (ToCounter::Forget | ToCounter::Input { .. }, _) => self.inputs.clear(),
         }
     }
@@ -137,7 +137,7 @@ impl Blocks for DeskBlocks<'_> {
     }
 }
 
-/// Differences of this are durations, which is all that a task asks of it.
+/// A monotonic clock. Tasks use it only to measure durations.
 fn monotonic() -> Time {
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
     scope

@@ -1,6 +1,5 @@
-//! What goes wrong in JavaScript, and panics of a worker. They are defects of ours, and whoever started the worker has to
-//! hear of them: a trap inside a promise
-//! never reaches the parent's `onerror`.
+//! Reports JavaScript exceptions and worker panics. Panics need a hook, because a trap inside a promise never reaches
+//! the parent's `onerror`.
 
 use js_sys::Reflect;
 use std::cell::RefCell;
@@ -13,8 +12,7 @@ thread_local! {
     static REPORT: RefCell<Option<Report>> = const { RefCell::new(None) };
 }
 
-/// From now on a panic is told to `report` and to the console, and ends this worker once the present event is over.
-/// A worker that has panicked half-way through an input must not take another one.
+/// Sends panics to `report` and the console, then closes the worker: its state may be inconsistent.
 pub fn report_panics(report: impl Fn(String) + 'static) {
     REPORT.set(Some(Box::new(report)));
     panic::set_hook(Box::new(|panic| {
@@ -28,7 +26,7 @@ pub fn report_panics(report: impl Fn(String) + 'static) {
     }));
 }
 
-/// What was thrown, in words.
+/// The message of a JavaScript exception.
 pub fn text_of(thrown: &JsValue) -> String {
     let message = Reflect::get(thrown, &"message".into()).ok().and_then(|message| message.as_string());
     message.unwrap_or_else(|| format!("{thrown:?}"))

@@ -1,4 +1,4 @@
-//! A worker that counts texts of languages without spaces between words, too: several times as large.
+//! A counting worker with dictionaries for languages written without spaces. It is several times as large.
 
 fn main() {
     words::load_dictionaries();

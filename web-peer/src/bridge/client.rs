@@ -1,4 +1,5 @@
-//! The page's side: a handle on the node in the worker.
+//! The page's handle on the node in the worker. It starts the worker, restarts it if startup hangs, queues messages
+//! until it is ready, and matches replies to requests.
 
 mod launch;
 
@@ -18,23 +19,22 @@ use std::rc::Rc;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, Worker};
 
-/// Requests in one message: far below its own bound, far more than a message costs.
+/// The size of a batch of requests: well below the message limit, but enough to amortise a message.
 const REQUESTS_BYTES_MAX: usize = 1 << 20;
 
-/// What the node says without being asked.
+/// A notification from the node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Notice {
     Identity(SelfView),
     Connection(Connection),
     Storage(StorageView),
     Event(Event),
-    /// The node has stopped because it could not go on.
+    /// The node has stopped with an error.
     Failed(String),
-    /// The node has stopped as it was told to.
+    /// The node has stopped on request.
     Stopped,
 }
 
-/// The node's worker could not be started.
 #[derive(Debug, thiserror::Error)]
 #[error("the worker that runs this tab's node could not be started: {0}")]
 pub struct ClientError(String);
@@ -50,16 +50,16 @@ struct Inner {
     worker: RefCell<Option<Worker>>,
     start: Start,
     starts: Cell<u32>,
-    /// Rings when the browser has kept the worker waiting for too long.
+    /// The startup timeout.
     limit: RefCell<Option<Timeout>>,
-    /// Until the worker listens.
+    /// Messages queued until the worker is ready.
     unsent: RefCell<Option<Vec<(ToWorker, Attachment)>>>,
     next_call: Cell<u64>,
     calls: RefCell<BTreeMap<CallId, Answers>>,
     uploads: RefCell<BTreeMap<CallId, PendingUpload>>,
     on_notice: Box<dyn Fn(Notice)>,
     listeners: RefCell<Vec<Listener>>,
-    /// As it was when the page last got it.
+    /// The last recording received.
     recording: RefCell<Option<Blob>>,
     recording_wanted: RefCell<Vec<oneshot::Sender<Blob>>>,
     ended: Cell<bool>,
@@ -72,7 +72,7 @@ struct PendingUpload {
 }
 
 impl Client {
-    /// Starts this tab's node. `on_notice` is called for everything it says on its own.
+    /// Starts this tab's node. `on_notice` receives its notifications.
     pub fn start(start: Start, on_notice: impl Fn(Notice) + 'static) -> Result<Client, ClientError> {
         let client = Client(Rc::new(Inner {
             worker: RefCell::default(),
@@ -100,8 +100,7 @@ impl Client {
         self.requests(vec![request]).await.pop().unwrap_or_else(|| Err(stopped(is_change)))
     }
 
-    /// Asks many things at once, which costs the page, the node and the cluster far less than one after the other. Each has an
-    /// answer of its own, in the order of the requests; they come when all are there.
+    /// Sends a batch of requests, which is much cheaper than one at a time. Returns their results in order.
     pub async fn requests(&self, requests: Vec<Request>) -> Vec<Result<Reply, RequestError>> {
         if self.0.ended.get() {
             return requests.iter().map(|_| Err(never_asked())).collect();
@@ -116,7 +115,7 @@ impl Client {
         results
     }
 
-    /// Sends one message at once, and waits for what answers it.
+    /// Sends the message immediately, before the future is polled.
     fn call(&self, requests: Vec<Request>) -> impl Future<Output = Vec<Result<Reply, RequestError>>> {
         let id = self.next_call();
         let are_changes: Vec<bool> = requests.iter().map(Request::is_change).collect();
@@ -133,7 +132,6 @@ impl Client {
         }
     }
 
-    /// Stores a text. One that was pasted is a `Blob` as well.
     pub async fn upload(
         &self,
         blob: &Blob,
@@ -159,12 +157,12 @@ impl Client {
         self.post(ToWorker::Rename { name });
     }
 
-    /// Tells the others whether this tab had better not be relied on.
+    /// Marks this tab as a poor choice for leader.
     pub fn set_hidden(&self, hidden: bool) {
         self.post(ToWorker::Hidden(hidden));
     }
 
-    /// What the node was told so far, or until its end.
+    /// The recording of the node's inputs so far.
     pub async fn recording(&self) -> Option<Blob> {
         if self.0.ended.get() {
             return self.0.recording.borrow().clone();
@@ -175,7 +173,7 @@ impl Client {
         answer.await.ok()
     }
 
-    /// Says that this tab may be gone any moment, or that it stays after all.
+    /// Announces that this tab may disappear at any moment, or withdraws that.
     pub fn set_leaving(&self, leaving: bool) {
         self.post(ToWorker::Leaving(leaving));
     }
@@ -185,7 +183,7 @@ impl Client {
         self.stop_by(ToWorker::Stop);
     }
 
-    /// A worker that has not started yet hears nothing.
+    /// A worker that is still starting cannot receive messages, so it is terminated instead.
     fn stop_by(&self, message: ToWorker) {
         match self.is_starting() {
             true => self.take(ToPage::Stopped),
@@ -193,7 +191,7 @@ impl Client {
         }
     }
 
-    /// The page is closed or reloaded: its node hands over, and gives its slot free for the page that comes next.
+    /// For a page that is closed or reloaded: the node hands over leadership and releases its slot.
     pub fn close(&self) {
         self.0.closed.set(true);
         self.set_leaving(true);
@@ -219,7 +217,7 @@ impl Client {
         let notice = match message {
             ToPage::Replies { id, results } => {
                 let waiting = self.0.calls.borrow_mut().remove(&id);
-                // Whoever asked may have stopped waiting.
+                // The caller may have stopped waiting.
                 let _gone = waiting.map(|done| done.send(results));
                 return;
             }
@@ -234,11 +232,11 @@ impl Client {
                 let _gone = waiting.map(|upload| upload.done.send(result));
                 return;
             }
-            // Nothing without its blob.
+            // Handled in `listen`, which has the attached blob.
             ToPage::Recording => return,
             ToPage::Opened => return self.has_opened(),
             ToPage::Identity(me) => {
-                // One without a disk has opened nothing.
+                // A node without a disk sends no `Opened`.
                 self.has_opened();
                 Notice::Identity(me)
             }
@@ -264,7 +262,7 @@ impl Client {
         }
     }
 
-    /// Ends the worker and whoever still waits for it.
+    /// Terminates the worker and fails all pending calls.
     fn end(&self) {
         self.0.ended.set(true);
         self.0.recording_wanted.take();
@@ -274,7 +272,7 @@ impl Client {
     }
 }
 
-/// A call whose future is dropped is one that nobody waits for.
+/// Cancels a call in the worker when its future is dropped.
 struct AbandonOnDrop<'a> {
     client: &'a Client,
     id: CallId,
@@ -291,7 +289,7 @@ impl Drop for AbandonOnDrop<'_> {
     }
 }
 
-/// As for a question: nothing can have happened.
+/// The error for a request that was never sent, and so had no effect.
 fn never_asked() -> RequestError {
     stopped(false)
 }

@@ -1,4 +1,4 @@
-//! Messages as JavaScript values.
+//! Encodes messages as JavaScript values, and splits batches that are too large for one.
 
 use base::codec::{self, DecodeError};
 use js_sys::{Array, Uint8Array};
@@ -23,13 +23,13 @@ extern "C" {
     fn post_message(this: &Target, message: &JsValue, transfer: &Array) -> Result<(), JsValue>;
 }
 
-/// What rides beside a message.
+/// Data sent alongside a message, without serialisation.
 #[derive(Clone, Debug)]
 pub enum Attachment {
     None,
     /// A reference: the content stays where it is until it is read.
     Blob(Blob),
-    /// Transferred. Its receiver copies it into its own memory when it wants to, or never.
+    /// Transferred without a copy. The receiver copies it into Wasm memory only if needed.
     Bytes(Uint8Array),
 }
 
@@ -52,7 +52,7 @@ pub fn post_with<T: Serialize>(target: &JsValue, message: &T, attachment: Attach
     }
 }
 
-/// Whether the receiver will read it, with its version's byte.
+/// Whether the message, including its version byte, is within the size limit.
 pub fn fits<T: Serialize>(message: &T) -> bool {
     codec::encoded_bytes(message) < MESSAGE_BYTES_MAX
 }

@@ -1,8 +1,7 @@
-//! What the page and its node's worker tell each other.
+//! The protocol between the page and its node's worker.
 //!
-//! A message is postcard behind a version byte in a `Uint8Array` whose buffer is transferred, so nothing is copied on the
-//! way. What is better not packed rides beside its message as an [`Attachment`]. Page and worker are served together; the
-//! version byte notices a tab that got one of them from an old cache.
+//! A message is a version byte and postcard in a `Uint8Array`, whose buffer is transferred rather than copied. Bulk
+//! data travels as an [`Attachment`]. The version byte detects a page or worker that came from a stale cache.
 
 mod client;
 mod message;
@@ -24,16 +23,16 @@ use serde::{Deserialize, Serialize};
 /// Where workers keep everything, in the origin's private file system.
 pub const FOLDER: &str = "wordraft";
 
-/// From the page to the worker. The first message is `Start`, and there is one.
+/// From the page to the worker. `Start` is sent first, and only once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToWorker {
     Start(Start),
-    /// Many in one message, which costs more than most requests. Answered by [`ToPage::Replies`].
+    /// Batched, because a message costs more than most requests. Answered by [`ToPage::Replies`].
     Requests {
         id: CallId,
         requests: Vec<Request>,
     },
-    /// Nobody waits for the reply to this call any more.
+    /// The caller no longer waits for the reply.
     Abandon {
         id: CallId,
     },
@@ -45,28 +44,28 @@ pub enum ToWorker {
     Rename {
         name: String,
     },
-    /// Whether the tab had better not be relied on: nobody looks at it, or its battery is low.
+    /// Whether the tab is in the background or low on battery.
     Hidden(bool),
     /// Answered by [`ToPage::Recording`], if there is one.
     Recording,
-    /// The tab may be gone any moment, because it is closed or frozen; or it stays after all.
+    /// Whether the tab is about to be closed or frozen.
     Leaving(bool),
-    /// Leaves the cluster's room and gives the slot free. Answered by [`ToPage::Stopped`].
+    /// Leaves the room and releases the slot. Answered by [`ToPage::Stopped`].
     Stop,
-    /// The same, should the worker outlive its page, which is being closed.
+    /// The page is closing: stop, if the worker outlives it.
     Close,
 }
 
 /// From the worker to the page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToPage {
-    /// The browser has given the node its slot and files. What follows takes as long as it takes to read them.
+    /// The node has its slot and files. Reading them has no timeout.
     Opened,
-    /// First, and again after a new name.
+    /// Sent at the start, and after a rename.
     Identity(SelfView),
     Connection(Connection),
     Storage(StorageView),
-    /// To each request of the call, in order, once all of them are answered.
+    /// The results of all requests of a call, in order.
     Replies {
         id: CallId,
         results: Vec<Result<Reply, RequestError>>,
@@ -80,31 +79,31 @@ pub enum ToPage {
         id: CallId,
         result: Result<DocumentId, RequestError>,
     },
-    /// All that the node was told so far, as a blob: asked for, or the last of it.
+    /// The recording is attached as a blob. Sent on request, and when the node ends.
     Recording,
-    /// The node cannot go on and has stopped: a defect of ours or a broken disk.
+    /// The node has stopped because of a bug or a storage failure.
     Failed {
         message: String,
     },
     Stopped,
 }
 
-/// Pairs an answer with its question within one page.
+/// Matches a reply to its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CallId(pub u64);
 
-/// How a tab enters its room.
+/// The settings of a tab's node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Start {
     /// The relay's socket, `ws://HOST:PORT/ws/ROOM`.
     pub url: String,
     pub room: RoomName,
     pub token: Option<Credential>,
-    /// Instead of the name this node had before, or the one that follows from its id.
+    /// Overrides the stored or generated name.
     pub name: Option<String>,
     pub hidden: bool,
     pub former_slot: Option<FormerSlot>,
-    /// Whether to write down what the node is told.
+    /// Whether to record the node's inputs.
     pub record: bool,
 }
 
@@ -112,12 +111,11 @@ pub struct Start {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FormerSlot {
     pub number: u32,
-    /// The page that held it was closed a moment ago, so its lock will come free. Otherwise it may still be open: browsers copy what a
-    /// tab remembers when the tab is duplicated.
+    /// The page that held it has just closed, so its lock will be released. Otherwise that page may still be open,
+    /// because duplicating a tab copies its session storage.
     pub is_closed: bool,
 }
 
-/// Who this tab is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SelfView {
     pub node: NodeId,
@@ -134,12 +132,12 @@ pub struct SelfView {
 pub enum Connection {
     Connecting,
     Connected,
-    /// The connection is gone or did not come about; the next attempt is at hand.
+    /// The connection failed or was lost, and will be retried.
     Waiting {
         reconnect_in: Duration,
         reason: String,
     },
-    /// The relay will not have this node, and trying again would not help. The reason says what to do.
+    /// The relay has refused this node permanently. The reason says what to do.
     Refused {
         reason: String,
         /// The relay is newer than this page.
@@ -154,7 +152,7 @@ pub struct StorageView {
     /// Used and granted, for all of this origin.
     pub used_bytes: u64,
     pub quota_bytes: u64,
-    /// Something a user should know: data that was lost, a new identity because of it.
+    /// A warning for the user, such as lost data.
     pub remark: Option<String>,
 }
 
@@ -162,7 +160,7 @@ pub struct StorageView {
 pub enum StoragePlace {
     /// On disk in the browser's private file system. `persistent`: the browser has promised not to evict it.
     Disk { persistent: bool },
-    /// In memory only, gone with the tab, because the browser gives no disk.
+    /// In memory, because the browser provides no disk. Lost when the tab closes.
     Memory { reason: String },
 }
 

@@ -3,7 +3,7 @@
 use base::codec;
 use serde::Serialize;
 
-/// In their order. What has more than `bytes_max` bytes is a piece by itself.
+/// Splits items into batches, keeping their order. An item above `bytes_max` forms its own batch.
 pub fn in_pieces<T: Serialize>(all: Vec<T>, count_max: usize, bytes_max: usize) -> Vec<Vec<T>> {
     let mut pieces: Vec<Vec<T>> = Vec::new();
     let mut bytes_taken = 0;

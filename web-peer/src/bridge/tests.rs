@@ -1,4 +1,4 @@
-//! What the page does with too much, and with a node that is gone.
+//! Tests of batching, and of requests to a stopped node.
 
 use super::{CallId, Client, Notice, Start, ToWorker, UploadOptions, fits, in_pieces};
 use base::limits;
@@ -56,7 +56,7 @@ async fn a_node_that_has_stopped_was_not_asked_and_nobody_waits_for_it() {
     };
     let (failed, failure) = oneshot::channel();
     let failed = Cell::new(Some(failed));
-    // Nobody serves the worker's script here.
+    // The worker's script is not served in this test.
     let client = Client::start(start, move |notice| {
         if let (Notice::Failed(_), Some(failed)) = (notice, failed.take()) {
             failed.send(()).expect("the test waits");

@@ -1,4 +1,4 @@
-//! Bar charts in SVG. Behind each stands a table with the same figures.
+//! Bar charts in SVG. Each comes with a table of the same figures.
 
 use super::format::count;
 use yew::prelude::*;
@@ -11,7 +11,7 @@ pub struct Bar {
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
-    /// What the bars show, for those who do not see them.
+    /// A description for screen readers.
     pub title: AttrValue,
     pub bars: Vec<Bar>,
 }
@@ -42,7 +42,7 @@ pub fn Histogram(props: &Props) -> Html {
     }
 }
 
-/// One sign below a bar; its title and the table have the whole label.
+/// Only one character fits below a bar. The tooltip and the table have the full label.
 fn short(label: &str) -> String {
     if label.chars().count() == 1 { label.to_owned() } else { "…".to_owned() }
 }

@@ -1,4 +1,4 @@
-//! The members: a map to see at a glance, and a table with the figures behind it.
+//! The cluster card: a map of the members, and a table of their Raft state.
 
 use super::controller::Controller;
 use super::format::{bytes, count};
@@ -101,7 +101,7 @@ fn role(controller: &Controller, member: &MemberView) -> Html {
     }
 }
 
-/// That it counted wrong, and the way out.
+/// The quarantine notice, with a button to lift it.
 fn quarantine(controller: &Controller, member: &MemberView) -> Html {
     let Some(Quarantine { job, .. }) = member.quarantine else { return Html::default() };
     let (controller, node) = (controller.clone(), member.node);
@@ -116,7 +116,7 @@ fn quarantine(controller: &Controller, member: &MemberView) -> Html {
     }
 }
 
-/// Takes another member out of the room.
+/// The button that blocks a member.
 fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html {
     if !member.online || model.is_me(member.node) || place::permission() != Permission::Manage {
         return Html::default();
@@ -133,7 +133,7 @@ struct BlockedProps {
     view: Rc<ClusterView>,
 }
 
-/// Members that were removed, and the way back.
+/// Lists blocked members, with buttons to unblock them.
 #[component]
 fn Blocked(props: &BlockedProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
@@ -155,8 +155,7 @@ fn Blocked(props: &BlockedProps) -> Html {
     }
 }
 
-/// Members that applied the same log must hold the same state: a difference would be a defect, and is shown. Who has applied nothing is
-/// only known by name.
+/// A member's status. Different digests at the same applied index reveal a bug; index 0 means the state is unknown.
 fn state(view: &ClusterView, member: &MemberView) -> String {
     let differs = |other: &MemberView| {
         let is_known = member.applied > 0 && other.online && member.online;
@@ -173,7 +172,7 @@ fn state(view: &ClusterView, member: &MemberView) -> String {
     }
 }
 
-/// Where a tab records: the way to what it recorded.
+/// The button that saves the recording, if the tab makes one.
 #[component]
 pub fn Recording() -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");

@@ -1,4 +1,4 @@
-//! What people do on the page, carried to the node.
+//! Turns user actions into requests to the node, and its notifications into model actions.
 
 use super::deletion::Timers;
 use super::lifecycle::{self, Watch};
@@ -26,16 +26,16 @@ use yew::platform::spawn_local;
 /// Words in a result's list on the page.
 const TOP: u32 = 50;
 
-/// A command has room for what is said about as many texts.
+/// The number of texts whose fields fit in one command.
 const DESCRIBED_AT_ONCE: usize = 256;
 
-/// A node that leads gets so long to hand leadership over before it stops.
+/// The time for a leader to hand over before it stops.
 const LEAVE_TIMEOUT_MS: u32 = 3000;
 
 /// Between attempts to load lists that the node could not give yet.
 const LOADING_PAUSE_MS: u32 = 500;
 
-/// After it, a file that is saved is in the browser's hands.
+/// How long the object URL of a download stays valid.
 const SAVING_TIME_MAX_MS: u32 = 60_000;
 
 /// Clones are the same controller.
@@ -47,7 +47,7 @@ struct Inner {
     dispatch: UseReducerDispatcher<Model>,
     next_key: Cell<u32>,
     watch: RefCell<Option<Watch>>,
-    /// The latest call of [`Controller::load`], while it is at it.
+    /// The key of the [`Controller::load`] call in progress.
     loading: Cell<Option<u32>>,
     deletions: RefCell<Timers>,
 }
@@ -201,7 +201,7 @@ impl Controller {
         });
     }
 
-    /// Has phrases of these texts counted together. With an `id` of their own, those who ask at the same time get the same job.
+    /// Submits an n-gram job. Members that submit the same `id` share one job.
     pub async fn count_phrases(
         &self,
         id: Option<JobId>,
@@ -220,7 +220,7 @@ impl Controller {
         }
     }
 
-    /// Says the same about each of these texts. An empty value takes a field away.
+    /// Sets the same fields on all these texts. An empty value removes a field.
     pub async fn describe(&self, documents: Vec<DocumentId>, said: TextFields) -> Result<(), String> {
         for some in documents.chunks(DESCRIBED_AT_ONCE) {
             let texts = some.iter().map(|id| (*id, said.clone())).collect();
@@ -241,7 +241,7 @@ impl Controller {
         self.send(Request::Pardon { node });
     }
 
-    /// Removes a member and keeps it out, or lets it in again.
+    /// Blocks or unblocks a member.
     pub fn block(&self, node: NodeId, blocked: bool) {
         self.send(Request::SetPolicy { node, policy: blocked.then_some(MemberPolicy::Blocked) });
     }
@@ -254,7 +254,6 @@ impl Controller {
         self.0.dispatch.dispatch(Action::ProblemRead { key: problem });
     }
 
-    /// Hands the person what this tab's node was told.
     pub fn download_recording(&self) {
         let Some(client) = self.client() else { return };
         spawn_local(async move {
@@ -264,7 +263,7 @@ impl Controller {
         });
     }
 
-    /// Reads the complete table of a job from the cluster and hands it to the person as a file.
+    /// Saves a job's complete table as a file.
     pub fn download(&self, form: Format, title: String, job: Rc<Job>, texts: TextsOfJob) {
         let controller = self.clone();
         spawn_local(async move {
@@ -328,7 +327,7 @@ pub(super) fn save(name: &str, file: &Blob) {
         link.set_href(&url);
         link.set_download(name);
         link.click();
-        // Safari reads the file only after it has asked the person.
+        // Safari reads the file only after the user confirms.
         Timeout::new(SAVING_TIME_MAX_MS, move || drop(Url::revoke_object_url(&url))).forget();
         Ok(())
     });

@@ -9,7 +9,6 @@ use yew::prelude::*;
 pub struct Props {
     pub text: String,
     pub what: &'static str,
-    /// What the button says.
     #[prop_or("Copy")]
     pub label: &'static str,
 }
@@ -24,11 +23,10 @@ pub fn Copyable(props: &Props) -> Html {
     }
 }
 
-/// The button alone.
 #[component]
 pub fn CopyButton(props: &Props) -> Html {
     let copied = use_state(|| None);
-    // Another text is not copied yet.
+    // Reset the label when the text changes.
     use_effect_with(props.text.clone(), {
         let copied = copied.clone();
         move |_| copied.set(None)
@@ -48,18 +46,18 @@ pub fn CopyButton(props: &Props) -> Html {
     html! { <button {onclick} aria-label={format!("{label}: {}", props.what)}>{ label }</button> }
 }
 
-/// Whether the text is in the clipboard.
+/// Returns whether copying succeeded.
 async fn copy(text: &str) -> bool {
     let Some(window) = window() else { return false };
     let clipboard = window.navigator().clipboard();
-    // Pages that came without TLS have none.
+    // The Clipboard API requires a secure context.
     if !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(text)).await.is_ok() {
         return true;
     }
     window.document().is_some_and(|document| copy_selected(document.unchecked_into(), text).unwrap_or(false))
 }
 
-/// The way that browsers had before, which takes what is selected on the page.
+/// The fallback: `execCommand` on a temporary selection.
 fn copy_selected(document: HtmlDocument, text: &str) -> Option<bool> {
     let body = document.body()?;
     let area: HtmlTextAreaElement = document.create_element("textarea").ok()?.dyn_into().ok()?;

@@ -18,7 +18,7 @@ use yew::prelude::*;
 /// Enough to read what is being deleted, and to reach the button without a mouse.
 const UNDO_TIME_MS: u32 = 8000;
 
-/// What is to be deleted, unless its timer is dropped before.
+/// Pending deletions. Dropping a timer cancels its deletion.
 pub type Timers = BTreeMap<DocumentId, Timeout>;
 
 impl Controller {
@@ -60,12 +60,12 @@ pub struct Props {
     pub deletion: Deletion,
 }
 
-/// Stands where the text did.
+/// Replaces the text's row while its deletion is pending.
 #[component]
 pub fn Deleting(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (undo, document) = (use_node_ref(), props.document.id);
-    // The button that had the focus is gone.
+    // Move the focus from the removed *Delete* button to *Undo*.
     use_effect_with((), {
         let undo = undo.clone();
         move |()| {

@@ -1,4 +1,4 @@
-//! Where people say who wrote texts, when, or to which group they belong.
+//! The form that sets metadata fields of texts, such as author or year.
 
 use super::controller::Controller;
 use super::fields::fields_of;
@@ -13,7 +13,7 @@ use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// What people say most often.
+/// Suggested field names.
 const USUAL: [&str; 3] = ["author", "group", "year"];
 
 #[derive(PartialEq, Properties)]
@@ -26,7 +26,6 @@ pub fn Describe(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (name, value) = (use_state(String::new), use_state(String::new));
     let ticked = use_state(BTreeSet::<DocumentId>::new);
-    // What came of it.
     let told = use_state(|| None::<Result<String, String>>);
     let texts = props.model.texts();
     let fields = fields_of(&texts, &props.model.fields);

@@ -1,4 +1,4 @@
-//! The texts that the cluster keeps.
+//! The list of stored texts.
 
 use super::controller::Controller;
 use super::deletion::Deleting;
@@ -62,7 +62,6 @@ struct LineProps {
     notes: Vec<String>,
     /// Which parts of it cannot be read.
     incomplete: Option<String>,
-    /// What people have said about it.
     fields: Option<String>,
     may_delete: bool,
 }

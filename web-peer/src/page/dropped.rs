@@ -1,4 +1,4 @@
-//! Files out of what is dropped on the page, folders included.
+//! Collects the files of a drag and drop, including those in folders.
 
 use super::reading::BroughtFile;
 use crate::failure::text_of;
@@ -7,7 +7,7 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{DataTransfer, File, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
 
-/// What was dropped: it can be asked for only while the event lasts.
+/// The dropped items. They must be taken from the `DataTransfer` before the event handler returns.
 pub struct Dropped {
     entries: Vec<FileSystemEntry>,
     files: Vec<BroughtFile>,
@@ -27,8 +27,7 @@ impl Dropped {
         Dropped { files: files.map(brought).collect(), entries }
     }
 
-    /// All files, those of a folder in the order of their names and with its name in front. Hidden ones stay behind. What cannot be
-    /// opened is among them.
+    /// Walks folders in name order, skipping hidden files. Files that cannot be opened are included, with their error.
     pub async fn into_files(self) -> Vec<BroughtFile> {
         let Dropped { entries: mut waiting, mut files } = self;
         waiting.reverse();
@@ -57,10 +56,10 @@ impl Dropped {
 
 async fn entries_of(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry>, JsValue> {
     let (reader, mut entries) = (folder.create_reader(), Vec::new());
-    // It gives some at a time, and none when there are no more.
+    // `readEntries` returns batches, and an empty one at the end.
     loop {
         let read = |done: &Function, failed: &Function| {
-            // What it throws, it also tells.
+            // Errors also reach the `failed` callback.
             let _ = reader.read_entries_with_callback_and_callback(done, failed);
         };
         let more: Array = asked(read).await?.unchecked_into();

@@ -1,4 +1,4 @@
-//! Asks in which encoding files are, where that was guessed or cannot be.
+//! Asks the user for the encoding of files when detection is uncertain or fails.
 
 use super::controller::Controller;
 use super::format::plural;
@@ -6,7 +6,7 @@ use super::model::{Action, Question};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-/// Those in which people still have texts, by where they come from.
+/// Encodings still in use, by region.
 const ENCODINGS: &[(&str, &str)] = &[
     ("windows-1252", "Western Europe (Windows-1252)"),
     ("macintosh", "Western Europe (old Mac)"),

@@ -5,11 +5,11 @@ use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{DomException, FileSystemDirectoryHandle, FileSystemRemoveOptions, window};
 
-/// Of all rooms. `Err`: another tab still uses some of it.
+/// Deletes the data of all rooms, for users of shared computers. Fails if another tab has files open.
 pub async fn erase() -> Result<(), JsValue> {
     let window = window().ok_or(JsValue::NULL)?;
     let storage = window.navigator().storage();
-    // Only pages of a secure origin have one.
+    // The Storage API requires a secure context.
     if !storage.is_undefined() {
         let root: FileSystemDirectoryHandle = JsFuture::from(storage.get_directory()).await?.unchecked_into();
         let options = FileSystemRemoveOptions::new();
@@ -20,7 +20,7 @@ pub async fn erase() -> Result<(), JsValue> {
     for storage in [window.local_storage()?, window.session_storage()?].into_iter().flatten() {
         storage.clear()?;
     }
-    // Not even the room's name stays.
+    // Remove the room's name from the address too.
     window.history()?.replace_state_with_url(&JsValue::NULL, "", Some("/"))
 }
 

@@ -1,4 +1,4 @@
-//! What people have said about texts, and of which texts it is true.
+//! Groups texts by the values of their metadata fields, for selecting and comparing them.
 
 use base::ids::DocumentId;
 use node::state_machine::{Document, TextFields};
@@ -6,42 +6,40 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
 
-/// Of each text.
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 
-/// Numbers of which there are more, such as years, can also be chosen by decades or centuries.
+/// Numeric fields with more distinct values are also offered in ranges, such as decades.
 const NUMBERS_MAX: usize = 12;
 
-/// What says something else of more texts than this, such as their titles, puts none together.
+/// Fields with more distinct values, such as titles, are useless for grouping.
 const VALUES_MAX: usize = 200;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Field {
     pub name: String,
-    /// Numbers in their order, then all else.
+    /// Numbers in numeric order, then text.
     pub values: Vec<Value>,
     /// Decades or centuries, where there are many years.
     pub spans: Vec<Value>,
 }
 
 impl Field {
-    /// All that can be chosen.
     pub fn choices(&self) -> impl Iterator<Item = &Value> {
         self.spans.iter().chain(&self.values)
     }
 }
 
-/// Texts of which a field says the same.
+/// A value of a field, and the texts that have it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Value {
     pub label: String,
-    /// As questions have it: `author=Jane Austen`. `None`: it has signs in it that a question would misread.
+    /// Such as `author=Jane Austen`. `None` if the value's characters would make the condition ambiguous.
     pub condition: Option<String>,
     pub texts: BTreeSet<DocumentId>,
 }
 
 impl Value {
-    /// In the words of a question.
+    /// The query parameter that selects these texts.
     pub fn written(&self) -> String {
         self.condition.clone().unwrap_or_else(|| written(&self.texts))
     }
@@ -59,7 +57,7 @@ enum Rank {
     Text(String),
 }
 
-/// Nobody remembers which letters are capitals.
+/// The sort key of a value. Text is compared case-insensitively.
 fn rank(value: &str) -> Rank {
     match value.parse::<f64>() {
         Ok(number) => {
@@ -71,7 +69,7 @@ fn rank(value: &str) -> Rank {
     }
 }
 
-/// All that is said about one of these texts or another.
+/// The fields that occur in any of these texts.
 pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
     let mut fields: BTreeMap<String, (&str, BTreeMap<Rank, Value>)> = BTreeMap::new();
     let pairs = texts.iter().filter_map(|text| Some((text.id, said.get(&text.id)?)));
@@ -95,7 +93,7 @@ pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
     fields.into_values().map(field).filter(|field| field.choices().next().is_some()).collect()
 }
 
-/// Commas and & part what is chosen, unless nothing behind them looks like another choice.
+/// Whether a value is unambiguous in a condition. `,` and `&` act as separators only before another selector.
 fn is_plain(value: &str, texts: &BTreeSet<&str>) -> bool {
     let is_text = |part: &str| texts.contains(part.trim());
     let is_one = || !value.contains(['=', '!', '<', '>']) && !value.split(',').skip(1).any(is_text);

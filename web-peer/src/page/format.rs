@@ -1,4 +1,4 @@
-//! Numbers, sizes and times as people read them.
+//! Formats numbers, sizes and times.
 
 use base::time::Time;
 
@@ -28,7 +28,7 @@ pub fn figure(number: f64) -> String {
     format!("{sign}{}.{:02}", count(hundredths / 100), hundredths % 100)
 }
 
-/// How often in a million: only small rates need fractions.
+/// A frequency per million, with decimals only below 100.
 pub fn rate(number: f64) -> String {
     if number > 0.0 && number < 99.995 { figure(number) } else { count(number.round() as u64) }
 }

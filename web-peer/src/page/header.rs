@@ -1,4 +1,4 @@
-//! The top of every view: what this is, who I am, and how the cluster is.
+//! The page header: the tab's name, its connection, and a summary of the cluster.
 
 use super::controller::Controller;
 use super::link_form::LinkForm;
@@ -59,7 +59,7 @@ pub fn Header(props: &Props) -> Html {
     }
 }
 
-/// How this tab and its cluster are, in a sentence each.
+/// One sentence each on the status of this tab and of the cluster.
 #[component]
 fn Sentence(props: &Props) -> Html {
     let Model { cluster, connection, .. } = &*props.model;
@@ -89,7 +89,6 @@ fn Sentence(props: &Props) -> Html {
     }
 }
 
-/// Light, dark, or as the system has it.
 #[component]
 fn Theme() -> Html {
     let theme = use_state(place::remembered_theme);

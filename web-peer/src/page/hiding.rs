@@ -1,4 +1,4 @@
-//! Words that tables do not show: those of stop lists, and own ones. What is hidden still counts.
+//! Hides stop words and the user's own list of words from tables. Totals still include them.
 
 use super::answer::use_answer;
 use super::format::plural;
@@ -17,7 +17,7 @@ thread_local! {
     static REMEMBERED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Once, before anything is shown.
+/// Loads the stored setting. Call it before the first render.
 pub async fn recall() {
     if let Some(local) = place::local() {
         REMEMBERED.set(kept::kept(&local, KEY).await);
@@ -28,7 +28,7 @@ pub async fn recall() {
 pub struct Hidden {
     /// Names of stop lists.
     lists: BTreeSet<String>,
-    /// As somebody typed them.
+    /// The user's own words, as typed.
     own: String,
 }
 
@@ -42,19 +42,18 @@ impl Hidden {
         words.filter(|word| !word.is_empty()).collect()
     }
 
-    /// `stop_words` and `without`, as requests have them.
+    /// The query parameters `stop_words` and `without`.
     pub fn parameters(&self) -> [String; 2] {
         let lists: Vec<&str> = self.lists.iter().map(String::as_str).collect();
         [lists.join(","), self.own_words().join(",")]
     }
 
-    /// On this device, for the next time.
     fn remember(&self) {
         if let Ok(words) = serde_json::to_string(self) {
             REMEMBERED.set(Some(words.clone()));
             spawn_local(async move {
                 if let Some(local) = place::local() {
-                    // A browser that stores nothing has it until the page is left.
+                    // Without storage, the setting lasts until the page is closed.
                     let _refused = kept::keep(&local, KEY, "hidden words", &words).await;
                 }
             });
@@ -97,7 +96,7 @@ struct List {
     words: u64,
 }
 
-/// Where somebody chooses what the table below it hides.
+/// The form that selects the words to hide.
 #[component]
 pub fn Hiding() -> Html {
     let hidden = use_hidden();

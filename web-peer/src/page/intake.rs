@@ -1,4 +1,4 @@
-//! Where texts come in: dropped, chosen, pasted, or made up.
+//! The card for adding texts: drop or choose files, paste a text, or generate a sample.
 
 use super::controller::Controller;
 use super::dropped::{Dropped, brought};
@@ -13,7 +13,6 @@ use words::sample::{Sample, SampleOptions};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// The sample that *try a sample* makes.
 const SAMPLE_BYTES: u64 = 5_000_000;
 
 #[derive(PartialEq, Properties)]

@@ -1,4 +1,4 @@
-//! How others come in.
+//! The invitation card: links, their QR codes, and the command for servers.
 
 use super::copyable::Copyable;
 use super::place::{Address, LinksOfRelay, Place};
@@ -13,20 +13,20 @@ use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
-    /// The relay answers whoever it has let in.
+    /// The relay's addresses are requested only once connected.
     pub connected: bool,
 }
 
 #[component]
 pub fn Invite(props: &Props) -> Html {
     let (known, chosen) = (use_links(props.connected), use_state(|| 0));
-    // The same as long as the page is open: somebody may have copied it.
+    // Computed once, so that a link does not change after it was copied.
     let until = use_state(end_of_invitations);
     let Ok(place) = Place::here() else { return Html::default() };
     let addresses = place.addresses(&known);
     let Some(address) = addresses.get(*chosen).or(addresses.first()) else { return Html::default() };
     let links = links(&place, *until);
-    // As an argument, everybody on that machine could read the secret in the list of processes.
+    // An argument would expose the secret in the process list.
     let command =
         |pass: &Option<Pass>| format!("WORDRAFT_RELAY='{}' wordraft node", address.link(pass.as_ref()));
     let server = links.manage.as_ref().map(command);
@@ -64,7 +64,7 @@ pub fn Invite(props: &Props) -> Html {
     }
 }
 
-/// Where others get in, as far as the relay has told.
+/// Fetches the relay's addresses.
 #[hook]
 pub fn use_links(connected: bool) -> UseStateHandle<LinksOfRelay> {
     let known = use_state(LinksOfRelay::default);
@@ -75,7 +75,7 @@ pub fn use_links(connected: bool) -> UseStateHandle<LinksOfRelay> {
                 return;
             }
             spawn_local(async move {
-                // Without an answer this page's own address is the best that is known.
+                // On failure, the page's own address is used.
                 let links = match Place::here() {
                     Ok(place) => place.links_of_relay().await.unwrap_or_default(),
                     Err(_) => LinksOfRelay::default(),
@@ -87,7 +87,6 @@ pub fn use_links(connected: bool) -> UseStateHandle<LinksOfRelay> {
     known
 }
 
-/// Invitations are good for a week.
 const DAYS: u64 = 7;
 
 fn end_of_invitations() -> Option<Minute> {
@@ -95,7 +94,7 @@ fn end_of_invitations() -> Option<Minute> {
     Minute::from_time(now + Duration::from_secs(DAYS * 24 * 60 * 60))
 }
 
-/// What this page can give to others: within each, `None` where the room has no secret.
+/// The links that this page can share. The inner `None` means that the room has no secret.
 #[derive(Default)]
 struct Links {
     contribute: Option<Option<Pass>>,
@@ -103,7 +102,7 @@ struct Links {
     manage: Option<Option<Pass>>,
 }
 
-/// Only whoever has the secret can make other links. Invitations are passed on as they are.
+/// New invitations need the secret. A page opened with an invitation can only pass that on.
 fn links(place: &Place, until: Option<Minute>) -> Links {
     match place.pass() {
         None => Links { contribute: Some(None), view: None, manage: Some(None) },

@@ -1,4 +1,4 @@
-//! Jobs: how far the running ones are, and the results of those that are done.
+//! Shows the progress of running jobs and the results of finished ones.
 
 use super::controller::Controller;
 use super::format::{bytes, percent, plural, time_left};
@@ -23,7 +23,7 @@ pub struct Props {
 pub fn Jobs(props: &Props) -> Html {
     let model = &props.model;
     let shown = model.shown_job();
-    // A question shows its own count, which somebody may want to cancel while it runs.
+    // A question shows its own job. List it here only while it can be cancelled.
     let is_other = |job: &&Rc<Job>| {
         shown.is_none_or(|shown| job.id != shown.id)
             && (job.state == JobState::Running || !model.common.contains(&job.id))

@@ -10,10 +10,10 @@ use web_sys::{
     FileSystemGetFileOptions, FileSystemWritableFileStream, Storage, window,
 };
 
-/// In web storage, in the place of a value that is in a file.
+/// The prefix of a web storage entry that points to a file.
 const IN_FILE: &str = "file: ";
 
-/// `file`: of no room, whose names have no spaces.
+/// Stores a value. `file` must contain a space, so that it cannot clash with a room's folder.
 pub async fn keep(storage: &Storage, key: &str, file: &str, value: &str) -> Result<(), JsValue> {
     match write(file, value).await {
         Ok(()) => storage.set_item(key, &format!("{IN_FILE}{file}")),

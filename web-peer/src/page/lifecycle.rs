@@ -1,5 +1,5 @@
-//! What the browser does with this tab, told to its node: a tab that is hidden, frozen, low on battery or closed should not
-//! lead, and has only milliseconds to say so.
+//! Forwards page lifecycle events to the node. A tab that is hidden, frozen, low on battery or closing should not lead,
+//! and has only milliseconds to say so.
 
 use super::link;
 use super::place::{self, Place};
@@ -11,7 +11,7 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{EventTarget, window};
 use yew::platform::spawn_local;
 
-/// Share of a battery that is not being charged, below which the browser or its user may soon stop the tab.
+/// Below this level, a discharging device may soon stop the tab.
 const BATTERY_LOW: f64 = 0.15;
 
 #[wasm_bindgen]
@@ -33,7 +33,7 @@ extern "C" {
     fn get_battery(this: &Navigator) -> Result<js_sys::Promise, JsValue>;
 }
 
-/// Listens as long as it lives.
+/// Keeps the event listeners alive.
 pub struct Watch {
     _listeners: Vec<Closure<dyn FnMut()>>,
 }
@@ -50,7 +50,7 @@ impl Tab {
         self.client.close();
     }
 
-    /// Browsers keep some closed pages, to show them again after *Back*.
+    /// Reloads a closed page that was restored from the back/forward cache.
     fn come_back(&self) {
         if self.client.is_closed() {
             place::reload();
@@ -85,7 +85,7 @@ pub fn watch(client: Client) -> Watch {
             listeners.push(listen(&document, &["visibilitychange"], move || tab.tell_hidden()));
         }
         let navigator: Navigator = JsValue::from(window.navigator()).unchecked_into();
-        // A browser without the interface throws here, and its tab counts as well supplied.
+        // Browsers without the API throw, and count as fully charged.
         if let Ok(promise) = navigator.get_battery() {
             watch_battery(tab, promise);
         }
@@ -93,13 +93,12 @@ pub fn watch(client: Client) -> Watch {
     Watch { _listeners: listeners }
 }
 
-/// Whoever puts another link into the address line wants to go there. Browsers keep the page if only the part behind the `#` is
-/// another one.
+/// Reloads when the user enters another link. Browsers do not reload if only the fragment changes.
 pub fn follow_links() {
     let pass = || Place::here().map(|place| place.fragment().clone());
     let (Some(window), Ok(loaded)) = (window(), pass()) else { return };
     let follow = move || {
-        // A step between two answers changes it, too.
+        // Navigating between questions also changes the fragment.
         match pass() {
             Ok(pass) if pass != loaded => place::reload(),
             _ => link::clean_address(),

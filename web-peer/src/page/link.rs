@@ -36,7 +36,7 @@ pub fn fragment_of_address() -> Fragment {
     Fragment::parse(hash.strip_prefix('#').unwrap_or_default())
 }
 
-/// Once, before anything is shown.
+/// Stores the link's secret, or restores it after a reload. Call it before the first render.
 pub async fn recall() {
     let (Ok(place), Some(session)) = (Place::here(), session()) else { return };
     let pass = match place.pass().cloned() {
@@ -57,7 +57,7 @@ pub async fn recall() {
     PASS.set(pass);
 }
 
-/// Tabs that were opened by the same link share a file. So little of the hash says nothing about the secret.
+/// Tabs opened with the same link share a file. Two bytes of the hash do not reveal the secret.
 async fn keep(room: &RoomName, pass: &Pass) -> Result<(), JsValue> {
     let session = session().ok_or(JsValue::NULL)?;
     let [a, b, ..] = *Hash::of(pass.to_string().as_bytes()).as_bytes();
@@ -125,13 +125,13 @@ pub async fn enter(text: &str) -> Result<(), String> {
     location.set_href(&format!("/r/{room}")).map_err(|_| "The browser does not open this room.".to_owned())
 }
 
-/// `None`: the text is no link, but a secret.
+/// `None` if the text is not a URL, and so is taken as a secret.
 fn url_of(text: &str, here: &Place) -> Option<Url> {
     let is_web = |url: &Url| matches!(url.protocol().as_str(), "http:" | "https:");
     let scheme = here.origin.split_once("://").map_or("https", |(scheme, _)| scheme);
     let url = match text.contains("://") {
         true => Url::new(text),
-        // People leave the beginning out.
+        // The scheme is often omitted.
         false if text.contains("/r/") => Url::new(&format!("{scheme}://{text}")),
         false => return None,
     };

@@ -4,7 +4,7 @@ use base::ids::{DocumentId, JobId};
 use node::api::Event;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What events have changed since the lists were requested: of these, a list may show an earlier state.
+/// Items changed by events since the lists were requested. The lists may be stale for these.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Changed {
     pub documents: BTreeSet<DocumentId>,
@@ -34,7 +34,7 @@ impl Changed {
     }
 }
 
-/// Replaces what is known by a list, except for what has changed since the list was requested.
+/// Replaces `known` with `list`, except for the `changed` items.
 pub fn merge<K: Ord, V>(
     known: &mut BTreeMap<K, V>,
     list: impl IntoIterator<Item = (K, V)>,

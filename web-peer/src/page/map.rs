@@ -12,14 +12,14 @@ const HEIGHT: f64 = 250.0;
 const CENTER: (f64, f64) = (WIDTH / 2.0, HEIGHT / 2.0 - 8.0);
 const RADII: (f64, f64) = (178.0, 84.0);
 
-/// More than these stand in two rings, and without their names, which would cover each other.
+/// Larger clusters are drawn in two rings, without labels.
 const LABELLED_MAX: usize = 12;
 const INNER_RING: f64 = 0.7;
 
-/// So many fit into two rings as large as they are otherwise.
+/// Larger clusters are drawn with smaller shapes.
 const FULL_SIZE_MAX: f64 = 22.0;
 
-/// Names longer than this are cut; the table has them whole.
+/// Longer names are truncated.
 const LABEL_CHARS_MAX: usize = 16;
 
 #[derive(PartialEq, Properties)]
@@ -58,8 +58,7 @@ fn link(member: &MemberView, (x, y): (f64, f64)) -> Html {
     html! { <line {class} x1={CENTER.0.to_string()} y1={CENTER.1.to_string()} x2={x.to_string()} y2={y.to_string()} /> }
 }
 
-/// A server is a square, a tab a circle; the leader wears a star and learners a broken line, so that no colour has to
-/// be told from another.
+/// A server is a square and a tab a circle. The leader has a star and learners a dashed line, so colour is not needed.
 fn figure(member: &MemberView, (x, y): (f64, f64), of: usize, me: Option<NodeId>) -> Html {
     let scale = (FULL_SIZE_MAX / of as f64).min(1.0);
     let mut label: String = member.name.chars().take(LABEL_CHARS_MAX).collect();

@@ -1,7 +1,7 @@
-//! The page: a view of the node in this tab's worker. It runs on the main thread and never counts, waits or stores.
+//! The Yew page. It runs on the main thread, and leaves consensus, storage and counting to the workers.
 //!
-//! `controller` carries what people do to the node; what the node says becomes `model::Action`s; the views are functions of
-//! `model::Model`.
+//! Data flows one way: `controller` sends user actions to the node, the node's notifications become `model::Action`s,
+//! and the views are functions of `model::Model`.
 
 mod answer;
 mod ask;
@@ -93,7 +93,7 @@ fn App() -> Html {
         html! {
             <main>
                 <Ended end={model.end.clone()} />
-                // A node that has stopped can be asked for nothing; what it knew stays to be read.
+                // After the node stops, its last state stays visible but inert.
                 <div class={classes!("columns", model.end.is_some().then_some("past"))} inert={model.end.is_some()}>
                     if model.end != Some(End::Erased) {
                         <div class="column">
@@ -101,7 +101,7 @@ fn App() -> Html {
                             <job::Jobs model={model.clone()} />
                         </div>
                     }
-                    // Below a card that is not there yet, nothing has its place.
+                    // Wait for the cluster card, so that the layout does not shift.
                     if model.cluster.is_some() {
                         <div class="column">
                             <cluster::Cluster model={model.clone()} />
@@ -137,7 +137,7 @@ struct EndedProps {
     end: Option<End>,
 }
 
-/// Says that this tab's node runs no more, and how to start it again.
+/// Explains why the node has stopped, and offers to restart it.
 #[component]
 fn Ended(props: &EndedProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");

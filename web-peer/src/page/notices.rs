@@ -1,4 +1,4 @@
-//! What is wrong or may become so, at the lower edge of the window, where it moves nothing on the page.
+//! Problems and warnings, shown at the bottom of the window so that they do not shift the layout.
 
 use super::model::Model;
 use super::place::Place;
@@ -58,11 +58,11 @@ fn Trouble(props: &TroubleProps) -> Html {
         }
         _ => (view.trouble.clone(), view.remedy.clone()),
     };
-    // Servers come back, and have what the room knows.
+    // Suggest a new room only if there is no server that could return with the data.
     let is_lost = matches!(view.trouble_code, Some(TroubleCode::NotLetIn | TroubleCode::NoMajority))
         && view.members.iter().all(|member| member.kind == Kind::Tab);
     html! {
-        // The name of the trouble is for tests and styles.
+        // `data-code` is for tests and styles.
         <div class="trouble" id="trouble" data-code={view.trouble_code.map(|code| format!("{code:?}"))}>
             <div>
                 <p><strong>{ trouble.map(format::sentence) }</strong></p>
@@ -77,7 +77,7 @@ fn Trouble(props: &TroubleProps) -> Html {
     }
 }
 
-/// Whether something has been so for long enough to be worth a word.
+/// Whether a condition has held for [`SHOWN_AFTER_MS`].
 #[hook]
 fn use_lasting(is_so: bool) -> bool {
     let lasts = use_state_eq(|| false);

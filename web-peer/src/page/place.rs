@@ -1,4 +1,4 @@
-//! Where the page is: its room, the room's secret, and what this tab remembers about itself.
+//! The page's location (relay, room and credentials), and its settings in web storage.
 
 use super::link;
 use crate::bridge::FormerSlot;
@@ -15,11 +15,10 @@ use web_sys::{AbortSignal, Headers, RequestInit, Response, window};
 /// Session storage: the slot that this very tab held before it was reloaded.
 const SLOT_KEY: &str = "wordraft slot";
 
-/// Session storage: when the page that held it was closed or reloaded, in milliseconds. A duplicated tab has a copy of the slot
-/// alone.
+/// Session storage: when the previous page closed, in milliseconds. A duplicated tab has the slot, but not this.
 const CLOSED_KEY: &str = "wordraft closed";
 
-/// A tab that comes back later than this may find another one in its slot.
+/// After this time, another tab may have taken the slot.
 const CLOSED_AGE_MAX_MS: f64 = 30_000.0;
 
 /// Session storage: this tab was reloaded because its page was too old.
@@ -35,7 +34,7 @@ const MODE_KEY: &str = "wordraft mode words";
 pub struct Place {
     pub origin: String,
     pub room: RoomName,
-    /// `?record`: this tab's node writes down what it is told.
+    /// `?record`: whether the node records its inputs.
     pub record: bool,
     fragment: Fragment,
 }
@@ -73,7 +72,7 @@ impl Place {
         self.invitation().filter(|invitation| invitation.permission() == Permission::View)
     }
 
-    /// Whether the link was good for some time only, and that is over.
+    /// Whether the invitation has expired.
     pub fn has_ended(&self) -> bool {
         let end = self.invitation().and_then(Invitation::until);
         end.is_some_and(|end| end.time().as_millis() as f64 <= js_sys::Date::now())
@@ -107,13 +106,14 @@ impl Place {
         self.invitation().is_none().then(|| self.address_of(&room).link(self.pass()))
     }
 
-    /// Where others get in, the best first. This page's own address has proven itself, unless it is good on this machine only.
+    /// The addresses to share, best first. The page's own is known to work, and wins unless it is loopback or the relay
+    /// has a public URL.
     pub fn addresses(&self, relay: &LinksOfRelay) -> Vec<Address> {
         let own = self.own_address();
         let others = relay.links.iter().map(|link| Address::of(link));
         let mut addresses: Vec<Address> = others.filter(|address| !address.is_of_this_machine()).collect();
         if addresses.is_empty() || !(relay.public || own.is_of_this_machine()) {
-            // The relay knows better whether it comes with TLS.
+            // Prefer the relay's version of this address, which has the right TLS settings.
             let known = addresses.iter().position(|address| address.host() == own.host());
             let best = known.map_or(own, |at| addresses.remove(at));
             addresses.insert(0, best);
@@ -121,7 +121,7 @@ impl Place {
         addresses
     }
 
-    /// `path`: below that of the room. The token goes as a header: addresses are written down in many places.
+    /// Fetches a path of the room's API. The token is sent in a header, because URLs get logged.
     pub async fn fetch(&self, path: &str, stop: Option<&AbortSignal>) -> Result<Response, JsValue> {
         let (headers, request) = (Headers::new()?, RequestInit::new());
         if let Some(token) = self.token() {
@@ -145,15 +145,14 @@ impl Place {
     }
 }
 
-/// What the relay says of its addresses.
 #[derive(Default)]
 pub struct LinksOfRelay {
     links: Vec<String>,
-    /// There are no others.
+    /// The relay has a public URL, which is the only one to share.
     public: bool,
 }
 
-/// Where a room's page is, and whose certificate to expect there.
+/// The URL of a room's page, with its pinned certificate authority.
 #[derive(Clone, PartialEq)]
 pub struct Address {
     /// `http://HOST:PORT/r/ROOM`
@@ -171,7 +170,7 @@ impl Address {
         format!("{}{}", self.page, self.fragment(pass))
     }
 
-    /// The same to the answer of a question.
+    /// A link that opens a question.
     pub fn link_to(&self, question: &str, pass: Option<&Pass>) -> String {
         format!("{}{}", self.page, self.fragment(pass).with_question(question))
     }
@@ -205,7 +204,7 @@ pub fn only_watches() -> bool {
     Place::here().is_ok_and(|place| place.watches().is_some())
 }
 
-/// Whether browsers give pages of this address a disk: those of https, and of this very computer.
+/// Whether this is a secure context (HTTPS or loopback), which disk storage requires.
 pub fn is_secure() -> bool {
     window().is_some_and(|window| window.is_secure_context())
 }
@@ -222,7 +221,7 @@ pub fn former_slot() -> Option<FormerSlot> {
     Some(FormerSlot { number: session.get_item(SLOT_KEY).ok()??.parse().ok()?, is_closed })
 }
 
-/// For the page that takes this one's place.
+/// Lets the next page in this tab know that the slot is being released.
 pub fn remember_closing() {
     if let Some(session) = session() {
         let _refused = session.set_item(CLOSED_KEY, &js_sys::Date::now().to_string());
@@ -231,12 +230,11 @@ pub fn remember_closing() {
 
 pub fn remember_slot(slot: u32) {
     if let Some(session) = session() {
-        // A browser that gives no session storage only makes a reload pick its slot anew.
+        // Without session storage, a reload just takes any free slot.
         let _refused = session.set_item(SLOT_KEY, &slot.to_string());
     }
 }
 
-/// To the relay's address.
 pub fn go_home() {
     if let Some(window) = window() {
         let _gone = window.location().replace("/");
@@ -250,7 +248,7 @@ pub fn reload() {
     }
 }
 
-/// Loads the page anew, from a relay that is newer than it. Once: if that was no help, it says what is wrong.
+/// Reloads a page that is older than the relay. Does so only once, to avoid a reload loop.
 pub fn reload_outdated() {
     if let Some(session) = session()
         && let Ok(None) = session.get_item(RELOADED_KEY)
@@ -260,7 +258,7 @@ pub fn reload_outdated() {
     }
 }
 
-/// The relay has let this page in: one that comes after it may be outdated again.
+/// Re-arms [`reload_outdated`] after the relay has accepted this page.
 pub fn is_up_to_date() {
     if let Some(session) = session() {
         let _refused = session.remove_item(RELOADED_KEY);
@@ -278,12 +276,11 @@ pub fn set_theme(theme: &str) {
         let _refused = local.set_item(THEME_KEY, theme);
     }
     if let Some(root) = window().and_then(|window| window.document()?.document_element()) {
-        // Fails only for names that are no attribute.
+        // Fails only for invalid attribute names.
         let _never = root.set_attribute("data-theme", theme);
     }
 }
 
-/// What counts as a word.
 pub fn remembered_mode() -> Option<String> {
     local()?.get_item(MODE_KEY).ok()?
 }
@@ -292,7 +289,6 @@ pub fn remember_mode(mode: &str) {
     remember(MODE_KEY, mode);
 }
 
-/// A browser that stores nothing has it until the page is left.
 fn remember(key: &str, value: &str) {
     if let Some(local) = local() {
         let _refused = local.set_item(key, value);
@@ -303,12 +299,12 @@ pub fn is_hidden() -> bool {
     window().and_then(|window| window.document()).is_some_and(|document| document.hidden())
 }
 
-/// Asks the browser not to clear what this origin stores when it runs short of room. Some ask the person, so this waits
-/// until there is a text to keep. The answer shows in the storage line, which the worker keeps up to date.
+/// Asks the browser not to evict this origin's data. Some browsers prompt the user, so this is called only when a text
+/// is added. The worker polls for the outcome.
 pub fn ask_to_keep_storage() {
     if let Some(window) = window() {
         let storage = window.navigator().storage();
-        // Only pages of a secure origin have one.
+        // The Storage API requires a secure context.
         if !storage.is_undefined() {
             let _answered_elsewhere = storage.persist();
         }

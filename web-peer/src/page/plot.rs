@@ -1,25 +1,24 @@
-//! Points between two labelled axes, in SVG. Behind each plot stands a table with the same figures.
+//! Scatter, line and stem plots in SVG. Each comes with a table of the same figures.
 
 use super::format::{count, rate};
 use yew::prelude::*;
 
-/// In the plot's own units, of which a phone shows about one a pixel.
+/// In SVG units, about one per pixel on a phone.
 const WIDTH: f64 = 360.0;
 const HEIGHT: f64 = 230.0;
-/// Around the points: room for labels.
+/// Margins for the labels.
 const LEFT: f64 = 54.0;
 const TOP: f64 = 24.0;
 const RIGHT: f64 = 24.0;
 const BOTTOM: f64 = 40.0;
 
-/// About as many lines go across.
+/// The approximate number of ticks on an axis.
 const TICKS: f64 = 4.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Scale {
-    /// From the first value, or from 0.
+    /// Linear, from zero or from the smallest value.
     Even { from_zero: bool },
-    /// Ten times as much is always as far away.
     Logarithmic,
 }
 
@@ -29,20 +28,19 @@ pub struct Axis {
     pub scale: Scale,
 }
 
-/// What there is besides the points.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum Drawn {
     #[default]
     Nothing,
-    /// A line leads from each to the next.
+    /// A line through the points.
     Joined,
-    /// Each stands on the axis.
+    /// A vertical line from each point to the axis.
     Stems,
 }
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
-    /// What it shows, for those who do not see it.
+    /// A description for screen readers.
     pub title: AttrValue,
     pub x: Axis,
     pub y: Axis,
@@ -50,12 +48,12 @@ pub struct Props {
     pub points: Vec<(f64, f64)>,
     #[prop_or_default]
     pub drawn: Drawn,
-    /// A dashed line to compare with.
+    /// A dashed reference line.
     #[prop_or_default]
     pub beside: Option<[(f64, f64); 2]>,
 }
 
-/// Where values stand along an axis, from 0 to 1.
+/// Maps values to positions on an axis, from 0 to 1.
 struct Range {
     scale: Scale,
     from: f64,
@@ -91,7 +89,7 @@ impl Range {
     }
 }
 
-/// The next of 1, 2, 5, 10, 20 and so on.
+/// Rounds up to 1, 2 or 5 times a power of ten.
 fn step(least: f64) -> f64 {
     let power = 10f64.powf(least.log10().floor());
     let factor = [1.0, 2.0, 5.0].into_iter().find(|factor| factor * power >= least).unwrap_or(10.0);

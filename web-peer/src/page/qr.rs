@@ -4,12 +4,12 @@ use qrcode::{Color, EcLevel, QrCode};
 use std::fmt::Write as _;
 use yew::prelude::*;
 
-/// So much white has to be around a code.
+/// The quiet zone of a QR code, in modules.
 const MARGIN: usize = 4;
 
-/// Nothing, if the text is too long for any code. Black on white in every theme: not every phone reads it the other way round.
+/// Empty if the text is too long. Black on white in every theme, because some phones cannot read inverted codes.
 pub fn code(text: &str) -> Html {
-    // On a screen nothing is smudged: the smallest code is read best.
+    // A screen needs little error correction, and smaller codes scan better.
     let Ok(code) = QrCode::with_error_correction_level(text, EcLevel::L) else { return Html::default() };
     let side = code.width() + 2 * MARGIN;
     let view = format!("0 0 {side} {side}");
@@ -25,7 +25,6 @@ fn dark_squares(code: &QrCode) -> String {
     let mut path = String::new();
     for (y, row) in code.to_colors().chunks(code.width()).enumerate() {
         for (x, _) in row.iter().enumerate().filter(|(_, colour)| **colour == Color::Dark) {
-            // Writing to a text cannot fail.
             let _ = write!(path, "M{} {}h1v1h-1z", x + MARGIN, y + MARGIN);
         }
     }

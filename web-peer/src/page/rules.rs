@@ -1,4 +1,4 @@
-//! What counts as a word, for all that is counted and asked on this page.
+//! The word rules (tokenisation mode) for all counts and questions on the page.
 
 use super::ask::mode_of_address;
 use super::place;
@@ -11,7 +11,7 @@ pub struct ProviderProps {
     pub children: Html,
 }
 
-/// Everybody below it goes by the same rules. This device remembers them.
+/// Provides the mode to its children: from the address, or as last chosen on this device.
 #[component]
 pub fn Provider(props: &ProviderProps) -> Html {
     let remembered = || place::remembered_mode().and_then(|mode| mode.parse().ok());
@@ -26,7 +26,6 @@ pub fn use_mode() -> UseStateHandle<Mode> {
     use_context().expect("the page provides the mode")
 }
 
-/// Where somebody chooses them.
 #[component]
 pub fn Rules() -> Html {
     let mode = use_mode();

@@ -1,5 +1,4 @@
-//! What scripts in this page can ask its node: `window.wordraft`, for whoever tries things in the browser's console or
-//! builds on a tab. `docs/keys.md` describes it.
+//! `window.wordraft`: the key-value API for scripts and the browser console. See `docs/keys.md`.
 
 use super::controller::describe;
 use crate::bridge::Client;
@@ -13,7 +12,6 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::future_to_promise;
 use web_sys::window;
 
-/// Puts `wordraft` into the window.
 pub fn offer(client: &Client) {
     let wordraft = Object::new();
     let method = |name: &str, function: Function| {
@@ -28,7 +26,7 @@ pub fn offer(client: &Client) {
     }
 }
 
-/// A function of up to two values that asks the node and gives a promise.
+/// Wraps `ask` as a JavaScript function that takes up to two arguments and returns a promise.
 fn asking<F, T>(client: &Client, ask: F) -> Function
 where
     F: Fn(Client, JsValue, JsValue) -> T + 'static,
@@ -74,10 +72,10 @@ fn change(key: &JsValue, value: &JsValue) -> Result<Request, JsValue> {
     Ok(Request::ChangeKey { change: KeyChange::put(key_of(key)?, value_of(value)?) })
 }
 
-/// Looks at the size before it copies anything.
+/// Checks the size before copying into Wasm memory.
 fn value_of(value: &JsValue) -> Result<Bytes, JsValue> {
     let bytes = if let Some(text) = value.dyn_ref::<JsString>() {
-        // In UTF-16 units, of which there are never more than bytes in UTF-8.
+        // The UTF-16 length is a lower bound of the UTF-8 length.
         allow(text.length() as usize)?;
         String::from(text).into_bytes()
     } else if let Some(bytes) = value.dyn_ref::<Uint8Array>() {
@@ -118,7 +116,7 @@ fn wrong(message: &str) -> JsValue {
     Error::new(message).into()
 }
 
-/// An `Error` that says what to do as well. Its name is that of the code: `NoQuorum`, `UnknownOutcome`.
+/// An `Error` with the message and hint, named after the error code, such as `NoQuorum`.
 fn thrown(error: &RequestError) -> JsValue {
     let thrown = Error::new(&describe(error));
     thrown.set_name(&format!("{:?}", error.code));

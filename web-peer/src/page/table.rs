@@ -1,4 +1,4 @@
-//! Reads results' tables out of the cluster, a block at a time.
+//! Exports a job's table, reading it block by block to keep Wasm memory small.
 
 use super::controller::Controller;
 use super::reading::Files;
@@ -12,10 +12,10 @@ use tables::Format;
 use web_sys::{Blob, BlobPropertyBag};
 use words::{CSV_HEADER, Entry, put_csv_line};
 
-/// Lines of one count that are held in the page's own memory.
+/// Bytes buffered per frequency before they move into a blob.
 const LINES_BYTES: usize = 64 << 10;
 
-/// Goes through the words in the order of their bytes.
+/// Visits the words in byte order.
 async fn for_each(
     controller: &Controller,
     result: &JobResult,
@@ -57,7 +57,7 @@ pub async fn file(
     }
 }
 
-/// By count, highest first, then by word. Tables are stored by word, so lines are put by their count.
+/// Sorted by descending frequency, then by word. Tables are stored by word, so a bucket sort is enough.
 async fn csv(controller: &Controller, result: &JobResult) -> Result<Blob, RequestError> {
     let mut by_count: BTreeMap<Reverse<u64>, Lines> = BTreeMap::new();
     for_each(controller, result, |entry| {
@@ -74,7 +74,7 @@ async fn csv(controller: &Controller, result: &JobResult) -> Result<Blob, Reques
     blob(&parts)
 }
 
-/// Lines of one count in the order of their words. The browser holds all but the last of them, on its disk if it likes.
+/// The CSV lines of one frequency. Full buffers become blobs, which the browser can move to disk.
 #[derive(Default)]
 struct Lines {
     pieces: Vec<Blob>,

@@ -1,4 +1,4 @@
-//! A list of texts to tick.
+//! A list of texts with checkboxes.
 
 use base::ids::DocumentId;
 use node::state_machine::Document;
@@ -12,7 +12,7 @@ const SHORT: usize = 12;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
-    /// What the ticks mean, for those who do not see it.
+    /// A description for screen readers.
     pub legend: AttrValue,
     pub texts: Vec<Rc<Document>>,
     pub ticked: BTreeSet<DocumentId>,
@@ -25,7 +25,7 @@ pub fn Ticks(props: &Props) -> Html {
     let wanted = use_state(String::new);
     let is_shown = |text: &&Rc<Document>| text.name.to_lowercase().contains(&wanted.trim().to_lowercase());
     let shown: Vec<&Rc<Document>> = texts.iter().filter(is_shown).collect();
-    // Who is quick ticks the next one before this is drawn again.
+    // A second click can arrive before the next render.
     let latest = use_mut_ref(BTreeSet::new);
     latest.replace(ticked.clone());
     let toggle = |id: DocumentId| {

@@ -1,4 +1,4 @@
-//! What happened, the newest first.
+//! The cluster's event timeline, newest first.
 
 use super::format::{self, bytes, count, plural, seconds};
 use super::model::Model;
@@ -45,7 +45,7 @@ pub fn Timeline(props: &Props) -> Html {
     }
 }
 
-/// How much a line should catch the eye; the words say it too.
+/// The CSS class for an event's severity.
 fn weight(what: &What) -> &'static str {
     match what {
         What::LeaderLost { .. }

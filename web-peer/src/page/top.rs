@@ -1,4 +1,4 @@
-//! The most frequent words or phrases of a finished count, as far as they are wanted.
+//! Loads the most frequent words or n-grams of a finished job.
 
 use super::answer::{parameters, use_latest};
 use super::chart::Bar;
@@ -12,10 +12,10 @@ use words::SummaryWord;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// On the page at first.
+/// The number of words shown initially.
 pub const SHOWN: u64 = 20;
 
-/// Who types goes on after less than this.
+/// The debounce delay of search fields.
 const TYPING_PAUSE_MS: u32 = 150;
 
 #[derive(Deserialize)]
@@ -32,7 +32,6 @@ pub struct Word {
 
 #[derive(Clone, Copy)]
 pub struct Wanted<'a> {
-    /// How they begin.
     pub prefix: &'a str,
     pub hidden: &'a Hidden,
     pub limit: u64,
@@ -40,11 +39,10 @@ pub struct Wanted<'a> {
 
 pub struct Top {
     pub bars: Vec<Bar>,
-    /// There are more than were wanted.
     pub has_more: bool,
 }
 
-/// `None`: they are on their way. Until more of them come, the first ones stay. Those that are shown at first are in the result itself.
+/// `None` while loading. The first words come from the job's summary, and a list stays visible while more are loaded.
 #[hook]
 pub fn use_top(job: JobId, result: &JobResult, wanted: Wanted<'_>) -> Option<Result<Top, String>> {
     let Wanted { prefix, hidden, limit } = wanted;
@@ -76,7 +74,7 @@ fn text_of(word: &SummaryWord) -> String {
     if word.is_whole() { shown.into_owned() } else { format!("{shown}…") }
 }
 
-/// What somebody has typed, once they pause.
+/// The debounced value of an input field, and its event handler.
 #[hook]
 pub fn use_typed() -> (UseStateHandle<String>, Callback<InputEvent>) {
     let (typed, latest) = (use_state(String::new), use_mut_ref(String::new));

@@ -1,4 +1,4 @@
-//! From the files that people bring to a count: each is read, its texts are stored, and all are counted together.
+//! Counts the user's files: extracts their texts, uploads them, and submits one job for all.
 
 use super::controller::{Controller, counting};
 use super::model::{Action, Problem, Question};
@@ -16,17 +16,15 @@ use std::collections::BTreeMap;
 use words::Mode;
 use yew::platform::spawn_local;
 
-/// Texts on their way at a time.
 const UPLOADS_AT_ONCE: usize = 4;
 
-/// A relay that is started again is back after some of these: five minutes, as for the texts.
+/// Retry for five minutes, as uploads do, to outlast a restart of the relay.
 const ATTEMPTS_MAX: u32 = 600;
 const ATTEMPT_INTERVAL_MS: u32 = 500;
 
-/// Files that a message names; there may be thousands.
+/// The maximum number of files named in a message.
 const NAMED_MAX: usize = 20;
 
-/// What became of a text of a file.
 enum Taken {
     Stored { document: DocumentId, file: usize, guess: Option<(String, Vec<String>)> },
     Refused { why: RefusedFile, file: usize },
@@ -46,14 +44,14 @@ impl Controller {
         });
     }
 
-    /// Reads files again, those in question in another encoding. What was made of them before goes.
+    /// Reads the files again, the uncertain ones in `encoding`. Discards the earlier texts and job.
     pub fn read_as(&self, question: Question, encoding: &str) {
         let Question { mut files, unsure, documents, job, mode, .. } = question;
         self.dispatch(Action::ReadAgain { files: files.clone() });
         unsure.into_iter().for_each(|at| files[at].encoding = Some(encoding.to_owned()));
         let controller = self.clone();
         spawn_local(async move {
-            // It may be over, and they may be gone.
+            // The job may have finished, and the texts may be deleted already.
             if let Some(job) = job {
                 let _ = controller.ask(Request::CancelJob { job }).await;
             }
@@ -64,7 +62,7 @@ impl Controller {
         });
     }
 
-    /// All texts in the order of their files.
+    /// Reads and uploads all texts, in the order of their files.
     async fn take(&self, client: &Client, files: &[BroughtFile]) -> Result<Vec<Taken>, RequestError> {
         let read = stream::unfold((Reading::default(), 0), |(mut reading, at)| async move {
             let (file, key) = (files.get(at)?, self.next_key());
@@ -106,7 +104,7 @@ impl Controller {
 
     async fn count_taken(&self, files: Vec<BroughtFile>, taken: Vec<Taken>, mode: Mode) {
         let (mut documents, mut refused) = (Vec::new(), Vec::new());
-        // One question for all files with the same answer.
+        // Ask once per guessed encoding.
         let mut questions: BTreeMap<Option<String>, (Vec<usize>, Vec<String>)> = BTreeMap::new();
         for text in taken {
             let (file, encoding, words) = match text {

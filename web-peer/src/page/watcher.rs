@@ -1,4 +1,4 @@
-//! What the page knows without a node of its own: the relay tells it, and takes no wishes.
+//! Feeds a view-only page, which has no node, from the relay's event stream.
 
 use super::answer::{Stop, next_piece, reason_of};
 use super::model::Action;
@@ -17,19 +17,19 @@ use web_sys::ReadableStreamDefaultReader;
 
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// The relay shows a sign of life more often.
+/// The relay sends keep-alives more often than this.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 
 enum Trouble {
     /// Trying again may help.
     Broken(String),
-    /// The link is not good any more.
+    /// The link is no longer valid.
     Refused(String),
-    /// The relay is another program by now.
+    /// The relay has been upgraded.
     Outdated,
 }
 
-/// Tells what happens until the link is refused.
+/// Dispatches events, and reconnects until the link is refused.
 pub async fn watch(place: Place, tell: impl Fn(Action)) {
     loop {
         tell(Notice::Connection(Connection::Connecting).into());
@@ -68,7 +68,7 @@ async fn follow(place: &Place, tell: &impl Fn(Action)) -> Result<(), Trouble> {
     let body: ReadableStreamDefaultReader = body.get_reader().unchecked_into();
     tell(Notice::Connection(Connection::Connected).into());
     let mut reader = Reader::default();
-    // What was deleted while this page was cut off is not among it.
+    // The stream starts with a snapshot. It replaces the lists, to drop what was deleted while disconnected.
     let mut first = Some((Vec::new(), Vec::new()));
     loop {
         let Some(bytes) = in_time(next_piece(&body)).await?.map_err(unreachable)? else { return Ok(()) };
@@ -78,7 +78,7 @@ async fn follow(place: &Place, tell: &impl Fn(Action)) -> Result<(), Trouble> {
                 (Some((documents, _)), Event::DocumentAdded(document)) => documents.push(*document),
                 (Some((_, jobs)), Event::Job(job)) => jobs.push(*job),
                 (_, event) => {
-                    // Behind all that is there comes the cluster.
+                    // The cluster view ends the snapshot.
                     if let Some((documents, jobs)) = first.take() {
                         tell(Action::Loaded { documents, jobs, fields: BTreeMap::new() });
                     }

@@ -1,5 +1,5 @@
-//! Work on the store of blocks, a piece per turn of the event loop: a megabyte on its way to the disk must not make a vote
-//! wait. Reading a counter's inputs and storing its outputs is such work as well, and keeps its place in the queue.
+//! The queue of block store operations, including the inputs and outputs of tasks. Storage is synchronous, so only one
+//! step runs per turn of the event loop: writing a large text must not delay a vote.
 
 use base::limits;
 use bytes::Bytes;
@@ -8,11 +8,10 @@ use node::wire::peer::Ticket;
 use node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, TaskOutput};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Bytes that are written with one sync: small blocks share one, a chunk has its own. The node stands still meanwhile, some
-/// 10 ms for a megabyte, so more at a time would make heartbeats late.
+/// Bytes per sync. The node blocks for about 10 ms per megabyte, so larger groups would delay heartbeats.
 const GROUP_BYTES_MAX: usize = 1 << 20;
 
-/// Bytes that may wait to be written. Beyond it the driver writes first and listens later, which slows the senders down.
+/// Above this backlog, the driver writes before it takes more input, which slows the senders down.
 const WAITING_BYTES_MAX: usize = limits::BULK_QUEUE_BYTES_MAX;
 
 /// Bytes that a node without a disk keeps.
@@ -31,24 +30,22 @@ pub enum Work {
         name: BlockName,
         bytes: Bytes,
     },
-    /// All outputs of the task are in front of this.
+    /// Queued after all outputs of the task.
     Computed {
         ticket: Ticket,
         result: Result<TaskOutput, ComputeError>,
     },
 }
 
-/// What a piece of work leads to.
 pub enum Outcome {
     Node(Input),
     Loaded { ticket: Ticket, name: BlockName, result: Result<Bytes, BlockError> },
 }
 
-/// What may still be written.
 enum Room {
-    /// What the node holds, with lengths: memory is bounded by ourselves.
+    /// Without a disk, the node tracks block sizes and enforces its own limit.
     Memory { held: BTreeMap<BlockName, u64>, bytes_max: u64 },
-    /// Before the browser is asked again.
+    /// Estimated from the browser's last report.
     Disk { left_bytes: u64 },
 }
 
@@ -66,7 +63,7 @@ impl Blocks {
         Blocks::bounded(store, MEMORY_BYTES_MAX)
     }
 
-    /// Holds so many bytes, unless [`Blocks::set_room`] says that there is a disk.
+    /// Limits the store to `bytes_max`, until [`Blocks::set_room`] reports a disk quota.
     pub fn bounded(store: BlockStore, bytes_max: u64) -> Blocks {
         Blocks {
             store,
@@ -86,18 +83,16 @@ impl Blocks {
         self.waiting.is_empty()
     }
 
-    /// More waits than memory should hold.
     pub fn is_overfull(&self) -> bool {
         self.waiting_bytes > WAITING_BYTES_MAX
     }
 
-    /// What the browser says it has left for this origin.
     pub fn set_room(&mut self, used_bytes: u64, quota_bytes: u64) {
         let left_bytes = quota_bytes.saturating_sub(used_bytes).saturating_sub(limits::DISK_SPARE_BYTES);
         self.room = Room::Disk { left_bytes };
     }
 
-    /// Does the next piece: a group of writes under one sync, or one other thing.
+    /// Runs one step: a group of writes with one sync, or a single other operation.
     pub fn turn(&mut self, outcomes: &mut Vec<Outcome>) {
         let writes = self.next_writes();
         if !writes.is_empty() {
@@ -111,7 +106,7 @@ impl Blocks {
             }
             Some(Work::Operation(BlockOp::Delete { names })) => {
                 self.room.give_back(&names);
-                // What could not be deleted is found again at the next start, and asked about again.
+                // Blocks that remain are found and checked again at the next start.
                 let _still_there = self.store.delete(names);
             }
             Some(Work::Load { ticket, name }) => {
@@ -156,7 +151,7 @@ impl Blocks {
         let together = self.put(&writes);
         for write in &writes {
             let result = match &together {
-                // One that is bad must not take the others with it.
+                // Retry individually, so that one failed write does not fail the group.
                 Err(_) if writes.len() > 1 => self.put(std::slice::from_ref(write)),
                 result => result.clone(),
             };
@@ -198,7 +193,7 @@ impl Room {
         Ok(())
     }
 
-    /// A browser says by itself what has come free on its disk.
+    /// Only for memory: freed disk space shows in the browser's next report.
     fn give_back(&mut self, names: &[BlockName]) {
         if let Room::Memory { held, .. } = self {
             held.retain(|name, _| !names.contains(name));
@@ -214,7 +209,6 @@ struct Write {
 }
 
 impl Work {
-    /// Bytes that wait in memory with it.
     fn bytes(&self) -> usize {
         match self {
             Work::Operation(BlockOp::Put { bytes, .. }) | Work::Store { bytes, .. } => bytes.len(),

@@ -1,4 +1,4 @@
-//! Requests that the node has not answered yet, and who waits for each.
+//! Tracks pending requests to the node, and routes each reply to the page or an upload.
 
 use super::tell_page;
 use crate::bridge::{CallId, ToPage, fits};
@@ -9,19 +9,18 @@ use node::RequestId;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use std::collections::BTreeMap;
 
-/// As many answers as may be waited for fit into one message if none is larger. Those to changes are not.
+/// Replies up to this size always fit in one message together. Replies to changes are never larger.
 const SMALL_ANSWER_BYTES_MAX: usize = 2048;
 
 pub type Answer = Result<Reply, RequestError>;
 
-/// Who waits, and whether for a change.
 struct Waiting {
     caller: Caller,
     is_change: bool,
 }
 
 enum Caller {
-    /// The request at this place of a call.
+    /// A call, and the request's index in it.
     Page(CallId, usize),
     Upload(oneshot::Sender<Answer>),
 }
@@ -33,19 +32,19 @@ pub struct Calls {
     page: BTreeMap<CallId, PageCall>,
 }
 
-/// What the page asked at once is answered at once.
+/// A batch of requests, which is answered in one message.
 struct PageCall {
     answers: Vec<Option<Answer>>,
     missing: usize,
 }
 
 impl Calls {
-    /// A name for the request of an upload, or an answer at once when too many wait.
+    /// Assigns an id to an upload's request, or replies `Busy` if too many are pending.
     pub fn add_upload(&mut self, request: &Request, reply: oneshot::Sender<Answer>) -> Option<RequestId> {
         self.add(request, Caller::Upload(reply))
     }
 
-    /// Names for those of the page's requests that the node is to answer.
+    /// Assigns ids to the page's requests, and returns those that were accepted.
     pub fn add_page(&mut self, call: CallId, requests: Vec<Request>) -> Vec<(RequestId, Request)> {
         let missing = requests.len();
         if missing == 0 {
@@ -99,7 +98,7 @@ impl Calls {
         }
     }
 
-    /// The page does not wait for this one any more: requests that nobody needs to answer.
+    /// Cancels a call, and returns its pending requests.
     pub fn abandon(&mut self, call: CallId) -> Vec<RequestId> {
         if self.page.remove(&call).is_none() {
             return Vec::new();
@@ -109,7 +108,7 @@ impl Calls {
     }
 }
 
-/// Answers that are too large for one message together give way to an error, and only those that are large.
+/// Builds the reply message. If it is too large, the large replies are replaced by errors.
 pub fn replies(id: CallId, results: Vec<Answer>) -> ToPage {
     let mut message = ToPage::Replies { id, results };
     if !fits(&message)
@@ -127,7 +126,7 @@ pub fn replies(id: CallId, results: Vec<Answer>) -> ToPage {
     message
 }
 
-/// Whoever waits for a node that has ended is told so.
+/// Fails all pending requests.
 impl Drop for Calls {
     fn drop(&mut self) {
         for Waiting { caller, is_change } in std::mem::take(&mut self.waiting).into_values() {

@@ -1,4 +1,4 @@
-//! Time for the node, and turns for everybody else.
+//! The worker's clock and timers, and yielding to the event loop.
 
 use base::limits;
 use base::time::{Duration, Time};
@@ -7,17 +7,16 @@ use node::Deadline;
 use wasm_bindgen::prelude::*;
 use web_sys::{MessageChannel, Performance, WorkerGlobalScope};
 
-/// The worker's global scope.
 pub fn scope() -> WorkerGlobalScope {
     js_sys::global().unchecked_into()
 }
 
-/// Reads the wall clock when the worker starts, and after the machine has slept; and a monotonic clock from then on.
+/// A monotonic clock, aligned with the wall clock at the start and after the machine has slept.
 #[derive(Debug)]
 pub struct Clock {
     performance: Performance,
     origin_millis: f64,
-    /// What the wall clock showed at the last look, and the monotonic one.
+    /// The last readings of the wall clock and the monotonic clock.
     looked: (f64, f64),
 }
 
@@ -30,8 +29,7 @@ impl Clock {
         Some(Clock { performance, origin_millis, looked })
     }
 
-    /// Whether nothing ran here for long: since the last call the machine has slept, or the page, which wanted to go on at `due`,
-    /// was frozen.
+    /// Whether the machine has slept since the last call, or the page was frozen well past `due`.
     pub fn stood_still(&mut self, due: Option<Time>) -> bool {
         let (wall, monotonic) = (js_sys::Date::now(), self.performance.now());
         // Some browsers' monotonic clocks stop with the machine.
@@ -49,8 +47,8 @@ impl Clock {
     }
 }
 
-/// The timer behind `Ready::deadline`. Heartbeats push the deadline out far more often than it passes, so a timer that is
-/// set already and rings too early is left alone: early deadlines do no harm.
+/// The timer for `Ready::deadline`. Heartbeats postpone the deadline far more often than it expires, so an earlier
+/// timer is kept: firing early is harmless.
 #[derive(Default)]
 pub struct Alarm(Option<(Time, Timeout)>);
 
@@ -63,7 +61,6 @@ impl Alarm {
         }
     }
 
-    /// It rang: it has to be set anew.
     pub fn rang(&mut self) {
         self.0 = None;
     }
@@ -71,14 +68,13 @@ impl Alarm {
 
 /// Calls back once after a while, unless the timer is dropped before.
 pub fn after(delay: Duration, call: impl FnOnce() + 'static) -> Timeout {
-    // A timer counts whole milliseconds and must not ring before its time.
+    // Round up, so that the timer never fires early.
     let millis = delay.as_micros().div_ceil(1000);
     Timeout::new(u32::try_from(millis).unwrap_or(u32::MAX), call)
 }
 
-/// Calls back once the event loop has been round: everything that waited in front, sockets above all, goes first.
-///
-/// A timer of zero would do, were it not for the 4 ms that browsers add to nested ones.
+/// Calls back after one turn of the event loop, so that pending events, such as socket messages, run first. It uses a
+/// message channel, because browsers delay nested zero timers by 4 ms.
 pub struct Turns {
     channel: MessageChannel,
     _listener: Closure<dyn FnMut()>,
@@ -93,7 +89,7 @@ impl Turns {
         Ok(Turns { channel, _listener: listener, requested: false })
     }
 
-    /// Asks for one turn; asking again before it came changes nothing.
+    /// Schedules the callback, unless it is already pending.
     pub fn request(&mut self) {
         if !self.requested {
             self.requested = self.channel.port2().post_message(&JsValue::NULL).is_ok();

@@ -1,5 +1,4 @@
-//! The pool of counting workers. The first is started with the node, others when there is work for them, and again when
-//! they crash.
+//! The pool of counting workers. One starts with the node, the others on demand. Crashed workers are replaced.
 
 use super::blocks::{Blocks, Work};
 use super::clock::scope;
@@ -17,16 +16,16 @@ use web_sys::{Event, MessageEvent, Worker};
 
 /// The scripts that load a counting worker.
 const COUNTER_SCRIPT: &str = "/counter_loader.js";
-/// Of one that is needed when the first text comes without spaces between its words.
+/// Used once a text needs dictionaries.
 const DICTIONARIES_SCRIPT: &str = "/counter_with_dictionaries_loader.js";
 
 const COUNTERS_MAX: u16 = 16;
 
-/// After so many counters that did not become ready, tasks fail until the next one comes: the relay may be back by then, from
-/// which the script is loaded.
+/// After this many failed starts, queued tasks fail. The next task tries again: the relay that serves the script may be
+/// back.
 const STARTS_MAX: u32 = 3;
 
-/// News of a counter; what comes late from one that is gone is ignored.
+/// An event from a counting worker. Late events from terminated workers are ignored.
 pub struct CounterSignal {
     counter: CounterId,
     what: CounterEvent,
@@ -47,7 +46,7 @@ pub struct Pool {
     counters: Vec<Counter>,
     waiting: VecDeque<ComputeTask>,
     starts: u64,
-    /// In a row, without one that became ready.
+    /// Consecutive failures.
     failed_starts: u32,
 }
 
@@ -61,14 +60,14 @@ struct Counter {
 enum State {
     Starting,
     Idle,
-    /// `inputs_missing` have not been brought to it yet; at zero it runs.
+    /// The task starts when `inputs_missing` reaches zero.
     Busy {
         task: ComputeTask,
         inputs_missing: usize,
     },
 }
 
-/// One core stays with the page and the node; a machine of one core counts as well.
+/// Leaves one core for the page and the node, but is at least 1.
 pub fn pool_size() -> u16 {
     let cores = scope().navigator().hardware_concurrency() as u16;
     cores.saturating_sub(1).clamp(1, COUNTERS_MAX)
@@ -79,7 +78,7 @@ impl Pool {
         let waiting = VecDeque::new();
         let (counters, script) = (Vec::new(), COUNTER_SCRIPT);
         let mut pool = Pool { size, script, signals, counters, waiting, starts: 0, failed_starts: 0 };
-        // While the relay is surely there, which has the script.
+        // Load the script now, while the relay is known to be reachable.
         pool.start();
         pool
     }
@@ -90,7 +89,7 @@ impl Pool {
         self.assign(blocks);
     }
 
-    /// Nobody wants this task any more. A counter that is at it hears nothing, so it goes, and another one comes.
+    /// Cancels a task. A busy worker cannot receive messages, so it is terminated and replaced.
     pub fn cancel(&mut self, ticket: Ticket, blocks: &mut Blocks) {
         self.waiting.retain(|task| task.ticket != ticket);
         self.counters.retain(|counter| counter.ticket() != Some(ticket));
@@ -102,7 +101,7 @@ impl Pool {
         self.assign(blocks);
     }
 
-    /// An input was read.
+    /// Passes an input block to the task's worker.
     pub fn bring(
         &mut self,
         ticket: Ticket,
@@ -110,7 +109,7 @@ impl Pool {
         read: Result<Bytes, BlockError>,
         blocks: &mut Blocks,
     ) {
-        // None: the task has failed for another input, or with its counter.
+        // The task may have failed already.
         let Some(counter) = self.counters.iter_mut().find(|counter| counter.ticket() == Some(ticket)) else {
             return;
         };
@@ -182,7 +181,7 @@ impl Pool {
         }
     }
 
-    /// A counter is gone, and with it what it counted.
+    /// Removes a crashed worker and fails its task.
     fn lose(&mut self, id: CounterId, message: &str, blocks: &mut Blocks) {
         let Some(place) = self.counters.iter().position(|counter| counter.id == id) else { return };
         let counter = self.counters.remove(place);
@@ -197,7 +196,7 @@ impl Pool {
         }
     }
 
-    /// Its task is for another kind of counter, as are all that come from now on.
+    /// Requeues the worker's task, and starts workers with dictionaries from now on.
     fn replace(&mut self, id: CounterId) {
         self.script = DICTIONARIES_SCRIPT;
         let Some(place) = self.counters.iter().position(|counter| counter.id == id) else { return };
@@ -225,7 +224,7 @@ impl Counter {
         let on_error = {
             let tell = tell.clone();
             Closure::new(move |event: JsValue| {
-                // Else the error goes on to this worker's own parent, as if the node had failed.
+                // Otherwise the error propagates to the page, as if the node had failed.
                 if let Some(event) = event.dyn_ref::<Event>() {
                     event.prevent_default();
                 }

@@ -1,4 +1,4 @@
-//! Takes inputs from everywhere, and carries out what each leads to.
+//! The event loop: feeds inputs to the node and executes each `Ready`, with group commit for the log.
 
 use super::blocks::{Blocks, Outcome, Work};
 use super::calls::Calls;
@@ -27,7 +27,6 @@ use wasm_bindgen::JsValue;
 /// Signals that share one sync of the log at most.
 const SIGNALS_PER_SYNC_MAX: usize = 256;
 
-/// Why a driver ended.
 pub enum End {
     Stopped,
     /// The room belongs to another cluster than this node's log.
@@ -36,7 +35,6 @@ pub enum End {
     Disk(StorageError),
 }
 
-/// What a driver is put together from.
 pub struct Parts {
     pub node: Node,
     pub clock: Clock,
@@ -53,7 +51,7 @@ pub struct Parts {
     pub signals: Signals,
 }
 
-/// The order of the fields matters at the end: stores go before the files that they are in.
+/// Field order matters: the stores must be dropped before their files.
 pub struct Driver {
     node: Node,
     clock: Clock,
@@ -67,17 +65,16 @@ pub struct Driver {
     alarm: Alarm,
     signals: Signals,
     calls: Calls,
-    /// By the page, and not given to the node yet.
+    /// Requests from the page that have not been passed to the node yet.
     asked: Vec<(RequestId, Request)>,
     uploads: BTreeMap<CallId, Upload>,
     ready: Ready,
     unsynced: Unsynced,
     deadline: Option<Deadline>,
-    /// As the node last showed it.
     profile: Profile,
     view: SelfView,
     storage: StorageView,
-    /// The cluster that the log is of, durably.
+    /// The cluster id stored durably in the log.
     cluster: Option<ClusterId>,
 }
 
@@ -142,14 +139,14 @@ impl Driver {
         self.profile.durable
     }
 
-    /// Runs until the node ends; the profile is its last. `page` outlives it, should another node follow.
+    /// Runs until the node ends, and returns its last profile. `page` is borrowed, because another node may follow.
     pub async fn run(
         mut self,
         inbox: UnboundedReceiver<Signal>,
         page: &mut UnboundedReceiver<Signal>,
     ) -> (End, Profile) {
         let mut signals = stream::select(inbox, page);
-        // The first deadline: a node that nobody speaks to must come to its own.
+        // Obtain the first deadline, in case no other input arrives.
         let mut outcome = self.feed(Input::Deadline).and_then(|()| self.settle());
         while outcome.is_ok() {
             outcome = self.gather(&mut signals).await;
@@ -159,8 +156,8 @@ impl Driver {
         (outcome.err().unwrap_or(End::Stopped), self.profile)
     }
 
-    /// Waits for a signal and takes it, with all that share a sync with it. The browser delivers each message by itself and wakes
-    /// this driver for it; so when there is something to write, whatever has arrived is waited for, once round the event loop.
+    /// Handles a batch of signals that share one sync. The browser delivers messages one at a time, so before a write
+    /// the driver waits one turn of the event loop to collect those that have already arrived.
     async fn gather(&mut self, signals: &mut (impl Stream<Item = Signal> + Unpin)) -> Result<(), End> {
         // A deadline in the past means: at once.
         let due = self.deadline.map(|deadline| deadline.at.max(self.clock.now()));
@@ -218,7 +215,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Gives the node all that the page asked since the last time.
+    /// Passes the page's queued requests to the node.
     fn ask(&mut self) -> Result<(), End> {
         let asked = std::mem::take(&mut self.asked);
         in_pieces(asked, limits::INPUTS_AT_ONCE_MAX, limits::INPUTS_AT_ONCE_BYTES_MAX)
@@ -350,7 +347,7 @@ impl Driver {
         }
     }
 
-    /// What a batch of signals leaves behind: one sync for all its writes, too many blocks, news, the next deadline.
+    /// Ends a batch: syncs the log, drains excess block writes, updates the page and sets the timer.
     fn settle(&mut self) -> Result<(), End> {
         self.sync()?;
         while self.blocks.is_overfull() {
@@ -369,7 +366,7 @@ impl Driver {
     }
 
     fn sync(&mut self) -> Result<(), End> {
-        // What becomes durable can lead to more that has to, a commit to a snapshot for one.
+        // A sync can cause further writes, such as a snapshot after a commit.
         while let Some(last) = self.unsynced.last.take() {
             let operations = std::mem::take(&mut self.unsynced.operations);
             self.log.apply(&operations).map_err(End::Disk)?;

@@ -1,4 +1,4 @@
-//! What a node has on disk, or in memory where a browser gives no disk: its key, its name, its log and its blocks.
+//! Opens a node's key, name, log and blocks in OPFS, and falls back to memory if the browser provides no disk.
 
 use super::clock::scope;
 use super::slots::{Directory, Slot, browser_domain, take_slot};
@@ -20,14 +20,13 @@ const BLOCK_INDEX_FILE: &str = "blocks.redb";
 const NEW_BLOCK_INDEX_FILE: &str = "blocks.redb.new";
 const BLOCKS_FILE: &str = "blocks.data";
 
-/// A node as its worker found it.
 pub struct Home {
     pub identity: Identity,
     pub name: String,
     pub slot: u32,
     /// This browser's failure domain.
     pub domain: u64,
-    /// It has been here before.
+    /// Whether the identity was already stored.
     pub returned: bool,
     pub stored: Stored,
     pub log: LogStore,
@@ -37,7 +36,7 @@ pub struct Home {
     pub remark: Option<String>,
 }
 
-/// What is closed and let go when the node ends. The order of the fields is the order in which that happens.
+/// The node's open files and its slot. Field order matters: the files must close before the slot is released.
 #[derive(Default)]
 pub struct Files {
     _log: Option<OpfsFile>,
@@ -47,7 +46,7 @@ pub struct Files {
 }
 
 impl Files {
-    /// A name outlives the tab. One that cannot be written lives as long as the tab.
+    /// Stores the name. If that fails, it lasts until the tab closes.
     pub fn remember_name(&self, name: &str) {
         if let Some(file) = &self.name {
             let _only_a_name = file.write_all(name.as_bytes());
@@ -55,7 +54,7 @@ impl Files {
     }
 }
 
-/// Why not even memory serves.
+/// Even the in-memory store could not be created.
 #[derive(Debug, thiserror::Error)]
 #[error("the node cannot make a store: {0}")]
 pub struct HomeError(#[from] StorageError);
@@ -140,8 +139,8 @@ struct Consensus {
     remark: Option<String>,
 }
 
-/// A node that has lost its log has forgotten its votes and what it acknowledged: it comes back under a new key, so under a
-/// new id. The key is written last, so that a key without a log, or the other way round, is never mistaken for a node.
+/// A node that has lost its log has forgotten its votes and acknowledgements, so it gets a new key and id. The key is
+/// written last, so that a half-created node is never mistaken for an existing one.
 fn open_log(key: &OpfsFile, file: &OpfsFile, fresh_seed: [u8; 32]) -> Result<Consensus, DiskError> {
     let seed: Option<[u8; 32]> = key.read_all()?.try_into().ok();
     let mut remark = None;
@@ -167,7 +166,7 @@ fn open_log(key: &OpfsFile, file: &OpfsFile, fresh_seed: [u8; 32]) -> Result<Con
     Ok(Consensus { identity, log, cluster, raft, returned: false, remark })
 }
 
-/// Blocks that were damaged are as good as lost, and the cluster has other copies.
+/// A damaged block store is cleared, since the cluster has other copies.
 fn open_blocks(files: &BlockFiles) -> Result<(BlockStore, Inventory, Option<String>), DiskError> {
     match files.open() {
         Ok((store, inventory)) => Ok((store, inventory, None)),
@@ -218,7 +217,7 @@ pub fn is_name(name: &str) -> bool {
         && !name.chars().any(char::is_control)
 }
 
-/// A domain need not be secret, only different elsewhere; the seed itself must stay here, so it is hashed.
+/// Derives a failure domain from the seed. The domain is public and the seed is secret, hence the hash.
 fn first_bytes(seed: &[u8; 32]) -> [u8; 8] {
     let hash = base::ids::Hash::of(seed);
     let mut bytes = [0; 8];

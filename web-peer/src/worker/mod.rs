@@ -45,15 +45,15 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
-/// What a user should know who expected an earlier node of this browser, with its texts.
+/// Explains to the user why the earlier node and its texts are not in use.
 const OTHER_CLUSTER: &str = "This room now belongs to another cluster than the one this browser knew. \
     The tab has joined as a new node; what the former one stored is kept.";
 
 /// A disk that fails again within this time is not opened a third time.
 const DISK_TRUSTED_AFTER_MS: f64 = 60_000.0;
 
-/// Browsers usually end a worker with its page. One that is still there after this time ends itself, and not before: Chromium 148
-/// crashes if a worker does so while its page is being closed, and takes the next page along.
+/// A worker that outlives its page by this long closes itself. Not sooner: Chromium 148 crashes, along with the next
+/// page, if a worker does so while its page is closing.
 const PAGE_CLOSES_WITHIN: Duration = Duration::from_millis(250);
 
 /// Starts listening to the page, and runs a node from its first message on.
@@ -71,9 +71,9 @@ pub fn run() {
             Ok(()) => ToPage::Stopped,
             Err(message) => ToPage::Failed { message },
         };
-        // The driver is gone by now: files are closed, and the slot is free for whoever hears this.
+        // The driver has been dropped, so its files are closed and the slot is free.
         tell_page(&last_words);
-        // A closed page does not end it.
+        // A closed page can no longer terminate the worker.
         scope().unchecked_into::<DedicatedWorkerGlobalScope>().close();
     });
 }
@@ -100,7 +100,7 @@ fn listen(signals: Signals) {
     let _torn_down = scope.post_message(&READY.into());
 }
 
-/// Runs a node from its start to its end. `Err`: why it could not go on.
+/// Runs the node, and restarts it after a storage failure or a change of cluster.
 async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
     let mut start = loop {
         match page.next().await {
@@ -115,7 +115,7 @@ async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
     loop {
         let (signals, inbox) = signal::queue();
         let (driver, slot) = assemble(&start, &slots, disk_failure.as_deref(), signals).await?;
-        // Its cluster may need this vote, and nobody else can cast it.
+        // A voter must not silently become a new node: the cluster may need its vote.
         if has_voted && !driver.has_disk() {
             return Err(
                 "this tab's storage failed, and its cluster may wait for what it has: load the page anew"
@@ -132,8 +132,8 @@ async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
             End::Disk(error) if disk_failure.is_some() => {
                 return Err(format!("this tab's storage failed, and its node has stopped: {error}"));
             }
-            // Browsers refuse writes after a long sleep, for instance, and may take them once the files are opened anew. A node that
-            // has to go on without them is a new one.
+            // Writes can fail after a long sleep, and reopening the files may help. Otherwise continue in memory, as a
+            // new node.
             End::Disk(error) => {
                 let before = std::mem::replace(&mut failed_at, js_sys::Date::now());
                 disk_failure = (failed_at - before < DISK_TRUSTED_AFTER_MS).then(|| error.to_string());

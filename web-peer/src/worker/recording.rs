@@ -1,7 +1,5 @@
-//! What the node of this tab is told, written down from its start on for `wordraft replay`.
-//!
-//! There is one node in a worker, and so one recording. It lies beside the driver, not in it: when a defect ends the
-//! driver, the recording is what is wanted.
+//! Records the node's inputs for `wordraft replay`. The recording is thread-local rather than part of the driver, so
+//! that the panic hook can still send it to the page.
 
 use super::clock::scope;
 use crate::bridge::{Attachment, ToPage, post_with};
@@ -13,7 +11,7 @@ use node::{Input, Ready};
 use std::cell::RefCell;
 use web_sys::Blob;
 
-/// So much is held in this worker's own memory before the browser gets it.
+/// Bytes buffered in Wasm memory before they move into a blob.
 const PIECE_BYTES: usize = 1 << 20;
 
 thread_local! {
@@ -49,7 +47,6 @@ pub fn output(ready: &Ready) {
     with(|recording| recording.recorder.output(ready));
 }
 
-/// The node runs no more.
 pub fn end() {
     with(|recording| {
         let end = recording.recorder.end(End::NodeStopped);
@@ -57,7 +54,7 @@ pub fn end() {
     });
 }
 
-/// Gives the page all there is so far.
+/// Sends the recording so far to the page.
 pub fn hand_over() {
     with(|recording| {
         recording.set_aside();
@@ -67,7 +64,7 @@ pub fn hand_over() {
     });
 }
 
-/// Without a recording nothing happens, nor after a panic in the middle of one of these.
+/// Does nothing without a recording, or if a panic has left it borrowed.
 fn with(act: impl FnOnce(&mut Recording)) {
     RECORDING.with(|recording| {
         if let Ok(Some(recording)) = recording.try_borrow_mut().as_deref_mut().map(Option::as_mut) {
@@ -79,7 +76,7 @@ fn with(act: impl FnOnce(&mut Recording)) {
 impl Recording {
     fn set_aside(&mut self) {
         let bytes = Array::of1(&Uint8Array::from(self.fresh.as_slice()));
-        // A browser without room for it leaves it here, for the next time.
+        // If the browser is out of space, keep the bytes for the next attempt.
         if let Ok(piece) = Blob::new_with_u8_array_sequence(&bytes) {
             self.pieces.push(&piece);
             self.fresh.clear();

@@ -9,25 +9,23 @@ use node::api::{Reply, Request, RequestError};
 pub enum Signal {
     Page(ToWorker, Attachment),
     Link(LinkSignal),
-    /// The time of the node's deadline has come.
     Deadline,
-    /// The event loop has been round once: time for the next piece of storage work.
+    /// Time for the next step of block storage work.
     StorageTurn,
-    /// The same, for what arrived meanwhile to be written together.
+    /// Time to sync the current batch.
     WriteTurn,
     Counter(CounterSignal),
-    /// An upload asks the node.
+    /// An upload's request to the node.
     Call {
         request: Request,
         reply: oneshot::Sender<Result<Reply, RequestError>>,
     },
-    /// An upload tells the page.
+    /// An upload's message to the page.
     Tell(ToPage),
     UploadEnded(CallId),
     Usage(Usage),
 }
 
-/// What the browser says about this origin's storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Usage {
     pub persistent: bool,
@@ -39,7 +37,7 @@ pub struct Usage {
 #[derive(Clone)]
 pub struct Signals(mpsc::UnboundedSender<Signal>);
 
-/// The queue is drained whole whenever the driver runs, so it holds what the browser delivered in one turn at most.
+/// Unbounded, but drained whenever the driver runs, so it holds at most the events of one turn.
 pub fn queue() -> (Signals, mpsc::UnboundedReceiver<Signal>) {
     let (sender, receiver) = mpsc::unbounded();
     (Signals(sender), receiver)

@@ -1,5 +1,5 @@
-//! Identities of this browser in a room. A slot is a directory in OPFS, held by one tab at a time with a Web Lock: a
-//! reloaded tab, or a new one after a closed one, takes up the lowest free slot and is that node started again.
+//! Node identities of this browser in a room. A slot is an OPFS directory that one tab at a time holds with a Web Lock.
+//! A reloaded or new tab takes a free slot, and so restarts the node stored there.
 
 use super::clock::{after, scope};
 use super::storage::{OpfsFile, io_error};
@@ -24,11 +24,11 @@ pub const SLOTS_MAX: u32 = 64;
 /// Next to the rooms' directories.
 const BROWSER_FILE: &str = "browser";
 
-/// How long a tab waits for the slot that it remembers, where another tab may hold it for good.
+/// How long a tab waits for its previous slot if another open tab may hold it.
 const SLOT_WAIT_MAX: Duration = Duration::from_secs(2);
 
-/// The same where its holder is ending. A worker may outlive its page for a while, in Firefox above all, and to take another slot
-/// would make another member of this tab.
+/// The wait if the holder is closing. Workers can outlive their page, especially in Firefox, and another slot would
+/// make this tab a different member.
 const CLOSED_SLOT_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// A file whose lock is free may stay open for a moment while its former worker is torn down.
@@ -54,14 +54,13 @@ impl Drop for Lock {
     }
 }
 
-/// How long to wait for a lock.
 #[derive(Clone, Copy, Debug)]
 pub enum Patience {
     None,
     AtMost(Duration),
 }
 
-/// Takes a lock. `None`: somebody else holds it, for as long as we were ready to wait.
+/// Takes a lock. `None` if it was not released in time.
 pub async fn lock(name: &str, patience: Patience) -> Result<Option<Lock>, JsValue> {
     let options = Object::new();
     match patience {
@@ -84,7 +83,7 @@ pub async fn lock(name: &str, patience: Patience) -> Result<Option<Lock>, JsValu
         .into()
     });
     let ended = JsFuture::from(lock_request(name, &options, callback.as_ref())?);
-    // While the lock is held, its request does not end; without it, the sender is dropped unused.
+    // The request stays pending while the lock is held, so it ends first only if the lock was refused.
     let refused = async { ended.await.is_ok() };
     let granted = futures_util::future::select(receiver, Box::pin(refused)).await;
     drop(callback);
@@ -126,7 +125,6 @@ fn lock_name(room: &RoomName, slot: u32) -> String {
 pub struct Directory(FileSystemDirectoryHandle);
 
 impl Directory {
-    /// Where everything of ours lives.
     pub async fn root() -> Result<Directory, io::Error> {
         let storage = scope().navigator().storage();
         if storage.is_undefined() {
@@ -135,7 +133,6 @@ impl Directory {
         Directory(settled(storage.get_directory()).await?).directory(FOLDER).await
     }
 
-    /// The slot's directory.
     pub async fn of_slot(room: &RoomName, slot: &Slot) -> Result<Directory, io::Error> {
         let name = match room.as_str() {
             BROWSER_FILE => "room browser",
@@ -151,7 +148,7 @@ impl Directory {
         settled(self.0.get_directory_handle_with_options(name, &options)).await.map(Directory)
     }
 
-    /// Opens a file, and makes it where there is none.
+    /// Opens or creates a file.
     pub async fn open(&self, name: &str) -> Result<OpfsFile, io::Error> {
         let options = FileSystemGetFileOptions::new();
         options.set_create(true);
@@ -174,7 +171,7 @@ impl Directory {
     }
 }
 
-/// A number that all tabs of this browser share, as members that die together.
+/// The failure domain shared by all tabs of this browser.
 pub async fn browser_domain(fresh: [u8; 8]) -> Result<u64, io::Error> {
     let lock = lock("wordraft/browser", Patience::AtMost(SLOT_WAIT_MAX)).await;
     let file = Directory::root().await?.open(BROWSER_FILE).await?;

@@ -1,4 +1,4 @@
-//! One WebSocket to the relay, in which small control frames never wait behind much else.
+//! A WebSocket to the relay. Bulk data is paced and sent in pieces, so that it does not delay control frames.
 
 use super::clock::after;
 use super::signal::{Signal, Signals};
@@ -14,21 +14,21 @@ use node::wire::session::{Class, ClientFrame};
 use wasm_bindgen::prelude::*;
 use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
-/// Browsers do not say when they have sent something. Timers come every 4 ms then, and a chunk each time is more than
-/// a network takes.
+/// Browsers have no event for a drained send buffer, so it is polled. They clamp this to 4 ms, still enough to fill a
+/// network.
 const PUMP_INTERVAL: Duration = Duration::from_millis(2);
 
 /// A socket that closes when it is dropped.
 pub struct Socket {
     socket: WebSocket,
-    /// Of the session's frames, as the relay reads them.
+    /// The session version that the relay speaks.
     version: u8,
     connection: u64,
     signals: Signals,
     outbox: Outbox<ClientFrame>,
     cutter: Cutter,
     joiner: Joiner,
-    /// What the browser held unsent at a time, in milliseconds, after which it is seen how fast that leaves.
+    /// The time in milliseconds and the buffered bytes at the start of a throughput measurement.
     held: Option<(f64, usize)>,
     is_too_slow: bool,
     pump: Option<Timeout>,
@@ -67,7 +67,6 @@ impl Socket {
         })
     }
 
-    /// The relay has begun to speak in this version.
     pub fn speak(&mut self, version: u8) {
         self.version = version;
         self.cutter = Cutter::new(version);
@@ -77,18 +76,18 @@ impl Socket {
         self.version
     }
 
-    /// At once, past all that waits.
+    /// Sends immediately, bypassing the queue.
     pub fn send(&self, frame: &ClientFrame) {
         self.give(&frame.encode_as(self.version));
     }
 
     fn give(&self, message: &[u8]) {
-        // It fails on a socket that is closing, whose end is about to be told.
+        // Fails only on a closing socket, whose close event follows.
         let _closing = self.socket.send_with_u8_array(message);
     }
 
-    /// Sends once there is room, and small control frames at once if they pass none that came before them on a fast connection.
-    /// Bulk for a connection that cannot take it is dropped, as the relay would drop it; whoever waits for it asks again.
+    /// Queues a frame. Small control frames are sent immediately, unless they would overtake earlier ones on a fast
+    /// connection. Excess bulk data is dropped, as at the relay, and requested again.
     pub fn offer(&mut self, class: Class, bytes: usize, frame: ClientFrame) {
         let is_small = class == Class::Control && bytes <= limits::PIECE_BYTES_MIN;
         if is_small && self.cutter.lets_pass(&self.outbox) {
@@ -103,7 +102,7 @@ impl Socket {
     pub fn pump(&mut self) {
         self.pump = None;
         self.see_pace();
-        // Two pieces: one leaves while the next one comes.
+        // Buffer two pieces, so that the connection never idles.
         while self.unsent_bytes() < 2 * self.cutter.piece_bytes() {
             let Some(message) = self.cutter.next(|wanted| self.outbox.take(wanted)) else {
                 self.held = None;
@@ -121,7 +120,7 @@ impl Socket {
         }));
     }
 
-    /// Browsers do not tell how long a message takes, but how much is left.
+    /// Estimates the throughput from how fast the send buffer drains.
     fn see_pace(&mut self) {
         let Some((since, bytes)) = self.held else { return };
         let left = self.unsent_bytes();
@@ -175,7 +174,7 @@ mod tests {
     use node::wire::session::Frame;
     use wasm_bindgen_test::wasm_bindgen_test;
 
-    /// A socket that keeps what it is given, and leaves it unsent until it is told otherwise.
+    /// A mock WebSocket that records messages, and does not drain by itself.
     const SLUGGISH: &str = "self.WebSocket = class {
         constructor() { this.bufferedAmount = 0; self.given = []; }
         send(bytes) { self.given.push(bytes.slice()); this.bufferedAmount += bytes.length; }

@@ -11,8 +11,8 @@ use wasm_bindgen::prelude::*;
 use web_sys::{DomException, FileSystemReadWriteOptions, FileSystemSyncAccessHandle};
 
 thread_local! {
-    /// The open files of this worker. A disk that a store may own has to be `Send`, and a handle of the browser is not; so the
-    /// disk is a number, and only the worker that opened the file finds it here.
+    /// This worker's open files. A storage backend must be `Send` and browser handles are not, so it holds a key to
+    /// this map.
     static OPEN: RefCell<BTreeMap<u64, FileSystemSyncAccessHandle>> = const { RefCell::new(BTreeMap::new()) };
 }
 
@@ -22,16 +22,15 @@ pub struct OpfsFile {
     number: u64,
 }
 
-/// What a node's blocks lie in.
 #[derive(Debug)]
 pub struct BlockFiles {
     pub index: OpfsFile,
-    /// New content of the index, on its way there.
+    /// Staging file for replacing the index.
     pub new_index: OpfsFile,
     pub bytes: OpfsFile,
 }
 
-/// Which blocks there are, and how long they are.
+/// The length of each stored block.
 pub type Inventory = BTreeMap<BlockName, u64>;
 
 impl BlockFiles {
@@ -41,7 +40,7 @@ impl BlockFiles {
     }
 }
 
-/// The file as a store sees it. It may be handed out again after an earlier one is done.
+/// A storage backend that refers to an [`OpfsFile`] without owning it.
 #[derive(Clone, Debug)]
 pub struct OpfsBackend {
     number: u64,
@@ -128,7 +127,7 @@ impl StorageBackend for OpfsBackend {
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), io::Error> {
         match self.with(|handle| handle.write_with_u8_array_and_options(data, &at(offset)))? {
             written if written as usize == data.len() => Ok(()),
-            // A file system writes less than it was given when it is full.
+            // A short write means that the disk is full.
             _ => Err(io::ErrorKind::StorageFull.into()),
         }
     }
@@ -140,7 +139,7 @@ fn at(offset: u64) -> FileSystemReadWriteOptions {
     options
 }
 
-/// What the browser threw, as the kind of error that the stores tell apart.
+/// Maps a DOM exception to the error kinds that the stores distinguish.
 pub fn io_error(thrown: &JsValue) -> io::Error {
     let kind = match thrown.dyn_ref::<DomException>().map(DomException::name).as_deref() {
         Some("QuotaExceededError") => io::ErrorKind::StorageFull,

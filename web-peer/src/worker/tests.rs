@@ -61,7 +61,7 @@ fn the_core_comes_to_the_same_bytes_as_natively() {
     assert_eq!(pinned::digest(), pinned::DIGEST);
 }
 
-/// `TEXTS=10000` while it is compiled: as many as that, as natively.
+/// Compile with `TEXTS=10000` for the long run.
 #[wasm_bindgen_test]
 fn random_texts_have_the_tables_that_they_have_natively() {
     let texts =
@@ -146,7 +146,7 @@ async fn blocks_are_written_in_groups_read_in_order_and_found_again() {
 async fn a_block_beyond_the_quota_is_refused_and_smaller_ones_still_fit() {
     let store = BlockStore::in_memory().unwrap();
     let mut blocks = Blocks::new(store);
-    // What is left is the room that stays free, and 20 bytes.
+    // Only 20 bytes beyond the reserve.
     blocks.set_room(0, limits::DISK_SPARE_BYTES + 20);
     let results = put_all(&mut blocks, &[b"more than there is room for", b"fits"]);
     assert_eq!(results, [Err(BlockError::Full), Ok(BlockOutcome::Stored)]);
@@ -186,7 +186,7 @@ async fn the_lowest_free_slot_is_taken_and_a_held_one_never() {
     let second = take_slot(&room, &(0..SLOTS_MAX), None).await.expect("a slot");
     assert_eq!((first.number, second.number), (0, 1));
     drop(first);
-    // The browser hears of a release a moment later: only who waits gets it for certain.
+    // Locks are released asynchronously, so wait for this slot.
     let again = take_slot(&room, &(0..SLOTS_MAX), open_elsewhere(0)).await.expect("a slot");
     assert_eq!(again.number, 0);
     drop((again, second));

@@ -1,4 +1,4 @@
-//! The connection to the relay: a WebSocket, the handshake, and new attempts with growing pauses.
+//! The connection to the relay: handshake, keep-alives, and reconnection with back-off.
 
 use super::clock::{after, scope};
 use super::signal::{Signal, Signals};
@@ -21,7 +21,7 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
 
-/// Something about the connection with this number; what comes late from an earlier one is nobody's business.
+/// An event of a numbered connection. Late events from earlier connections are ignored.
 pub struct LinkSignal {
     pub connection: u64,
     pub what: LinkEvent,
@@ -36,13 +36,12 @@ pub enum LinkEvent {
     PauseOver,
     /// The relay answers HTTP again.
     Answers,
-    /// Time to show that this node is not frozen: its browser would answer the relay's pings all the same.
+    /// Time for a keep-alive. Pings are not enough, because the browser answers them even for a frozen tab.
     SignOfLife,
-    /// The socket may have room for the bulk that waits.
+    /// The send buffer may have drained.
     Pump,
 }
 
-/// Whom this node claims to be, for every handshake.
 pub struct Credentials {
     pub url: String,
     pub room: RoomName,
@@ -52,18 +51,17 @@ pub struct Credentials {
     pub proposed: ClusterId,
 }
 
-/// What became of a signal.
 pub enum LinkOutcome {
     Nothing,
     /// A frame of an admitted connection; the first one is the welcome.
     Frame(RelayFrame),
-    /// An admitted connection is gone.
+    /// An established connection was lost.
     Lost,
     /// The room belongs to another cluster than this node's log.
     OtherCluster,
 }
 
-/// A relay that this node has shown so many signs of life, without one from there, is gone.
+/// The connection counts as lost after this many keep-alive intervals without a message from the relay.
 const SILENT_SIGNS_MAX: u32 =
     (limits::SILENCE_MAX.as_millis() / limits::KEEP_ALIVE_INTERVAL.as_millis()) as u32;
 
@@ -73,11 +71,11 @@ pub struct Link {
     backoff: Backoff,
     connection: u64,
     state: State,
-    /// Since the last sign of life.
+    /// Whether a frame was sent in this keep-alive interval.
     spoke: bool,
-    /// How many times this node has shown life since it heard the relay. Seconds would count while the page is frozen.
+    /// Keep-alive intervals since the relay's last message. Unlike time, they do not pass while the page is frozen.
     unanswered: u32,
-    /// News for the page, taken by the driver.
+    /// A state change that the driver has yet to report to the page.
     pub news: Option<Connection>,
 }
 
@@ -106,7 +104,6 @@ impl Link {
         link
     }
 
-    /// `cluster` and `profile` are this node's, as they are now.
     pub fn take(&mut self, signal: LinkSignal, cluster: Option<ClusterId>, profile: &Profile) -> LinkOutcome {
         if signal.connection != self.connection {
             return LinkOutcome::Nothing;
@@ -152,8 +149,8 @@ impl Link {
         }
     }
 
-    /// Cuts a connection that has become too slow for even its control frames, or whose other end is gone. Earlier relays show
-    /// no life that a page could see.
+    /// Drops a connection that is silent, or too slow even for control frames. Earlier relays send no keep-alives that
+    /// a page can see.
     fn check_line(&mut self) -> LinkOutcome {
         self.unanswered += 1;
         let is_silent = self.unanswered > SILENT_SIGNS_MAX;
@@ -189,15 +186,14 @@ impl Link {
         }
     }
 
-    /// Asks whether the relay is there before a socket is opened: after some that failed, Firefox makes the next one wait for up to
-    /// a minute.
+    /// Probes the relay over HTTP first: after several failed WebSockets, Firefox delays the next by up to a minute.
     fn knock(&mut self) {
         let timer = self.timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
         self.state = State::Waiting(timer);
         let (connection, signals) = (self.connection, self.signals.clone());
         let answer = scope().fetch_with_str(&health_of(&self.credentials.url));
         spawn_local(async move {
-            // A proxy answers for a relay that is gone, and says so.
+            // A proxy answers with an error status while the relay is down.
             let what = match JsFuture::from(answer).await {
                 Ok(answer) if answer.unchecked_ref::<Response>().ok() => LinkEvent::Answers,
                 _ => LinkEvent::Closed { reason: "the relay cannot be reached".to_owned() },
@@ -298,7 +294,6 @@ impl Link {
     }
 }
 
-/// Where the relay of a socket's address says that it is alive.
 fn health_of(url: &str) -> String {
     let origin = url.split("/ws/").next().unwrap_or(url);
     format!("{}/livez", origin.replacen("ws", "http", 1))

@@ -12,7 +12,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 pub fn watch(signals: Signals) {
     spawn_local(async move {
-        // A browser that does not say is not asked again.
+        // Stop polling if the browser gives no estimate.
         while let Ok(usage) = ask().await
             && !signals.are_unheard()
         {

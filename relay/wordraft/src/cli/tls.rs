@@ -36,7 +36,7 @@ pub struct TlsChoice {
 }
 
 impl TlsChoice {
-    /// With the address at which others reach the relay: the name of a certificate says that too.
+    /// The certificate source and the public URL, which defaults to the name given to `--acme`.
     pub fn with(self, public_url: Option<PublicUrl>) -> Result<(Option<Source>, Option<PublicUrl>), Failure> {
         let TlsChoice { tls, tls_cert, tls_key, acme, acme_directory, acme_email, acme_root } = self;
         let public_url = match (&acme, public_url) {
@@ -65,7 +65,7 @@ impl TlsChoice {
     }
 }
 
-/// As certificates have it.
+/// Validates and normalises a public DNS name.
 fn public_name(text: &str) -> Result<String, String> {
     let is_public = |name: &str| {
         name.rsplit_once('.').is_some_and(|(_, zone)| !zone.is_empty()) && DnsName::try_from(name).is_ok()

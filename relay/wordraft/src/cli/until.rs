@@ -1,4 +1,4 @@
-//! When something ends, as people write it: a time, or how long from now.
+//! Parses expiry times, and formats times relative to now.
 
 use base::time::{Duration, Time};
 use node::wire::minute::Minute;
@@ -13,7 +13,7 @@ pub fn parse(text: &str) -> Result<Minute, String> {
 
 fn parse_at(text: &str, now: Time) -> Result<Minute, String> {
     let wrong = || format!("\"{text}\" is not a time. Examples: 12h, 7d, 2027-01-31T18:00Z");
-    // A bare number could as well be meant as a year.
+    // Require a unit: a bare number could be a year.
     let length = text.ends_with(|last: char| last.is_ascii_lowercase()).then(|| text.parse::<Ttl>().ok());
     let time = match length.flatten() {
         Some(Ttl(length)) => Some(now + length),

@@ -10,13 +10,12 @@ use web_sys::{MessageEvent, Worker};
 /// The script that loads the node's worker. Absolute, because the page lives under `/r/ROOM`.
 const WORKER_SCRIPT: &str = "/worker_loader.js";
 
-/// For the browser to load the worker's script, and then to give it a slot and files. Each further start gets as much more: the
-/// machine may be slow.
+/// Timeouts for loading the worker's script and for opening its files. They grow with each attempt, for slow machines.
 const LOADING_TIME_MAX_MS: u32 = 60_000;
 const OPENING_TIME_MAX_MS: u32 = 20_000;
 
 impl Client {
-    /// Starts the worker, in place of one that has not come up.
+    /// Starts the worker, replacing one that failed to start.
     pub(super) fn launch(&self) -> Result<(), ClientError> {
         self.terminate();
         let worker = Worker::new(WORKER_SCRIPT).map_err(|error| ClientError(format!("{error:?}")))?;
@@ -27,7 +26,8 @@ impl Client {
         Ok(())
     }
 
-    /// Browsers have let a worker wait for minutes, for files that the worker of a former page still held. Another one gets them.
+    /// Restarts the worker after a timeout. Browsers can block a worker for minutes on files that the previous page's
+    /// worker held, while a new worker gets them.
     fn limit(&self, time_ms: u32) {
         let (client, time_ms) = (self.clone(), time_ms.saturating_mul(self.0.starts.get()));
         let restart = move || {
@@ -41,7 +41,7 @@ impl Client {
         self.0.limit.replace(Some(Timeout::new(time_ms, restart)));
     }
 
-    /// The browser has done its part.
+    /// Startup is complete: sends the queued messages.
     pub(super) fn has_opened(&self) {
         self.0.limit.take();
         for (message, attachment) in self.0.unsent.take().into_iter().flatten() {
@@ -62,7 +62,7 @@ impl Client {
         worker.as_ref().map_or(Ok(()), |worker| post_with(worker, &message, attachment))
     }
 
-    /// The script that loads the worker listens only once its Wasm runs, and says so; `start` waits for that.
+    /// Installs the message handlers. `Start` is sent only after the worker has posted [`READY`].
     fn listen(&self, worker: &Worker) {
         let client = self.clone();
         let on_message = Closure::new(move |event: JsValue| {
