@@ -1,9 +1,9 @@
-//! What all targets have in common.
+//! Corpus setup for the fuzz targets.
 
 use std::path::Path;
 use trials::TRIALS;
 
-/// Writes a trial's seeds to where libFuzzer is about to look for inputs to begin with.
+/// Writes a trial's seed inputs to libFuzzer's corpus directory.
 pub fn plant(name: &str) {
     let Some(corpus) = std::env::args().skip(1).find(|argument| Path::new(argument).is_dir()) else { return };
     let trial =

@@ -1,6 +1,6 @@
-//! What one key is, and what each operation makes of it.
+//! The sequential specification: a versioned register with conditional writes.
 
-/// What a client wants. Values are told apart by numbers; a history is easier to explain if each is written once.
+/// An operation on a key. Violations are easier to read if each value is written only once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Request {
     Get,
@@ -10,7 +10,7 @@ pub enum Request {
     Increase(u64),
 }
 
-/// When a write takes effect.
+/// The precondition of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
     Any,
@@ -18,42 +18,40 @@ pub enum Condition {
     Version(u64),
 }
 
-/// What a client was told.
+/// The response to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The value and its version, or that there is none.
+    /// The value and its version, if the key exists.
     Found(Option<(u64, u64)>),
     /// The version that the put made.
     Written(u64),
-    /// The same, of a store that does not tell the version.
+    /// Like `Written`, from a store that does not report versions.
     Stored,
-    /// What the value came to.
+    /// The value after an increment.
     Counted(u64),
     Deleted,
-    /// The condition did not hold: the version is another one, or there is no value.
+    /// The condition failed. Contains the current version, if the key exists.
     Conflict(Option<u64>),
-    /// The same, of a store that does not tell the version: there is a value.
+    /// Like `Conflict` on an existing key, from a store that does not report versions.
     Exists,
     /// There was nothing to delete, or to add to.
     NoKey,
 }
 
-/// A key after some operations. Versions only ever rise. The version of a write without an answer is found out
-/// when somebody sees it.
+/// The state of a key. Versions only increase. The version of an unanswered write is unknown until it is observed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
     value: Option<(u64, Option<u64>)>,
     /// The highest version that was seen.
     seen: u64,
-    /// The last operation has no answer: it happened only if the next one shows it.
+    /// The last operation is unanswered, and is linearized here only if the next one observes it.
     owes_a_witness: bool,
 }
 
 impl State {
-    /// What the operation leaves behind; none if it cannot have happened here with this answer. Without an answer it is
-    /// meant to have had its effect.
+    /// The next state, or `None` if this answer is impossible here. An unanswered operation is assumed to take effect.
     pub(crate) fn after(&self, request: Request, answer: Option<Answer>) -> Option<State> {
-        // Whatever a blind write hides might as well never have happened: so it did not.
+        // Prune: an unanswered write that is blindly overwritten is equivalent to one that never happened.
         if self.owes_a_witness && is_blind(request, answer) {
             return None;
         }
@@ -104,7 +102,7 @@ impl State {
         self.has_version(found.map(|(_, version)| version))
     }
 
-    /// The same if the version is this one, or may be.
+    /// The state, if its version is or can be `seen`.
     fn has_version(self, seen: Option<u64>) -> Option<State> {
         match (self.value, seen) {
             (None, None) => Some(self),
@@ -139,7 +137,7 @@ impl Condition {
     }
 }
 
-/// It leaves the same behind, and says the same, whatever was there before.
+/// Whether the effect and the answer are independent of the previous state.
 fn is_blind(request: Request, answer: Option<Answer>) -> bool {
     matches!(
         (request, answer),

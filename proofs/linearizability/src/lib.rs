@@ -1,13 +1,12 @@
-//! Judges a history of operations on key-value pairs: is there one order in which they could have happened, one after
-//! the other, each at some moment between its call and its answer, so that every answer is explained?
+//! A linearizability checker for key-value histories. A history is linearizable if some sequential order explains every
+//! answer, with each operation taking effect between its call and its answer.
 //!
-//! The search is that of Wing and Gong ("Testing and Verifying Concurrent Objects", 1993) with the memory of Lowe
-//! ("Testing for linearizability", 2017): what was tried once, the same operations done with the same outcome, is not
-//! tried again. Keys are judged one by one, which is enough, because an operation concerns one key (Herlihy and Wing:
-//! a history is linearizable if it is so for each object).
+//! It uses the search of Wing and Gong ("Testing and Verifying Concurrent Objects", 1993) with Lowe's memoisation
+//! ("Testing for linearizability", 2017). Keys are checked separately, since linearizability is a local property
+//! (Herlihy and Wing).
 //!
-//! An operation without an answer may have happened at any moment after its call, once, or never. One that is known to
-//! have had no effect does not belong into a history. Reads without an answer say nothing.
+//! An unanswered operation takes effect at most once, at any time after its call. Omit operations that are known to
+//! have had no effect. Unanswered reads carry no information.
 
 mod key;
 mod search;
@@ -18,17 +17,17 @@ pub use violation::Violation;
 
 use std::collections::BTreeMap;
 
-/// A point on the one clock by which a history is recorded; any unit.
+/// A timestamp of the history's single clock, in any unit.
 pub type Moment = u64;
 
-/// What one client asked for and was told.
+/// A client's request and its response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
     pub client: u32,
     pub key: String,
     pub called_at: Moment,
     pub request: Request,
-    /// None if it is not known what came of it.
+    /// `None` if the outcome is unknown.
     pub answered: Option<(Moment, Answer)>,
 }
 
@@ -37,7 +36,7 @@ pub struct Operation {
 pub enum Unproven {
     /// No order explains it.
     Violation(Box<Violation>),
-    /// The search was given up for this key after so many steps.
+    /// The search for this key reached its step limit.
     TooHard { key: String, steps: usize },
 }
 
@@ -55,12 +54,12 @@ impl std::error::Error for Unproven {}
 /// Steps of the search for one key. Histories of real runs take little more than one for each operation.
 pub const STEPS_MAX: usize = 20_000_000;
 
-/// Judges every key by itself; all keys begin without a value.
+/// Checks a history in which all keys are initially absent.
 pub fn check(history: &[Operation]) -> Result<(), Unproven> {
     check_within(history, STEPS_MAX)
 }
 
-/// The same, for whoever would rather have no verdict than wait: the search for each key takes `steps_max` steps at most.
+/// Like [`check`], with a limit of `steps_max` search steps per key.
 pub fn check_within(history: &[Operation], steps_max: usize) -> Result<(), Unproven> {
     let mut keys: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
     for operation in history {

@@ -1,4 +1,4 @@
-//! The search for an order that explains the operations on one key.
+//! Depth-first search for a linearization of the operations on one key.
 
 use crate::Operation;
 use crate::key::State;
@@ -6,7 +6,7 @@ use std::collections::HashSet;
 
 pub enum Verdict {
     Linearizable,
-    /// The longest order that explains a part, and what it leaves behind.
+    /// The longest partial linearization, and its final state.
     Violation {
         order: Vec<usize>,
         state: State,
@@ -14,25 +14,25 @@ pub enum Verdict {
     TooHard,
 }
 
-/// Which operations have happened, and what is there now. Two orders that lead here have the same future.
+/// The memoisation key: the set of linearized operations, and the resulting state.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 struct Point {
-    /// All operations with an answer before this one have happened.
+    /// All answered operations before this index are linearized.
     first_open: usize,
-    /// Those after it that have, in order.
+    /// Later answered operations that are linearized, sorted.
     ahead: Vec<usize>,
-    /// Operations without an answer that have, in order.
+    /// Unanswered operations that are linearized, sorted.
     unanswered: Vec<usize>,
     state: State,
 }
 
 struct Step {
     point: Point,
-    /// What may happen next and has not been tried; the best comes last.
+    /// Untried next operations, the most promising last.
     candidates: Vec<usize>,
 }
 
-/// Operations by their calls; the answered ones first.
+/// The operations of one key, sorted by call time.
 pub struct Search<'a> {
     answered: Vec<(usize, &'a Operation)>,
     unanswered: Vec<(usize, &'a Operation)>,
@@ -90,8 +90,8 @@ impl<'a> Search<'a> {
         self.operation(candidate).0
     }
 
-    /// Whatever was called before the first open answer may be next. The first to be answered is the best guess,
-    /// and that something without an answer happened is the last.
+    /// Any operation called before the earliest pending answer may be next. They are tried in order of their answers,
+    /// unanswered ones last.
     fn step(&self, point: Point) -> Step {
         let mut open = Vec::new();
         let mut first_answer = u64::MAX;

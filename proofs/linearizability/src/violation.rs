@@ -1,4 +1,4 @@
-//! What a person has to see of a history that no order explains.
+//! Shrinks a non-linearizable history to a readable counterexample.
 
 use crate::key::{Answer, Condition, Request, State};
 use crate::search::{Search, Verdict};
@@ -12,12 +12,12 @@ const SHOWN_MAX: usize = 8;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub key: String,
-    /// Until its answer, everything can be explained; with it, nothing can.
+    /// The history is linearizable up to this operation's answer, but not including it.
     pub contradiction: Operation,
     /// The end of the longest order that explains what was answered before.
     pub explained: Vec<Operation>,
     pub state: State,
-    /// What was called and is not in that order: it may have happened.
+    /// Pending operations that are not in that order, and may have taken effect.
     pub open: Vec<Operation>,
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn judge(key: &str, operations: &[&Operation], steps_max: usize) -> R
     }
 }
 
-/// A history that is linearizable is so up to every moment, so the first answer too many is found by halving.
+/// Every prefix of a linearizable history is linearizable, so binary search finds the first impossible answer.
 fn first_violation(key: &str, operations: &[&Operation], steps_max: usize) -> Violation {
     let mut answers: Vec<_> = operations.iter().filter(|operation| operation.answered.is_some()).collect();
     answers.sort_by_key(|operation| operation.answered.map(|(at, _)| at));

@@ -1,4 +1,4 @@
-//! Histories written by hand, histories of a correct store, and histories of a store that errs.
+//! Tests the checker on fixed histories, and on generated ones of a correct and a faulty store.
 
 mod brute_force;
 mod store;
@@ -11,7 +11,6 @@ fn operation(client: u32, called_at: Moment, request: Request) -> Operation {
     Operation { client, key: "k".into(), called_at, request, answered: None }
 }
 
-/// `client` asks from one moment to another.
 fn told(client: u32, called_at: Moment, at: Moment, request: Request, answer: Answer) -> Operation {
     Operation { answered: Some((at, answer)), ..operation(client, called_at, request) }
 }

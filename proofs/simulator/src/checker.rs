@@ -1,7 +1,7 @@
-//! What must never happen, looked at after every input.
+//! Safety invariants, checked after every input.
 //!
-//! Election safety, log matching, leader completeness and state machine safety are Figure 3.2 of Ongaro's dissertation. The
-//! log of the cluster is what has been seen committed anywhere: whoever disagrees with it has broken one of them.
+//! These are election safety, log matching, leader completeness and state machine safety (Figure 3.2 of Ongaro's
+//! dissertation). Each node is compared with a global log of all entries seen committed anywhere.
 
 use crate::disk::Disk;
 use base::ids::{ClusterId, Hash, NodeId};
@@ -51,7 +51,7 @@ pub enum Violation {
     NoRecovery(String),
 }
 
-/// One for each cluster: a founder that dies before the relay hears of it may leave one that nobody else is in.
+/// One checker per cluster: a founder that crashes before it notifies the relay can leave an orphaned cluster.
 #[derive(Default)]
 pub struct Checkers {
     by_cluster: BTreeMap<Option<ClusterId>, Checker>,
@@ -63,16 +63,16 @@ type Known = (Term, Hash);
 #[derive(Default)]
 struct Checker {
     leaders: BTreeMap<Term, NodeId>,
-    /// The log of the cluster, by the hash of each entry, and the term in which it was first seen committed. That is the
-    /// term of the leader that committed it, which is looked at before it can tell anybody.
+    /// The global log, with the term in which each entry was first seen committed. That is the committing leader's
+    /// term, because a node is checked before its messages arrive.
     committed: BTreeMap<Index, (Known, Term)>,
-    /// What each running process had committed when it was last looked at.
+    /// The last observed commit index of each running process.
     commits: BTreeMap<NodeId, Index>,
     digests: BTreeMap<Index, u64>,
 }
 
 impl Checkers {
-    /// The process is new: what it knows to be committed starts anew.
+    /// Forgets the commit index of a restarted node.
     pub fn started(&mut self, node: NodeId) {
         for checker in self.by_cluster.values_mut() {
             checker.commits.remove(&node);
@@ -139,8 +139,8 @@ impl Checker {
         Ok(())
     }
 
-    /// What was committed in a term before `term` (§3.6.3). An entry of an earlier term may be committed by a later leader:
-    /// a leader between the two, asleep since its election, need not have it.
+    /// Entries committed in terms before `term` (§3.6.3). The commit term matters, not the entry's: a frozen leader of
+    /// a term in between need not have the entry.
     fn owed_by(&self, term: Term) -> impl DoubleEndedIterator<Item = (Index, Known)> {
         let earlier = self.committed.iter().filter(move |(_, (_, committed_in))| *committed_in < term);
         earlier.map(|(index, (known, _))| (*index, *known))

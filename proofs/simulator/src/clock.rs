@@ -1,10 +1,10 @@
-//! Virtual time: a queue of what is going to happen.
+//! Virtual time: the event queue of the simulation.
 
 use base::time::Time;
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
-/// What is due, earliest first; among equals, in the order in which it was planned.
+/// Events ordered by time, then by insertion.
 pub struct Agenda<T> {
     queue: BinaryHeap<Reverse<Item<T>>>,
     planned: u64,

@@ -1,4 +1,4 @@
-//! What a member's process leaves behind when it dies.
+//! A simulated disk, which loses unsynced writes in a crash.
 
 use crate::stores::Stores;
 use base::ids::{ClusterId, Hash};
@@ -9,18 +9,18 @@ use node::{BlockError, BlockName, Persist, PersistOp, PersistSequence, Stored};
 use raft::{Entry, Index};
 use std::collections::{BTreeMap, VecDeque};
 
-/// A log and blocks, each with writes that are under way. A batch of log writes is there as a whole or not at all,
-/// and never before an earlier one: that is what `node::storage` promises, and is held to where `stores` has it.
+/// A log and blocks, with their pending writes. Log batches become durable atomically and in order. That is the
+/// contract of `node::storage`, which runs with real `stores` verify.
 #[derive(Default)]
 pub struct Disk {
     durable: Log,
-    /// As it is when all writes under way have arrived.
+    /// The log including pending writes.
     issued: Log,
     under_way: VecDeque<Persist>,
     blocks: BTreeMap<BlockName, Block>,
     blocks_under_way: BTreeMap<BlockName, Block>,
     stores: Option<Box<Stores>>,
-    /// So many of the first log writes were to share a sync that failed.
+    /// The number of log writes covered by a failed sync.
     failed: Option<usize>,
     /// What the stores have lost although it was acknowledged.
     lost: Option<String>,
@@ -56,7 +56,7 @@ impl Log {
 }
 
 impl Disk {
-    /// One on which the product's own stores are at work.
+    /// A disk backed by the real storage code.
     pub fn with(stores: Stores) -> Disk {
         Disk { stores: Some(Box::new(stores)), ..Disk::default() }
     }
@@ -66,7 +66,7 @@ impl Disk {
         self.lost.as_deref()
     }
 
-    /// It does not fail any more.
+    /// Stops injecting faults.
     pub fn calm(&mut self) {
         if let Some(stores) = &mut self.stores {
             stores.calm();
@@ -78,7 +78,7 @@ impl Disk {
         Stored { cluster: self.durable.cluster, raft: self.durable.raft.clone(), blocks }
     }
 
-    /// What a process would begin with.
+    /// The durable log.
     pub fn log(&self) -> &raft::Stored {
         &self.durable.raft
     }
@@ -97,7 +97,7 @@ impl Disk {
         self.under_way.push_back(persist);
     }
 
-    /// The writes up to `sequence` have arrived. After an error the process has to end.
+    /// Makes the writes up to `sequence` durable. After an error, the process must stop.
     pub fn sync(&mut self, sequence: PersistSequence) -> Result<(), StorageError> {
         let arrived = self.under_way.partition_point(|persist| persist.sequence <= sequence);
         if let Some(stores) = &mut self.stores {
@@ -150,7 +150,7 @@ impl Disk {
         self.blocks.get(&name).filter(|block| block.is_whole()).map(|block| &block.bytes)
     }
 
-    /// A block that is not what was stored any more.
+    /// A corrupted block, if there is one.
     pub fn rotten(&self) -> Option<BlockName> {
         self.blocks.iter().find(|(_, block)| !block.is_whole()).map(|(name, _)| *name)
     }
@@ -159,7 +159,7 @@ impl Disk {
         self.blocks.keys().copied()
     }
 
-    /// A bit turns over.
+    /// Flips a bit of a block.
     pub fn rot(&mut self, name: BlockName, rng: &mut Rng) {
         let Some(block) = self.blocks.get_mut(&name).filter(|block| !block.bytes.is_empty()) else { return };
         let mut bytes = block.bytes.to_vec();
@@ -177,7 +177,7 @@ impl Disk {
         }
     }
 
-    /// The process died: of what was under way, some of the first log writes and any of the blocks have arrived.
+    /// Keeps a random prefix of the pending log writes, and a random subset of the pending blocks.
     pub fn crash(&mut self, rng: &mut Rng) {
         if let Some(stores) = self.stores.take() {
             return self.restart(stores, rng);
@@ -194,18 +194,17 @@ impl Disk {
         }
     }
 
-    /// The product's own stores are at work here.
     pub fn has_stores(&self) -> bool {
         self.stores.is_some()
     }
 
-    /// Removes the entries after `kept`, durable ones too: not where the stores are at work, which keep what they have.
+    /// Removes the entries after `kept`, even durable ones. Not supported with real stores.
     pub fn lose_after(&mut self, kept: Index) {
         self.durable.raft.entries.retain(|entry| entry.index <= kept);
         self.issued = self.durable.clone();
     }
 
-    /// The same, where stores are at work: they say what has arrived.
+    /// A crash with real stores, whose recovery decides what survives.
     fn restart(&mut self, mut stores: Box<Stores>, rng: &mut Rng) {
         let any = rng.below(self.under_way.len() as u64 + 1) as usize;
         let group = self.failed.take().unwrap_or(any);

@@ -1,7 +1,7 @@
-//! What members have promised each other: votes (§3.4) and acknowledgements (§3.5), as their messages said it.
+//! Checks that votes (§3.4) and acknowledged entries (§3.5) survive crashes.
 //!
-//! A promise is worth something only if a crash cannot take it back, so whoever makes one must have it on disk. Looking
-//! at messages and disks finds a broken promise at once; two leaders or a lost entry come of it only now and then.
+//! Comparing messages with disks finds a missing write immediately, whereas it only rarely leads to two leaders or a
+//! lost entry.
 
 use crate::checker::Violation;
 use base::ids::NodeId;
@@ -18,10 +18,10 @@ pub struct DurabilityCheck {
 }
 
 impl DurabilityCheck {
-    /// `from` says this to `to`.
+    /// Records the promise in a message.
     pub fn hear(&mut self, from: NodeId, to: NodeId, message: &Message) -> Result<(), Violation> {
         match *message {
-            // Whoever asks for votes has voted for itself.
+            // A candidate has voted for itself.
             Message::Vote { term, .. } => self.vote(from, term, from),
             Message::VoteResponse { term, granted: true } => self.vote(from, term, to),
             Message::AppendResponse { term, outcome: AppendOutcome::Accepted { matched } } => {
@@ -33,7 +33,7 @@ impl DurabilityCheck {
         }
     }
 
-    /// This member's disk has lost them, by no fault of the member.
+    /// Drops the acknowledgements of a member whose log was truncated by an injected fault.
     pub fn forgives_entries(&mut self, node: NodeId) {
         self.entries.remove(&node);
     }
@@ -43,7 +43,7 @@ impl DurabilityCheck {
         if first == second { Ok(()) } else { Err(Violation::TwoVotes { node, term, first, second }) }
     }
 
-    /// A process of `node` begins with this: all that was promised has to be in it.
+    /// Checks that a restarting node has stored everything that it promised.
     pub fn check(&self, node: NodeId, stored: &Stored) -> Result<(), Violation> {
         let hard_state = stored.hard_state;
         if let Some((&term, &candidate)) = self.votes.get(&node).and_then(|votes| votes.last_key_value())

@@ -1,4 +1,4 @@
-//! What goes wrong, and when: drawn from the seed.
+//! The kinds of faults, and their random selection.
 
 use crate::network::Weather;
 use crate::targeted_crash::TargetedCrash;
@@ -13,7 +13,7 @@ pub enum Fault {
         node: NodeId,
         down: Duration,
     },
-    /// Everybody at once: the power goes.
+    /// A power failure of all members.
     CrashAll {
         down: Duration,
     },
@@ -23,7 +23,7 @@ pub enum Fault {
         time: Duration,
         stops_clock: bool,
     },
-    /// Somebody sets a member's wall clock.
+    /// A member's wall clock jumps.
     SetClock {
         node: NodeId,
     },
@@ -44,12 +44,12 @@ pub enum Fault {
     },
     Heal,
     Weather(Weather),
-    /// Nothing more fits on a member's disk for a while.
+    /// A member's disk is temporarily full.
     Full {
         node: NodeId,
         time: Duration,
     },
-    /// A bit of something that a member has stored turns over.
+    /// A bit flips in a stored block.
     Rot {
         node: NodeId,
     },
@@ -58,30 +58,27 @@ pub enum Fault {
         node: NodeId,
         down: Duration,
     },
-    /// A member goes for good, disk and all; a new one comes with a new id.
+    /// A member and its disk are lost, and a new member joins.
     Replace {
         node: NodeId,
     },
-    /// Somebody comes in whose program is of another version.
+    /// A peer with an unknown protocol version connects.
     Foreign,
-    /// A new member comes in.
     Join,
-    /// Some come in by invitation, and leave together for good.
+    /// Several members join by invitation, and later leave together permanently.
     Guests {
         guests: u64,
         stay: Duration,
     },
-    /// Some are told to stop at the same moment, and come back later.
+    /// Several members shut down gracefully at once, and restart later.
     Stop {
         nodes: Vec<NodeId>,
         returns: bool,
         down: Duration,
     },
-    /// Whoever leads crashes.
     CrashLeader {
         down: Duration,
     },
-    /// A series of crashes that wait for their moments.
     TargetedCrash(TargetedCrash),
 }
 

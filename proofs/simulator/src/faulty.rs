@@ -1,4 +1,4 @@
-//! Members that count wrong, in some runs: every count is verified there, and no lie may get into a result.
+//! Members that return wrong counts. Runs with them verify every job, and no wrong count may reach a result.
 
 use crate::checker::Violation;
 use base::ids::NodeId;
@@ -8,15 +8,15 @@ use std::collections::BTreeMap;
 
 #[derive(Debug)]
 pub struct FaultyMembers {
-    /// Members that do each task; 1: nobody lies in this run.
+    /// How many members run each task. 1 means that no member is faulty.
     pub verify: u8,
-    /// They all tell the same lie.
+    /// Whether the faulty members collude.
     is_plot: bool,
     liars: BTreeMap<NodeId, FaultyCounter>,
 }
 
 impl FaultyMembers {
-    /// In one of four runs: one of three lies, or two of five.
+    /// In a quarter of the runs, one of three or two of five members are faulty.
     pub fn of_seed(seed: u64) -> FaultyMembers {
         let verify = match seed % 8 {
             3 => 3,
@@ -26,7 +26,7 @@ impl FaultyMembers {
         FaultyMembers { verify, is_plot: seed % 16 < 8, liars: BTreeMap::new() }
     }
 
-    /// Fewer would have nobody to outvote the liars.
+    /// The cluster size needed to outvote the faulty members.
     pub fn members_min(&self) -> usize {
         usize::from(self.verify)
     }
@@ -40,7 +40,7 @@ impl FaultyMembers {
         self.liars.get(&node).copied()
     }
 
-    /// Liars that are named in this state. Nobody else may be.
+    /// Counts the quarantined members, and checks that all of them are faulty.
     pub fn named(&self, state: &State) -> Result<u64, Violation> {
         let mut named = 0;
         for (node, _) in state.quarantined.iter() {

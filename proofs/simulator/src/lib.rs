@@ -1,14 +1,12 @@
 //! Deterministic simulation of whole clusters.
 //!
-//! The third driver beside the native one and the browser's: the same `Node`, on virtual time, over a network and disks
-//! that lose, delay, double and reorder, with members that crash, freeze, vanish and join. A seed decides everything, so
-//! a run can be repeated.
+//! This third driver runs the production `Node` on virtual time. Its network and disks lose, delay, duplicate and
+//! reorder, and members crash, freeze, leave and join. The seed determines everything, so every run is reproducible.
 //!
-//! A run has two parts. First a workload (texts come in, counts are asked for, documents go) under faults, with the
-//! invariants of [`checker`] looked at after every input. Then all faults end, and the cluster has to converge, to answer, and to
-//! have kept everything it acknowledged.
+//! A run has two phases. First, a workload runs under faults, and [`checker`] tests the invariants after every input.
+//! Then the faults end, and the cluster must converge, respond, and still have everything that it acknowledged.
 //!
-//! The simulator proves itself: [`Sabotage`] breaks one rule of the core, and a stated number of seeds has to notice.
+//! Mutation tests validate the simulator: [`Sabotage`] breaks one rule, which a stated number of seeds must detect.
 
 mod checker;
 mod clock;

@@ -1,7 +1,7 @@
-//! Clocks that are wrong, go wrong, and go at different rates.
+//! Clocks with skew, drift and jumps.
 //!
-//! A driver reads the wall clock once when it starts and counts on from there, so a step of the wall clock shows in the
-//! next process, which may well begin before the last one ended. A machine that sleeps stops both.
+//! A driver reads the wall clock once at its start, so a jump affects only the next process, whose time may be earlier
+//! than its predecessor's. A sleeping machine stops both clocks.
 
 use base::rng::Rng;
 use base::time::{Duration, Time};
@@ -10,7 +10,7 @@ use base::time::{Duration, Time};
 const DRIFT_PPM_MAX: u64 = 45_000;
 const MILLION: u64 = 1_000_000;
 
-/// How wrong clocks may be in a run.
+/// The bounds on clock errors in a run.
 #[derive(Clone, Copy, Debug)]
 pub struct Clockwork {
     skew_max: Duration,
@@ -24,11 +24,11 @@ pub struct Clockwork {
 pub struct WallClock {
     ahead: Duration,
     behind: Duration,
-    /// So many of its seconds pass in a million.
+    /// Its seconds per million true seconds.
     rate: u64,
 }
 
-/// What a process goes by.
+/// The monotonic clock of a process.
 #[derive(Clone, Copy, Debug)]
 pub struct ProcessClock {
     started_at: Time,
@@ -50,7 +50,7 @@ impl Clockwork {
         clock
     }
 
-    /// Somebody, or the network's time, sets it.
+    /// Makes a wall clock jump.
     pub fn step(&self, clock: &mut WallClock, rng: &mut Rng) {
         let by = rng.between(Duration::ZERO, self.skew_max);
         let zero = Duration::ZERO;
@@ -61,7 +61,7 @@ impl Clockwork {
         self.slept += time;
     }
 
-    /// How far two clocks may be apart when the run has lasted for so long.
+    /// The maximum difference between two clocks after `lasted`.
     pub fn apart(&self, lasted: Duration) -> Duration {
         let drift = lasted.as_micros() as u64 * self.drift_ppm_max / MILLION;
         (self.skew_max + Duration::from_micros(drift)) * 2 + self.slept

@@ -96,7 +96,7 @@ fn jobs(arguments: &Arguments) -> usize {
     arguments.jobs.map_or_else(processors, usize::from)
 }
 
-/// Every seed has to hold.
+/// Whether all seeds pass.
 fn all(arguments: &Arguments) -> bool {
     let mut seeds = if arguments.saved { saved_seeds() } else { Vec::new() };
     match &arguments.seeds {
@@ -110,7 +110,7 @@ fn all(arguments: &Arguments) -> bool {
     failed == 0
 }
 
-/// Every broken rule has to be noticed; all are tried, whatever becomes of the first.
+/// Whether every broken rule is detected. Continues after a miss.
 fn sabotage_all(arguments: &Arguments) -> bool {
     let rules = Mutex::new(Sabotage::all().iter());
     let next = || rules.lock().expect("nobody panics with it").next();
@@ -121,7 +121,7 @@ fn sabotage_all(arguments: &Arguments) -> bool {
     })
 }
 
-/// Some seed has to notice the broken rule, by what comes of it.
+/// Whether some seed detects the broken rule with the expected kind of violation.
 fn hunt(arguments: &Arguments, sabotage: Sabotage) -> bool {
     let seeds = arguments.seeds.clone().unwrap_or(1..=sabotage.seeds_max);
     for seed in seeds.clone() {

@@ -1,4 +1,4 @@
-//! One simulated member: a disk that stays, and a process that comes and goes.
+//! A simulated member: a persistent disk, and a process that can crash and restart.
 
 use crate::disk::Disk;
 use crate::local_clock::{ProcessClock, WallClock};
@@ -16,19 +16,17 @@ pub struct Member {
     pub profile: Profile,
     pub clock: WallClock,
     pub disk: Disk,
-    /// No block fits on the disk before.
     pub full_until: Time,
     pub process: Option<Process>,
-    /// Of each process, if wanted.
+    /// One per process, if recording is enabled.
     pub recordings: Vec<Recording>,
-    /// Processes so far: what is meant for an earlier one reaches nobody.
+    /// The incarnation number. Events for an earlier incarnation are dropped.
     pub boot: u64,
 }
 
 pub struct Process {
     pub clock: ProcessClock,
     pub node: Node,
-    /// Where it stood after its latest input.
     pub footing: Footing,
     /// Messages that wait for their persist.
     pub held: BTreeMap<PersistSequence, Vec<Outgoing>>,
@@ -36,7 +34,7 @@ pub struct Process {
     pub deadline: u64,
 }
 
-/// Writes that come while the disk syncs share the next sync, as the drivers have it.
+/// Group commit, as in the real drivers: writes that arrive during a sync share the next one.
 #[derive(Clone, Copy)]
 pub struct Syncs {
     running_until: Time,
@@ -44,7 +42,7 @@ pub struct Syncs {
 }
 
 impl Syncs {
-    /// When a write that comes now is durable, if syncs take so long.
+    /// The time at which a write issued now becomes durable.
     pub fn write(&mut self, now: Time, latency: Duration) -> Time {
         if now >= self.next_until {
             self.running_until = now + latency;
@@ -59,7 +57,6 @@ impl Syncs {
     }
 }
 
-/// Why a process does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartFailure {
     #[error(transparent)]
@@ -68,14 +65,13 @@ pub enum StartFailure {
     Recording(#[from] StartError),
 }
 
-/// What a process was told, as `wordraft node --record` would write it.
+/// A process's inputs, as `wordraft node --record` would write them.
 pub struct Recording {
     recorder: Recorder,
     pub bytes: Vec<u8>,
 }
 
 impl Process {
-    /// The node handles `input`, and `recording` hears of it.
     pub fn handle(&mut self, now: Time, input: Input, ready: &mut Ready, recording: Option<&mut Recording>) {
         let now = self.clock.read(now);
         let Some(Recording { recorder, bytes }) = recording else {
@@ -144,7 +140,7 @@ impl Member {
         self.profile.eligibility == Eligibility::Never
     }
 
-    /// It has this block, and still will after it was started again.
+    /// Whether the member holds a durable copy of this block.
     pub fn keeps(&self, hash: &Hash) -> bool {
         self.profile.durable && !self.is_guest() && self.disk.holds(BlockName::Content(*hash))
     }

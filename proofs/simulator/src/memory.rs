@@ -1,4 +1,4 @@
-//! Tabs without a disk, in a third of the runs. Such a tab loses everything when it dies, and comes back as somebody new.
+//! Tabs without a disk, in a third of the runs. Such a tab loses everything in a crash, and returns with a new id.
 
 use crate::checker::Violation;
 use base::ids::{Kind, NodeId};
@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 
 #[derive(Debug)]
 pub struct MemoryTabs {
-    /// Draws for itself, so that other runs stay as they were.
+    /// A separate generator, so that other runs are unaffected.
     rng: Option<Rng>,
-    /// All that there have ever been.
+    /// All such tabs, past and present.
     known: BTreeSet<NodeId>,
-    /// All that was promised is on disks, and stays there: from then on they may die at any time.
+    /// Set once all acknowledged data is on disks. From then on these tabs may crash at any time.
     pub is_expendable: bool,
 }
 
@@ -39,12 +39,12 @@ impl MemoryTabs {
         self.known.contains(&node)
     }
 
-    /// Whether this founder is closed before anybody else is let in.
+    /// Whether this founder is closed before another member joins.
     pub fn loses_founder(&mut self, node: NodeId) -> bool {
         self.contains(node) && self.is_one_of(3)
     }
 
-    /// Whether somebody closes all of them at once now.
+    /// Whether to close all of them now.
     pub fn are_closed(&mut self) -> bool {
         self.is_one_of(8)
     }
@@ -53,7 +53,7 @@ impl MemoryTabs {
         !self.known.is_disjoint(&membership.all_voters())
     }
 
-    /// Where one votes, nobody has a disk.
+    /// Checks that voters with and without disks are never mixed.
     pub fn check(&self, membership: &Membership) -> Result<(), Violation> {
         for half in [&membership.voters, &membership.outgoing] {
             let (memory, disks): (Vec<NodeId>, Vec<NodeId>) =

@@ -1,4 +1,4 @@
-//! Who is connected, who hears whom, and how long it takes: the relay as its members see it on a bad day.
+//! The simulated network: connections to the relay, partitions, loss, duplication and delay.
 
 use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
@@ -24,11 +24,11 @@ impl Weather {
 
 pub struct Network {
     pub weather: Weather,
-    /// From the first to the second nothing comes through.
+    /// Blocked links, as (from, to).
     cut: BTreeSet<(NodeId, NodeId)>,
     connections: BTreeMap<NodeId, Connection>,
     next_connection: u64,
-    /// How many frames of a connection that broke had got out.
+    /// For each broken connection, how many of its frames are still delivered.
     last_words: BTreeMap<u64, u64>,
     pub room: Room,
     /// The cluster keeps the room, and may store something.
@@ -81,8 +81,7 @@ impl Network {
         self.connections.insert(node, Connection { number: self.next_connection, sent: 0, arrived: 0 });
     }
 
-    /// The connection breaks. It is a queue, on this side of the relay and on the way there: of what has not arrived, often
-    /// all is lost, or else some of the first frames have got out.
+    /// Breaks a connection. Only a prefix of its frames in flight, often empty, is still delivered.
     pub fn disconnect(&mut self, node: NodeId, rng: &mut Rng) {
         if let Some(Connection { number, sent, arrived }) = self.connections.remove(&node) {
             let got_out = if rng.below(2) == 0 { 0 } else { rng.below(sent - arrived + 1) };
@@ -104,7 +103,7 @@ impl Network {
         Some(Postmark { connection: connection.number, number: connection.sent })
     }
 
-    /// Whether a frame from `node` that is about to arrive had got out.
+    /// Whether a frame was transmitted before its connection broke.
     pub fn arrives(&mut self, node: NodeId, postmark: Postmark) -> bool {
         let current = self.connections.get_mut(&node);
         if let Some(connection) = current.filter(|current| current.number == postmark.connection) {
@@ -145,7 +144,7 @@ impl Network {
     }
 }
 
-/// What is wrong with it.
+/// Lists the connections and active faults.
 impl fmt::Display for Network {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "connected: {:?}", self.connected())?;

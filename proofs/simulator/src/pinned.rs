@@ -1,4 +1,4 @@
-//! One run whose every byte is known: a build for another processor, the Wasm of a tab above all, has to come to the same.
+//! A run with a pinned output digest. It checks that the core is deterministic across platforms, especially in Wasm.
 
 use crate::{Options, Recording, run};
 use base::ids::Hash;
@@ -6,11 +6,10 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 
 const SEED: u64 = 5;
 
-/// Of what all nodes of that run put out. It changes when the core does something else than before: then the test beside
-/// it says what to write here.
+/// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
 pub const DIGEST: &str = "b5d2a3d0a1d4d70d8729cf36ffa0bcc8af4c7a8e579e3b44190b4a7690c2e933";
 
-/// What the run comes to in this build. Each node's life is replayed on the way, and must be the same again.
+/// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {
     let verdict = run(Options { seed: SEED, record: true, ..Options::default() });
     assert_eq!(verdict.violation, None, "a run without a fault of ours");

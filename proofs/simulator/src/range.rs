@@ -7,14 +7,13 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-/// How often the run says how far it is: on a terminal, and where the output is kept.
+/// Intervals of progress reports, on a terminal and in a log.
 const PROGRESS_SHOWN: Duration = Duration::from_secs(2);
 const PROGRESS_KEPT: Duration = Duration::from_secs(60);
 
 /// Of the transcript of a run that failed.
 const LINES_SHOWN: usize = 40;
 
-/// What all runs came to, and which failed.
 #[derive(Default)]
 pub struct Outcome {
     pub total: Verdict,

@@ -1,4 +1,4 @@
-//! Rules that can be broken on purpose. A simulator that does not notice proves nothing.
+//! Mutation tests for the simulator: rules that are broken on purpose, and the violations that each must cause.
 
 use crate::checker::Violation;
 use crate::stores;
@@ -10,37 +10,37 @@ use std::fmt;
 pub struct Sabotage {
     pub name: &'static str,
     rule: Rule,
-    /// So many seeds in a row are enough to notice.
+    /// The number of seeds within which it is detected.
     pub seeds_max: u64,
 }
 
-/// What comes of a broken rule.
+/// Kinds of rules, by the effect of breaking them.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Rule {
-    /// Consensus without one of its rules is unsafe. That a cluster came to a stop would not show it.
+    /// Must cause a safety violation; a stalled cluster does not count.
     Safety(Mutation),
-    /// Logs and states stay the same everywhere: only what clients of the keys are told shows it.
+    /// Visible only to key-value clients: logs and states still agree.
     Reads(Mutation),
     Keys(node::Mutation),
-    /// What one member counts is believed, though several were to agree: lies get into results.
+    /// Counts are accepted without verification, so wrong ones reach results.
     Opinions,
-    /// What disks give out is taken as it is: texts come back wrong, or counted wrong.
+    /// Checksums are skipped, so corrupted texts are returned or counted.
     Verification,
-    /// Damage that nobody looks for stays.
+    /// Corruption is never found and repaired.
     Scrub,
-    /// Members stop at what they cannot read.
+    /// Members stop at entries that they cannot decode.
     Levels,
-    /// Members without a disk vote beside others.
+    /// Members without a disk vote alongside those with one.
     Votes,
-    /// What they hold counts as a copy, and is gone with them.
+    /// Blocks in memory count as replicas.
     Copies,
-    /// Members get votes by invitation, and take the majority along when they leave.
+    /// Invited members vote, so the quorum is lost when they leave.
     Guests,
     /// An acknowledged change may be in a cluster that loses its room.
     Reservation,
-    /// A task that nobody counts stops its job, and does no other harm.
+    /// A lost task stalls its job.
     Reassignment,
-    /// A disk that fails for a moment, or loses its power, takes what was acknowledged.
+    /// A failed sync or a power failure loses acknowledged data.
     Storage(stores::Rule),
 }
 
@@ -115,7 +115,7 @@ impl Sabotage {
         self.rule != Rule::Verification
     }
 
-    /// Whether a violation is what comes of the broken rule.
+    /// Whether this violation is the expected effect of the broken rule.
     pub fn shows_in(self, violation: &Violation) -> bool {
         match self.rule {
             Rule::Safety(_) => !matches!(violation, Violation::NoRecovery(_)),

@@ -1,4 +1,4 @@
-//! The product's own stores on a simulated disk. One sync fails now and then, processes end and the power fails at any moment.
+//! Runs the real storage code on a simulated disk, with failed syncs, crashes and power failures.
 
 use crate::disk::{Disk, Log};
 use base::rng::Rng;
@@ -22,19 +22,19 @@ pub enum Rule {
     NameSynced,
     /// The bytes of a block are durable before the index names them.
     BytesFirst,
-    /// What a failed sync was to write is written again, though the system shows it.
+    /// Data is rewritten after a failed sync, even though the page cache still shows it.
     WrittenAgain,
 }
 
-/// Which disks have these stores. In the other runs disks are simulated by what the stores promise, which is faster.
+/// Decides which runs use real stores. The others use a faster model of their contract.
 pub struct Disks {
-    /// Draws for itself, so that other runs stay as they were.
+    /// A separate generator, so that other runs are unaffected.
     rng: Option<Rng>,
     broken: Option<Rule>,
 }
 
 impl Disks {
-    /// Bits that flip are for the other runs. So is the pinned one: what `redb` writes differs between processors.
+    /// Excludes runs with bit rot, and the pinned run, because `redb` writes different bytes on different processors.
     pub fn of_seed(seed: u64, rots: bool, broken: Option<Rule>) -> Disks {
         let has_stores = !rots && (broken.is_some() || seed % 4 == 1);
         Disks { rng: has_stores.then(|| Rng::from_u64(seed.rotate_left(16))), broken }
@@ -100,7 +100,7 @@ impl Stores {
         self.data.fail_one_sync_after(u64::MAX, self.rng.fork());
     }
 
-    /// The process ends while it writes `operations` and `blocks`, and another one opens the files. Returns what it finds.
+    /// Crashes while writing `operations` and `blocks`, then reopens the files and returns their contents.
     pub fn restart<'a>(
         &mut self,
         operations: impl IntoIterator<Item = &'a PersistOp, IntoIter: Clone>,
@@ -113,7 +113,7 @@ impl Stores {
         drop((log, store));
         self.end();
         if self.rng.below(4) == 0 {
-            // The next process does not even get as far as its files.
+            // Crash again during recovery.
             self.data.fail_syncs_after(self.rng.below(12));
             drop(self.start());
             self.open = None;
@@ -129,7 +129,7 @@ impl Stores {
         }
     }
 
-    /// The power fails, or the process alone ends: then all that was written can be read, whatever the disk has of it.
+    /// Either a power failure, or a process crash, after which unsynced writes are still readable.
     fn end(&mut self) {
         let is_power_failure = self.rng.below(2) == 0;
         let mut files = vec![&self.log_file, &self.data];

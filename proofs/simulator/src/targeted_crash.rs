@@ -1,9 +1,8 @@
-//! Crashes that lie in wait for a moment which only the core brings about.
+//! Crashes triggered by Raft state transitions.
 //!
-//! Faults that strike at random times hardly ever meet the millisecond between a promise and the write that keeps it, or
-//! the one between the first entry of a new leader and its way to the others. Several leaders that die young, one
-//! after the other, are Figure 3.7 of the dissertation: logs with tails that nobody else has, and an old tail that
-//! spreads again under a later leader.
+//! Randomly timed faults rarely hit the millisecond between a promise and its write, or between a new leader's first
+//! entry and its replication. A series of short-lived leaders reproduces Figure 3.7 of the dissertation: divergent log
+//! tails, one of which spreads again under a later leader.
 
 use base::ids::NodeId;
 use base::rng::Rng;
@@ -11,7 +10,7 @@ use base::time::Duration;
 use node::Inspection;
 use raft::{Index, Position, Term};
 
-/// A series of deaths, each waiting for its moment. Whoever fell before gets up when the next one falls.
+/// A series of crashes, each with its trigger. The previous victim restarts when the next one crashes.
 #[derive(Clone, Copy, Debug)]
 pub struct TargetedCrash {
     plan: Plan,
@@ -22,20 +21,20 @@ pub struct TargetedCrash {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Plan {
-    /// Anybody dies, and is soon back: what it was part of still goes on.
+    /// Any member crashes, and restarts while the same exchange is still in progress.
     Anybody,
-    /// The power goes, and those that come back first begin without the others.
+    /// A power failure, after which members restart at different times.
     Everybody,
-    /// Leaders die young, and come back to lead again when the one after them is gone.
+    /// Leaders crash early in their terms, and return when their successor crashes.
     Succession,
 }
 
-/// What a process has just done when it dies.
+/// The transition that triggers a crash.
 #[derive(Clone, Copy, Debug)]
 enum Moment {
-    /// It came to a new term, and maybe voted.
+    /// It entered a new term, and may have voted.
     EntersTerm,
-    /// It took entries, or gave up its own for them.
+    /// It appended or replaced entries.
     ChangesLog,
     /// It took another configuration.
     ChangesMembers,
@@ -45,7 +44,7 @@ enum Moment {
     Commits,
 }
 
-/// What moments are told by.
+/// The part of a node's Raft state in which transitions are detected.
 #[derive(Clone, Copy, Debug)]
 pub struct Footing {
     term: Term,
@@ -59,7 +58,7 @@ impl TargetedCrash {
     pub fn draw(rng: &mut Rng) -> TargetedCrash {
         let plan =
             [Plan::Anybody, Plan::Everybody, Plan::Succession, Plan::Succession][rng.below(4) as usize];
-        // A leader that is there dies of a commit: the first of a succession need not be waited for.
+        // Start with a commit of the current leader, rather than waiting for an election.
         let moment = if plan == Plan::Succession { Moment::Commits } else { plan.draw_moment(rng) };
         TargetedCrash { plan, moment, deaths: 1 + rng.below(30), fallen: None }
     }
@@ -92,7 +91,7 @@ impl TargetedCrash {
         self.fallen
     }
 
-    /// The next of the series, after `node` fell.
+    /// The rest of the series, after `node` has crashed.
     pub fn next(self, node: NodeId, rng: &mut Rng) -> Option<TargetedCrash> {
         let deaths = self.deaths - 1;
         (deaths > 0).then(|| TargetedCrash {

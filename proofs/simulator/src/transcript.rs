@@ -1,4 +1,4 @@
-//! What happened, for a person to read: in the words of `wordraft replay`, all members in one.
+//! A readable transcript of all members' steps, in the format of `wordraft replay`.
 
 use crate::world::START;
 use base::ids::NodeId;
@@ -12,7 +12,7 @@ use std::fmt::Write as _;
 pub struct Transcript {
     wanted: bool,
     lines: String,
-    /// In the order of their coming.
+    /// In order of joining.
     nodes: Vec<(NodeId, Profile)>,
     tellers: Vec<Teller>,
 }
@@ -40,7 +40,7 @@ impl Transcript {
         known.map_or_else(|| node.to_string(), |(_, profile)| profile.name.clone())
     }
 
-    /// The text with names for the starts of ids.
+    /// Replaces node ids with names.
     pub fn with_names(&self, text: &str) -> String {
         let name = |text: String, (node, profile): &(NodeId, Profile)| {
             text.replace(&format!("{node:?}"), &profile.name)
@@ -53,13 +53,13 @@ impl Transcript {
         self.tellers.get_mut(at)
     }
 
-    /// What `node` is about to hear.
+    /// Describes an input.
     pub fn hears(&mut self, node: NodeId, input: &Input) -> Vec<Told> {
         let told = self.wanted.then(|| self.teller(node).map(|teller| teller.input(input)));
         told.flatten().into_iter().collect()
     }
 
-    /// What it does about it.
+    /// Describes the resulting output.
     pub fn does(&mut self, node: NodeId, ready: &Ready, told: &mut Vec<Told>) {
         if self.wanted
             && let Some(teller) = self.teller(node)
@@ -68,7 +68,7 @@ impl Transcript {
         }
     }
 
-    /// Where it stands after all that. What came in is told where something came of it, or it was no routine.
+    /// Writes the step with the node's new state. Routine inputs without effect are omitted.
     pub fn stands(&mut self, at: Time, node: NodeId, seen: &Inspection, mut told: Vec<Told>) {
         if !self.wanted {
             return;
@@ -91,7 +91,6 @@ impl Transcript {
         if self.wanted {
             let micros = at.since(START).as_micros();
             let text = self.with_names(&text());
-            // Writing to a string does not fail.
             let _infallible =
                 writeln!(self.lines, "{:>4}.{:06}  {text}", micros / 1_000_000, micros % 1_000_000);
         }

@@ -1,11 +1,11 @@
-//! Members whose programs are upgraded one after the other, in every other run: the cluster begins with programs of several levels.
+//! Rolling upgrades: in half of the runs, members start with different protocol levels.
 
 use base::rng::Rng;
 use base::time::Duration;
 use node::NodeConfig;
 use node::program::{Level, Program};
 
-/// Draws for itself, so that other runs stay as they were.
+/// A separate generator, so that other runs are unaffected.
 #[derive(Debug)]
 pub struct Upgrades(Option<Rng>);
 
@@ -20,14 +20,14 @@ impl Upgrades {
         Upgrades(Some(rng))
     }
 
-    /// What somebody new runs.
+    /// The version of a new member.
     pub fn first_program(&mut self) -> Program {
         let levels = u64::from(Level::NEWEST.get());
         let level = self.0.as_mut().and_then(|rng| Level::spoken(1 + rng.below(levels) as u8));
         level.map_or_else(Program::this, Program::up_to)
     }
 
-    /// What a member runs that is started again.
+    /// The version of a member after a restart.
     pub fn next_program(&mut self, program: Program) -> Program {
         if self.is_one_of(3) { Program::this() } else { program }
     }

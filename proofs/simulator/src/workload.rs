@@ -1,4 +1,4 @@
-//! What people do meanwhile, and what they may rely on: a reference model that counts every text by itself.
+//! The text workload (upload, count, read, delete), checked against a reference model that counts each text itself.
 
 use crate::checker::Violation;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use words::sample::{Sample, SampleOptions};
 use words::{Mode, NgramCounter, Partial, Summary, Table, safe_cut};
 
-/// Texts are small here, so that a document has a dozen chunks all the same.
+/// Small, so that even short texts have many chunks.
 const CHUNK_BYTES: usize = 400;
 const TOP: usize = 10;
 
@@ -29,9 +29,9 @@ pub struct Workload {
     jobs: BTreeMap<JobId, DocumentId>,
     ended: BTreeSet<JobId>,
     deleted: BTreeSet<DocumentId>,
-    /// Of these, those whose results have to go with them: every member was known to do that.
+    /// Deleted documents whose results must be deleted too, because all members supported that.
     deleted_with_results: BTreeSet<DocumentId>,
-    /// Some disk was full: results may have made way.
+    /// If so, results may have been evicted.
     pub had_full_disks: bool,
     pub acknowledged: u64,
     pub failed: u64,
@@ -44,7 +44,7 @@ pub struct Workload {
 #[derive(Clone)]
 struct Text {
     blocks: Vec<Hash>,
-    /// What its job has to come to.
+    /// The expected result.
     table: Table,
 }
 
@@ -66,19 +66,18 @@ enum Step {
     Deleting,
 }
 
-/// What somebody tells a member.
+/// A client's input to a member.
 pub struct Call {
     pub node: NodeId,
     pub input: Input,
 }
 
 impl Workload {
-    /// So many members are to do each task.
     pub fn new(verify: u8) -> Workload {
         Workload { verify, ..Workload::default() }
     }
 
-    /// Somebody brings a text to `node`.
+    /// Starts uploading a new text to `node`.
     pub fn begin(&mut self, node: NodeId, rng: &mut Rng) -> Call {
         self.next_text += 1;
         let text = text(self.next_text, rng);
@@ -88,13 +87,13 @@ impl Workload {
             retention: Retention::Keep,
             document: None,
         };
-        // Every fourth time, 2 to 5 words in a row. Where not all members can do that, the cluster refuses it.
+        // Every fourth job counts n-grams. The cluster refuses those until all members support them.
         let words = if self.next_text.is_multiple_of(4) { 2 + self.next_text / 4 % 4 } else { 1 };
         let kind = JobKind::of_sequence(words as u8).expect("few words");
         self.ask(Session { node, text, mode, kind, step: Step::Opening }, request)
     }
 
-    /// Somebody deletes a document that is there, where the cluster has reached `level`.
+    /// Deletes a random document. `level` is the cluster's protocol level.
     pub fn delete(&mut self, node: NodeId, level: Level, rng: &mut Rng) -> Option<Call> {
         let candidates: Vec<DocumentId> =
             self.texts.keys().copied().filter(|id| !self.deleted.contains(id)).collect();
@@ -116,13 +115,12 @@ impl Workload {
         Call { node, input: Input::request(id, request) }
     }
 
-    /// A member answered. Gives what its client asks next.
+    /// Handles a reply, and returns the client's next request.
     pub fn answer(
         &mut self,
         id: RequestId,
         result: Result<Reply, RequestError>,
     ) -> Result<Option<Call>, Violation> {
-        // A second answer to one request would come here too, and find nothing.
         let Some(session) = self.sessions.remove(&id) else {
             return Err(Violation::Workload(format!("request {} was answered twice", id.0)));
         };
@@ -157,7 +155,7 @@ impl Workload {
         }
     }
 
-    /// Somebody who has had a text counted looks at the middle of it.
+    /// Reads the middle chunk of a text.
     fn read(&mut self, session: Session, document: DocumentId) -> Option<Call> {
         let chunk =
             session.text.get(session.text.len() / 2).filter(|_| self.texts.contains_key(&document))?;
@@ -179,7 +177,7 @@ impl Workload {
         }
     }
 
-    /// The document was acknowledged: from now on it has to be there.
+    /// Records an acknowledged document, which must never be lost.
     fn stored(&mut self, session: Session, document: DocumentId) -> Call {
         let blocks = session.text.iter().map(|chunk| Hash::of(chunk)).collect();
         let whole: Vec<u8> = session.text.concat();
@@ -192,12 +190,11 @@ impl Workload {
         )
     }
 
-    /// Nobody waits for an answer.
     pub fn is_idle(&self) -> bool {
         self.sessions.is_empty()
     }
 
-    /// The member died with these questions unanswered: their outcome is unknown, and their clients go away.
+    /// Drops the sessions of a crashed member. Their outcomes are unknown.
     pub fn lost(&mut self, node: NodeId) {
         self.sessions.retain(|_, session| session.node != node);
     }

@@ -1,4 +1,4 @@
-//! A run: one cluster, one seed.
+//! One simulation run: derives a cluster and its configuration from a seed, and runs the event loop.
 
 use crate::checker::{Checkers, Violation};
 use crate::clock::Agenda;
@@ -36,7 +36,7 @@ mod recovery;
 mod relaying;
 mod stopping;
 
-/// When runs begin. Clocks may be behind.
+/// The start time, large enough for clocks to be behind.
 pub(crate) const START: Time = Time::from_millis(10_000_000);
 /// How long faults last.
 const TROUBLE: Duration = Duration::from_secs(20);
@@ -54,7 +54,7 @@ pub struct Options {
     pub seed: u64,
     pub sabotage: Option<Sabotage>,
     pub transcript: bool,
-    /// Whether to keep what each process was told.
+    /// Whether to record each process's inputs.
     pub record: bool,
 }
 
@@ -66,7 +66,7 @@ pub struct Recording {
     pub bytes: Vec<u8>,
 }
 
-/// What a run, or a sum of runs, came to.
+/// The outcome and statistics of one or more runs.
 #[derive(Clone, Debug, Default)]
 pub struct Verdict {
     pub violation: Option<Violation>,
@@ -78,16 +78,16 @@ pub struct Verdict {
     pub jobs_done: u64,
     /// Members that counted wrong and were found out.
     pub liars_named: u64,
-    /// Of these, with a table in several ranges.
+    /// Jobs whose table was reduced in several ranges.
     pub in_ranges: u64,
-    /// Of clients of keys that were answered, and whose outcome nobody will know.
+    /// Key operations that were answered, and those with an unknown outcome.
     pub key_answers: u64,
     pub key_unknowns: u64,
-    /// Histories without a verdict: the judge gave up.
+    /// Histories on which the linearizability checker gave up.
     pub undecided: u64,
     /// Frames that members could not read, and took no harm from.
     pub frames_ignored: u64,
-    /// Runs in which some change was told to nobody who watches.
+    /// Runs in which no watcher observed some change.
     pub gaps: u64,
     pub transcript: String,
     /// Each process's, for `wordraft replay`.
@@ -203,13 +203,13 @@ pub(crate) struct World {
     /// One disk is lost in a run, at most.
     replaced: bool,
     disk_latency_max: Duration,
-    /// Disks turn bits over.
+    /// Whether this run injects bit rot.
     rots: bool,
     verifies_reads: bool,
     disks: Disks,
 }
 
-/// What is going to happen. `boot` says which process of a member is meant.
+/// A scheduled event. `boot` identifies the member's incarnation.
 enum Due {
     Frame {
         to: NodeId,
@@ -218,7 +218,7 @@ enum Due {
         postmark: Postmark,
         frame: Frame,
     },
-    /// What the relay itself says.
+    /// A notification from the relay.
     Told {
         to: NodeId,
         connection: u64,
@@ -243,7 +243,7 @@ enum Due {
         node: NodeId,
         boot: u64,
         operation: BlockOp,
-        /// There was no room for it when it began.
+        /// The disk was full when the operation started.
         refused: bool,
     },
     TaskDone {
@@ -266,12 +266,12 @@ enum Due {
     Turn(Turn),
     Foreign,
     GuestsLeave,
-    /// Whoever was told to stop by this request.
+    /// The timeout of a graceful shutdown.
     Stop(RequestId),
     TroubleOver,
 }
 
-/// A frozen tab, a stopped process: what it would do waits.
+/// A frozen process, whose events are deferred.
 struct Sleep {
     /// Its clock stands still, too.
     stops_clock: bool,
@@ -287,7 +287,7 @@ impl World {
             config.range_bytes = RANGE_BYTES;
         }
         let mut rng = Rng::from_u64(options.seed);
-        // A question that is asked again before it is answered arrives twice.
+        // Early retries cause duplicate requests.
         config.ask_again_after = rng.between(Duration::from_millis(100), config.ask_again_after);
         config.raft.compact_after_entries = 8 + rng.below(60);
         config.raft.kept_tail_entries = rng.below(10);
@@ -359,7 +359,7 @@ impl World {
             self.newcomer(Kind::Tab);
         }
         self.faulty.begin(self.members.keys().copied());
-        // Some clusters are troubled while they are being founded, others when they have settled.
+        // Faults begin during founding in some runs, and later in others.
         let first = self.now + self.rng.between(Duration::from_millis(100), Duration::from_secs(4));
         self.agenda.plan(first, Due::Fault);
         self.agenda.plan(self.now + Duration::from_millis(500), Due::Client);
@@ -389,7 +389,7 @@ impl World {
         Err(Violation::NoRecovery("nothing is going to happen any more".to_owned()))
     }
 
-    /// Whether one order of events explains what clients of the keys were told.
+    /// Checks that the key-value history is linearizable.
     fn judge(&mut self) -> Result<(), Violation> {
         match self.keys.judge(self.clockwork.apart(self.now.since(START))) {
             Judgement::Linearizable => Ok(()),

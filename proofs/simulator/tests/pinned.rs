@@ -1,4 +1,4 @@
-//! The same bytes as ever; `web-peer` has the same test for Wasm.
+//! Checks the pinned digest natively. `web-peer` has the same test for Wasm.
 
 use simulator::pinned;
 

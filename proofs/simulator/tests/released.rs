@@ -1,4 +1,4 @@
-//! Frames and commands of earlier releases are read and written as ever: `released/` has some of every kind.
+//! Wire compatibility: frames and commands of earlier releases, sampled in `released/`, must round-trip unchanged.
 
 use data_encoding::HEXLOWER;
 use node::Input;
@@ -18,7 +18,7 @@ const SEEDS: u64 = 60;
 /// Longer ones have nothing new in them, only more of it.
 const SAMPLE_BYTES_MAX: usize = 1500;
 
-/// Set for samples of an earlier release, which this program writes as well: its level.
+/// The protocol level of new samples. Set `LEVEL` for that of an earlier release.
 fn newest() -> Level {
     let level = std::env::var("LEVEL").ok().map(|level| level.parse().expect("LEVEL is a number"));
     level.map_or(Level::NEWEST, |level| Level::spoken(level).expect("a level that this program speaks"))
@@ -113,7 +113,7 @@ impl Samples {
     }
 }
 
-/// Types and variants in what a value looks like, without its texts.
+/// The type and variant names in `Debug` output, outside string literals.
 fn names(shown: &str) -> BTreeSet<String> {
     let unquoted = shown.split('"').step_by(2).collect::<Vec<_>>().join(" ");
     let words = unquoted.split(|character: char| !character.is_ascii_alphanumeric() && character != '_');

@@ -1,4 +1,4 @@
-//! A seed that fails has to fail again, step by step.
+//! Checks that runs are reproducible.
 
 use simulator::{Options, run};
 

@@ -1,8 +1,8 @@
-//! Commands with the manifests in them, as they stand in a log, and snapshots of what they lead to.
+//! Fuzzes the state machine with encoded commands and snapshots.
 
 use node::state_machine::{Stamped, StateMachine};
 
-/// Any number of commands, each behind its length in two bytes; or a snapshot.
+/// The input is a snapshot, or commands with two-byte length prefixes.
 pub fn run(bytes: &[u8]) {
     let mut machine = StateMachine::default();
     let (mut rest, mut changes) = (bytes, Vec::new());

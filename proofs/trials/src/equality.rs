@@ -1,19 +1,18 @@
-//! One text, one table: whatever the code that counts it, wherever it is cut, in whatever order its parts are joined.
+//! Differential test of counting: the table must not depend on the instruction set, the chunking or the merge order.
 
 use crate::{mode_of, texts};
 use base::ids::Hash;
 use base::rng::Rng;
 use words::{InstructionSet, Mode, Partial, Table, count_by, load_dictionaries, reference};
 
-/// What the tables of the first texts come to, in every build. They change with the rules for words, which have to show then
-/// (`Mode::recipe` and the byte of the mode), and the test says what to write here.
+/// Expected digests by number of texts, on every platform. If the word rules change, also change `Mode::recipe` and the
+/// mode's byte. The test prints the new values.
 pub const DIGESTS: [(u64, &str); 2] = [
     (500, "b5505b06aa91a8db0940eed8e0b15313c3949b9a37b8dd1dd99ee0ec6a193c95"),
     (10_000, "18d5ea93b3da61de5451404bff03fb30ee54dad3d3f1456edadcf7c0d8616ef6"),
 ];
 
-/// Counts so many random texts in every mode, holds each table against the reference, and all of them against what other builds
-/// come to.
+/// Counts random texts in every mode, and compares each table with the reference and their hash with [`DIGESTS`].
 pub fn check_digest(texts: u64) {
     load_dictionaries();
     let digest = digest(texts).to_string();
@@ -35,7 +34,7 @@ fn digest(texts: u64) -> Hash {
     Hash::of(&tables)
 }
 
-/// Two bytes that say how to count, and a text.
+/// The input is a mode byte, a seed byte and a text.
 pub fn run(bytes: &[u8]) {
     let Some(([mode, seed], text)) = bytes.split_first_chunk() else { return };
     check(mode_of(*mode), text, &mut Rng::from_u64((*seed).into()));
@@ -46,7 +45,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
     (0..90).map(|seed| [vec![seed, seed], text(seed)].concat()).collect()
 }
 
-/// The table of the text, which is the same by every ability of this machine.
+/// Checks that every available instruction set produces the reference table.
 fn check(mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
     let expected = reference::table(mode, text);
     for ability in InstructionSet::all() {

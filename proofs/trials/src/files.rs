@@ -1,4 +1,4 @@
-//! Files as anybody may bring them: whatever is in one, its reader ends, and tells of texts one after the other.
+//! Fuzzes text extraction: on any file, a reader must terminate and emit its texts one after the other.
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
@@ -6,7 +6,7 @@ use texts::{Kind, Metadata, Options, Refusal, TextSink};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-/// Holds a reader to what it may say.
+/// Checks the order of a reader's callbacks.
 #[derive(Default)]
 struct Listener {
     is_open: bool,
@@ -15,7 +15,7 @@ struct Listener {
 
 impl TextSink for Listener {
     fn begin(&mut self, _: &str, _: Kind) -> io::Result<()> {
-        // One that was refused does not end.
+        // A refused text gets no end callback.
         self.is_open = true;
         Ok(())
     }
@@ -50,7 +50,7 @@ pub fn plain(bytes: &[u8]) {
     read("a.txt", bytes);
 }
 
-/// The first byte chooses among texts with marks.
+/// The first byte selects a markup format.
 pub fn marked(bytes: &[u8]) {
     let Some((kind, text)) = bytes.split_first() else { return };
     read(["a.html", "a.md", "a.srt", "a.fodt"][usize::from(kind % 4)], text);
@@ -64,12 +64,12 @@ pub fn pdf(bytes: &[u8]) {
     read("a.pdf", &[b"%PDF-1.4\n", bytes].concat());
 }
 
-/// Archives, packed files and old documents, which are told by their first bytes.
+/// Archives, compressed files and legacy documents, which are detected by their magic bytes.
 pub fn packed(bytes: &[u8]) {
     read("a", bytes);
 }
 
-/// Where in its package each kind of document has its text, and what else makes it one.
+/// For each document format, the part with the text and the other required parts.
 const PACKAGES: [(&str, &[(&str, &str)]); 5] = [
     ("word/document.xml", &[]),
     ("content.xml", &[("META-INF/manifest.xml", "<x/>")]),
@@ -87,7 +87,7 @@ const PACKAGES: [(&str, &[(&str, &str)]); 5] = [
     ),
 ];
 
-/// The first byte chooses the kind; the rest is its text, which a package without faults brings to its reader.
+/// The first byte selects the format. The rest is wrapped in a valid package, so that it reaches the parser.
 pub fn documents(bytes: &[u8]) {
     let Some((kind, text)) = bytes.split_first() else { return };
     let (part, others) = PACKAGES[usize::from(*kind) % PACKAGES.len()];
@@ -105,7 +105,7 @@ fn zipped<'a>(parts: impl Iterator<Item = (&'a str, &'a [u8])>) -> Vec<u8> {
     writer.finish().expect("it is in memory").into_inner()
 }
 
-/// Small inputs, each several times over: what is spoilt at random should not always be the same place.
+/// Repeats small inputs, so that random mutations hit different places.
 fn some(inputs: &[&[u8]]) -> Vec<Vec<u8>> {
     (0..24).map(|number| inputs[number % inputs.len()].repeat(1 + number / inputs.len())).collect()
 }

@@ -1,4 +1,4 @@
-//! What a relay, a node, or who replays a recording may be sent.
+//! Fuzzes the decoders of frames and recordings.
 
 use bytes::Bytes;
 use node::recording::Reader;

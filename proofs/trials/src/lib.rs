@@ -1,5 +1,5 @@
-//! What the counter and every decoder are put through. Each trial takes any bytes, and panics where something is wrong;
-//! whoever has bytes can run it: the test beside this, a tab, and the fuzzers in `fuzz`.
+//! Fuzz harnesses for the counter and all decoders. Each trial takes arbitrary bytes and panics on a bug. They need no
+//! fuzzer, so they also run in unit tests and in Wasm; `proofs/fuzz` connects them to libFuzzer.
 
 pub mod commands;
 pub mod equality;
@@ -17,7 +17,7 @@ use words::{Mode, WordOptions};
 pub struct Trial {
     pub name: &'static str,
     pub run: fn(&[u8]),
-    /// Inputs that get far, to begin with.
+    /// The seed corpus.
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 

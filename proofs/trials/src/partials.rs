@@ -1,4 +1,4 @@
-//! Partials as other members give them: true to the hashes that name them, with anything in them.
+//! Fuzzes partials from other members, with valid hashes but arbitrary contents.
 
 use crate::{mode_of, texts};
 use base::codec;
@@ -14,8 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use words::{ENCODING_VERSION, Mode, Partial, Table, Totals, WordRange};
 
-/// What stands in front of a stored partial's table. A segment there is a hash, and the first landmark in it; here it comes
-/// without the hash, which nobody could guess.
+/// The header of a stored partial. Fuzz inputs omit the segments' hashes, which a fuzzer could not guess.
 #[derive(Serialize, Deserialize)]
 struct Front<Segment> {
     totals: Totals,
@@ -29,7 +28,7 @@ const FRONT_AT: usize = 32 + 4 + 1;
 
 type Segment = Option<Landmark>;
 
-/// An encoded partial; or a front, and the table that it is in front of.
+/// The input is an encoded partial, or a header followed by its table.
 pub fn run(bytes: &[u8]) {
     if let Ok(partial) = Partial::decode(bytes) {
         assert_eq!(partial.encode(), bytes, "one encoding for every value");
@@ -67,7 +66,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// Words in a row.
+/// N-gram lengths.
 const KINDS: [u8; 3] = [1, 2, 4];
 
 fn kind(words: u8) -> JobKind {
@@ -98,7 +97,7 @@ fn stored(kind: JobKind, mode: Mode, text: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// A store that believes all names.
+/// A block store that verifies no hashes.
 #[derive(Default)]
 struct Shelf(BTreeMap<BlockName, Bytes>);
 

@@ -1,4 +1,4 @@
-//! What the members of a simulated cluster sent each other and wrote down: every kind of it, and all of it sound.
+//! Collects valid frames and commands from a simulation run, as a seed corpus.
 
 use node::Input;
 use node::recording::{Reader, Record};
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 const SEED: u64 = 4;
 
-/// More of one kind teaches nobody anything.
+/// The maximum number of samples of one kind.
 const ALIKE_MAX: usize = 12;
 const BYTES_MAX: usize = 1500;
 
@@ -28,7 +28,7 @@ pub fn frames() -> Vec<Vec<u8>> {
     some_of_each(frames)
 }
 
-/// As they stood in the logs of members that started again.
+/// Commands from the logs of restarted members.
 pub fn commands() -> Vec<Vec<u8>> {
     let mut commands = Vec::new();
     for Recording { bytes, .. } in lives() {
@@ -44,7 +44,7 @@ pub fn commands() -> Vec<Vec<u8>> {
     some_of_each(commands)
 }
 
-/// They begin with a version, what it is, and what kind of that.
+/// Limits the samples per kind, which the first three bytes identify.
 fn some_of_each(mut all: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
     let mut alike: BTreeMap<Vec<u8>, usize> = BTreeMap::new();
     all.retain(|bytes| {

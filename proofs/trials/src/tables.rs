@@ -1,4 +1,4 @@
-//! Tables: read whole and in blocks, merged, and put together again from ranges of words.
+//! Fuzzes word tables: reading whole and in blocks, merging, and reassembly from ranges.
 
 use crate::{mode_of, texts};
 use base::rng::Rng;
@@ -6,7 +6,7 @@ use words::{
     DecodeError, Entry, Mode, Summary, Table, TableReader, TableWriter, Totals, count_all, is_landmark,
 };
 
-/// A byte that says how large blocks are, and a table.
+/// The input is a block size byte and a table.
 pub fn run(bytes: &[u8]) {
     let Some((&size, bytes)) = bytes.split_first() else { return };
     let mut resumed = TableReader::resume_at(size.into());

@@ -1,7 +1,7 @@
 use super::*;
 use base::rng::Rng;
 
-/// The fuzzers have no place in CI, and need not: what they run is tried here, with inputs that are spoilt at random.
+/// CI runs no fuzzers, so this runs their harnesses on randomly mutated seeds.
 #[test]
 fn every_trial_takes_whatever_comes() {
     for Trial { name, run, seeds } in TRIALS {

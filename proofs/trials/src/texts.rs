@@ -1,4 +1,4 @@
-//! Random texts of everything that some rule for words knows.
+//! Generates random texts that exercise all word rules.
 
 use base::rng::Rng;
 use icu_properties::CodePointMapData;
@@ -17,7 +17,7 @@ static SCRIPTS: LazyLock<Vec<Vec<RangeInclusive<u32>>>> = LazyLock::new(|| {
     scripts.into_values().collect()
 });
 
-/// Words that a hyphen cuts at the end of a line, and what they may be.
+/// Words hyphenated at a line end, and their possible readings.
 const CUT_WORDS: &[&str] = &[
     " ab-\ncd ",
     "ab-\r\ncd",
@@ -35,7 +35,7 @@ const CUT_WORDS: &[&str] = &[
 /// Some batches of the counter.
 const LONG_BYTES: usize = 50_000;
 
-/// Of 32 texts, one is long, and one has a word that is.
+/// One text in 32 is long, and one has a very long word.
 pub fn text(rng: &mut Rng) -> Vec<u8> {
     let mut text = Vec::new();
     for _ in 0..rng.below(60) {

@@ -1,4 +1,4 @@
-//! Folders as archives, in which the same files give the same bytes.
+//! Packs and unpacks folders as reproducible tar archives.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,11 +1,10 @@
-//! The `wordraft` binary as people use it.
+//! Runs `wordraft` commands and captures their output.
 
 use crate::build_directory;
 use std::path::PathBuf;
 use std::process::Stdio;
 use tokio::io::AsyncWriteExt as _;
 
-/// What a command left behind.
 #[derive(Debug)]
 pub struct Finished {
     /// The exit code; none if a signal ended it.
@@ -40,7 +39,7 @@ pub async fn wordraft(arguments: &[&str], stdin: &[u8]) -> Finished {
         command.spawn().unwrap_or_else(|error| panic!("cannot start wordraft {arguments:?}: {error}"));
     let mut input = child.stdin.take().expect("the input was asked for as a pipe");
     let feed = async {
-        // A command that ends without reading all of its input is its own affair; its exit code tells.
+        // The command may exit without reading all of its input.
         let _ = input.write_all(stdin).await;
         drop(input);
     };
@@ -50,7 +49,7 @@ pub async fn wordraft(arguments: &[&str], stdin: &[u8]) -> Finished {
     Finished { code: output.status.code(), stdout: output.stdout, stderr }
 }
 
-/// The one that `WORDRAFT` names; else the one that cargo builds beside the tests of the package that it belongs to.
+/// The binary under test: `$WORDRAFT`, or the one that cargo built for these tests.
 pub fn wordraft_binary() -> PathBuf {
     let named = std::env::var_os("WORDRAFT").map(PathBuf::from);
     let path = named.unwrap_or_else(|| build_directory().join("wordraft"));

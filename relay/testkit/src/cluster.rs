@@ -1,4 +1,4 @@
-//! A cluster as it shows itself over HTTP, through a relay or a node.
+//! Observes and controls a cluster through its HTTP API.
 
 use crate::http::Http;
 use crate::text::Text;
@@ -6,7 +6,7 @@ use crate::wait::until;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Elections, joining and counting on a machine that is busy with browsers.
+/// Long enough for elections, joins and counts on a machine that also runs browsers.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
 #[derive(Clone)]
@@ -24,7 +24,7 @@ impl Cluster {
         &self.room
     }
 
-    /// Waits until the cluster looks like that, and returns how it looks.
+    /// Waits until the cluster view satisfies `holds`, and returns it.
     pub async fn see(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         until(what, PATIENCE, async || match self.room.get("cluster").await {
             Ok(answer) if answer.status == 200 => Some(answer.json()).filter(&holds).ok_or(answer.text()),
@@ -41,7 +41,7 @@ impl Cluster {
         .await
     }
 
-    /// Waits until a member is online, caught up and called so; its id.
+    /// Waits until the named member has joined and is online, and returns its id.
     pub async fn see_member(&self, name: &str) -> String {
         let is_it = |member: &Value| {
             member["name"] == name && member["online"] == true && member["role"] != "joining"
@@ -51,7 +51,7 @@ impl Cluster {
         member["node"].as_str().expect("an id is a text").to_owned()
     }
 
-    /// Hands leadership over and waits until everybody asked here knows. A refusal may pass: a voter that is too new.
+    /// Transfers leadership and waits for the result. Retries, because a new voter may be refused at first.
     pub async fn make_leader(&self, node: &str) {
         until("a transfer of leadership", PATIENCE, async || {
             let answer = self.room.post_json("cluster/transfer", &json!({ "to": node })).await;
@@ -68,7 +68,7 @@ impl Cluster {
         if answer.status == 200 { Ok(answer.json()) } else { Err(answer.text()) }
     }
 
-    /// Waits for the end of a job, which must be a good one; its result.
+    /// Waits for a job to succeed, and returns its result.
     pub async fn result(&self, job: &str) -> Value {
         let done = until("the end of the job", PATIENCE, async || {
             let view = self.job(job).await?;
@@ -79,7 +79,7 @@ impl Cluster {
         done["result"].clone()
     }
 
-    /// The result is the text's, to the last row of its table.
+    /// Asserts that the job's totals and complete table match the text's reference.
     pub async fn assert_exact(&self, job: &str, text: &Text) -> Value {
         let result = self.result(job).await;
         for (key, expected) in

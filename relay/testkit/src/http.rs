@@ -1,4 +1,4 @@
-//! HTTP as a test wants it: short to write, and telling when it fails.
+//! A concise HTTP client for tests, with helpful panic messages.
 
 use bytes::Bytes;
 use reqwest::Method;
@@ -13,7 +13,7 @@ pub struct Http {
 }
 
 impl Http {
-    /// Redirects are answers that tests want to see, so they are not followed; proxies have no place on loopback.
+    /// Follows no redirects, so that tests can see them, and uses no proxy.
     pub fn new(base: &str) -> Http {
         Http::with_headers(base, HeaderMap::new())
     }
@@ -25,7 +25,7 @@ impl Http {
     }
 
     fn with_headers(base: &str, headers: HeaderMap) -> Http {
-        // reqwest asks for one even where no TLS is spoken. Another test of this process may have been here before.
+        // reqwest needs a provider even without TLS. Another test may have installed it.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::Client::builder()
             .redirect(reqwest::redirect::Policy::none())
@@ -94,7 +94,7 @@ impl Answer {
         })
     }
 
-    /// Insists on a 2xx.
+    /// Asserts a 2xx status.
     pub fn ok(self) -> Answer {
         assert!((200..300).contains(&self.status), "status {}: {}", self.status, self.text());
         self

@@ -42,7 +42,6 @@ fn target() -> PathBuf {
     build.parent().expect("a build directory lies in target").to_owned()
 }
 
-/// Where pictures for people go.
 fn screenshots() -> PathBuf {
     target().join("screenshots")
 }

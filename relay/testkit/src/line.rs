@@ -1,7 +1,7 @@
-//! A slow line to a relay on this machine: it carries little, late, and in order.
+//! A TCP proxy that emulates a slow, lossy link to a local relay, without needing `netem`.
 //!
-//! Kernels without `netem` cannot slow packets down, so this is a relay of bytes. What is lost costs what it costs TCP: the packet
-//! comes a round trip later, and all behind it wait. It holds no more than a modem would, so that whoever sends feels the line.
+//! A lost packet arrives one round trip late and blocks those behind it, as in TCP. Buffers are as small as a modem's,
+//! so that the sender feels back-pressure.
 
 use std::io;
 use std::sync::Arc;
@@ -16,18 +16,18 @@ use tokio::time::{Instant, sleep_until};
 
 const PACKET_BYTES: usize = 1448;
 
-/// What the operating system may hold before this line, and behind it.
+/// The kernel's buffer on each side of the proxy.
 const SOCKET_BUFFER_BYTES: u32 = 4096;
 
-/// What waits in the modem, in time.
+/// The queue length, as transmission time.
 const QUEUE_TIME: Duration = Duration::from_millis(200);
 
-/// How bad a line is, each way.
+/// The link's properties in each direction.
 #[derive(Clone, Copy, Debug)]
 pub struct Quality {
     pub bits_per_second: u64,
     pub delay: Duration,
-    /// One of so many packets is lost; 0: none.
+    /// One in this many packets is lost; 0 for none.
     pub one_lost_of: u64,
 }
 
@@ -43,7 +43,6 @@ struct State {
     connections: AtomicUsize,
     /// To the relay.
     bytes: AtomicU64,
-    /// Nothing passes, and nobody is told.
     dead: AtomicBool,
 }
 
@@ -65,7 +64,6 @@ impl SlowLine {
         format!("http://127.0.0.1:{}/r/lobby", self.port)
     }
 
-    /// Since the start.
     pub fn connections(&self) -> usize {
         self.state.connections.load(Ordering::Relaxed)
     }
@@ -75,7 +73,7 @@ impl SlowLine {
         self.state.bytes.load(Ordering::Relaxed)
     }
 
-    /// From now on, or no longer, what comes is swallowed, as if a cable had been pulled.
+    /// A dead link silently drops everything, like an unplugged cable.
     pub fn set_dead(&self, dead: bool) {
         self.state.dead.store(dead, Ordering::Relaxed);
     }

@@ -1,8 +1,7 @@
-//! A network of its own, inside the test: hosts in network namespaces, and links that lose packets.
+//! An isolated test network: hosts in network namespaces, and links that lose packets.
 //!
-//! Namespaces are made in a user namespace, so no privilege is needed and nothing outside is touched. Only a process
-//! with one thread can enter one: [`run_inside`] therefore starts the test a second time, in there. When it ends, the
-//! kernel takes processes, links and rules away.
+//! It runs in a user namespace, so it needs no privileges and affects nothing outside. Only a single-threaded process
+//! can enter one, so [`run_inside`] re-executes the test there. The kernel cleans up when it exits.
 
 use std::any::type_name;
 use std::ffi::OsStr;
@@ -13,7 +12,7 @@ use std::process::{Command, Stdio};
 
 const INSIDE: &str = "WORDRAFT_TEST_INSIDE_ITS_NETWORK";
 
-/// What the test itself, and everything that it starts as usual, is reached at.
+/// The address of the test itself and its ordinary child processes.
 pub const CENTRE: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 1);
 
 /// Whether this process is the one that [`run_inside`] started.
@@ -40,7 +39,7 @@ pub fn run_inside<Test: Fn()>(_: Test) {
 /// The one network of this process.
 pub struct Network(());
 
-/// A machine of its own, as far as the network is concerned.
+/// A host with its own network namespace.
 pub struct Host {
     pub address: Ipv4Addr,
     namespace: PathBuf,
@@ -51,7 +50,7 @@ pub struct Host {
 pub struct Loss {
     pub host: Ipv4Addr,
     pub way: Way,
-    /// Of a hundred; all of them are a cut.
+    /// 100 cuts the link.
     pub percent: u8,
 }
 
@@ -99,7 +98,7 @@ impl Network {
         host
     }
 
-    /// A second way between two hosts, past the centre: `eth1` on both, with addresses 10.78.0.NUMBER.
+    /// Adds a direct link between two hosts: `eth1` on both, with addresses 10.78.0.NUMBER.
     pub fn cable(&self, one: &Host, other: &Host) {
         let ends = [one, other].map(|host| host.namespace.display().to_string());
         let names = ends.each_ref().map(|path| path.trim_start_matches("/run/netns/"));
@@ -117,7 +116,7 @@ impl Network {
         }
     }
 
-    /// Puts these losses in the place of those before, for the traffic of this port of the centre.
+    /// Replaces the loss rules, for traffic of this port of the centre.
     pub fn lose(&self, port: u16, losses: &[Loss]) {
         let mut rules = "flush chain inet faults to_centre\nflush chain inet faults from_centre\n".to_owned();
         for Loss { host, way, percent } in losses {

@@ -27,13 +27,12 @@ impl TestNode {
         TestNode::start_program(&wordraft_binary(), link, name, arguments)
     }
 
-    /// The same, by another program than the one that is tested: an earlier release.
+    /// Starts another binary, such as an earlier release.
     pub fn start_program(program: &Path, link: &str, name: &str, arguments: &[&str]) -> TestNode {
         let data = tempfile::tempdir().expect("a directory for a test can be made");
         TestNode::begin(program, data, link, name, arguments)
     }
 
-    /// With its data where the test wants it.
     pub fn start_in(data: TempDir, link: &str, name: &str, arguments: &[&str]) -> TestNode {
         TestNode::begin(&wordraft_binary(), data, link, name, arguments)
     }
@@ -66,7 +65,7 @@ impl TestNode {
         self.process.stop().await
     }
 
-    /// What it answers where it was started with `--http 127.0.0.1:0`.
+    /// The node's HTTP API. Requires `--http 127.0.0.1:0`.
     pub async fn cluster(&mut self) -> Cluster {
         let address = self.process.logged("an address", http_in).await;
         Cluster::new(Http::new(&format!("http://{address}/api/v1/rooms/lobby")))

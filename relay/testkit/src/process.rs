@@ -40,7 +40,7 @@ impl Process {
         self.log.lock().expect("the threads that fill the log do not panic").clone()
     }
 
-    /// The first thing that `find` sees in the log. Panics when the process ends before.
+    /// Waits for a log line that `find` matches. Panics if the process exits first.
     pub async fn logged<T>(&mut self, what: &str, find: impl Fn(&str) -> Option<T>) -> T {
         let name = self.name.clone();
         let wanted = format!("{what} in the log of {name}");
@@ -66,25 +66,25 @@ impl Process {
         until(&what, PATIENCE, async || self.ended().ok_or("still running")).await
     }
 
-    /// kill -9: no last words, no sync, no goodbye. It is gone when this returns.
+    /// Sends SIGKILL and waits for the exit.
     pub fn kill(&mut self) {
         self.signal_group(Signal::KILL);
         self.child.wait().expect("our own child can be waited for");
     }
 
-    /// What Ctrl-C does; returns when the process has ended.
+    /// Sends SIGINT and waits for the exit.
     pub async fn stop(&mut self) -> ExitStatus {
         self.signal(Signal::INT);
         self.end().await
     }
 
-    /// As a supervisor stops it.
+    /// Sends SIGTERM and waits for the exit.
     pub async fn terminate(&mut self) -> ExitStatus {
         self.signal(Signal::TERM);
         self.end().await
     }
 
-    /// Stands still without closing anything, as a machine that is suspended.
+    /// Sends SIGSTOP. Connections stay open, as on a suspended machine.
     pub fn pause(&self) {
         self.signal(Signal::STOP);
     }

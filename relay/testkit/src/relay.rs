@@ -28,13 +28,12 @@ impl TestRelay {
         TestRelay::start_program(&wordraft_binary(), nodes, arguments).await
     }
 
-    /// The same, by another program than the one that is tested: an earlier release.
+    /// Starts another binary, such as an earlier release.
     pub async fn start_program(program: &Path, nodes: usize, arguments: &[&str]) -> TestRelay {
         let data = tempfile::tempdir().expect("a directory for a test can be made");
         TestRelay::start_in(data, program, nodes, arguments).await
     }
 
-    /// With its data where the test wants it.
     pub async fn start_in(data: TempDir, program: &Path, nodes: usize, arguments: &[&str]) -> TestRelay {
         let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
         let program = program.to_owned();
@@ -51,7 +50,7 @@ impl TestRelay {
         self.ready().await;
     }
 
-    /// The same without waiting for a leader, which may need members that are offline.
+    /// Restarts without waiting for a leader, which may need members that are offline.
     pub async fn restart_alone(&mut self) {
         assert!(self.process.ended().is_some(), "a relay must have ended before it can be started again");
         self.process = launch(&self.program, &self.data, self.nodes, &self.arguments, self.port);
@@ -104,7 +103,7 @@ impl TestRelay {
         Cluster::new(self.room())
     }
 
-    /// Without hosted nodes there is no quorum to wait for; being alive is then all there is.
+    /// Waits for readiness, or only for liveness if the relay hosts no nodes.
     async fn ready(&mut self) {
         let path = if self.nodes > 0 { "/readyz" } else { "/livez" };
         let http = self.http();

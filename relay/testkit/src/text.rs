@@ -1,4 +1,4 @@
-//! Made-up texts with a reference that shares nothing with the program: what is in a text is noted while it is made.
+//! Generates texts with known word counts. The reference is tallied during generation, independently of the program.
 
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
@@ -14,7 +14,7 @@ const SEPARATORS: [&str; 8] = [" ", " ", " ", " ", ", ", "\n", "\r\n", " — "];
 const ALPHABETS: [(&str, &str); 3] =
     [("bcdfghjklmnpqrstvwxz", "aeiou"), ("бвгджзклмнпрстфхцчшщ", "аеиоу"), ("βγδζθκλμνξπρτφχψћђјљ", "αεηιω")];
 
-/// A text in a file, which is gone when this is.
+/// A text in a temporary file.
 pub struct Text {
     file: NamedTempFile,
     pub bytes: u64,
@@ -79,7 +79,7 @@ impl Text {
     }
 }
 
-/// Another word for each number: its digits to the base 100 are syllables.
+/// A unique word for each number, with one syllable per base-100 digit.
 fn word(number: u64) -> String {
     let (consonants, vowels) = ALPHABETS[(number % 3) as usize];
     let mut rest = number / 3;

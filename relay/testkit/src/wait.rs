@@ -1,9 +1,9 @@
-//! Waiting for something that can be observed.
+//! Polls for a condition, so that tests need no fixed sleeps.
 
 use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
-/// Long enough for a busy two-core machine; a test that needs it all is a test that fails.
+/// Long enough for a busy two-core machine.
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(25);

@@ -1,4 +1,4 @@
-//! Every order, one after the other: slow, and too simple to be wrong in the same way as the search.
+//! A reference checker that tries every order. It is slow, but too simple to share the bugs of the search.
 
 use linearizability::{Answer, Condition, Operation, Request};
 
@@ -8,7 +8,7 @@ struct Store {
     last_version: u64,
 }
 
-/// Histories of one key. Versions between those that are named are guessed too, if there is room for them.
+/// Checks a history of one key. Also tries the unobserved versions between the observed ones.
 pub fn explains(history: &[Operation]) -> bool {
     any_order(history, &mut vec![false; history.len()], Store { value: None, last_version: 0 })
 }
@@ -33,7 +33,7 @@ fn any_order(history: &[Operation], done: &mut Vec<bool>, store: Store) -> bool 
     false
 }
 
-/// All that an operation may leave behind if it happens here and leads to this answer, or to any if there is none.
+/// All possible states after an operation, given its answer.
 fn outcomes(store: &Store, operation: &Operation, history: &[Operation]) -> Vec<Store> {
     let current = store.value.map(|(_, version)| version);
     let holds = |condition: Condition| match condition {
@@ -67,7 +67,7 @@ fn outcomes(store: &Store, operation: &Operation, history: &[Operation]) -> Vec<
     }
 }
 
-/// All versions that anybody named.
+/// All versions that occur in the history.
 fn versions(history: &[Operation]) -> Vec<u64> {
     let asked = history.iter().filter_map(|operation| match operation.request {
         Request::Put(_, Condition::Version(version)) | Request::Delete(Condition::Version(version)) => {

@@ -1,4 +1,4 @@
-//! Histories of a store that does everything at one moment, and of one that sometimes answers what is not so.
+//! Generates histories of an atomic store, optionally with one wrong answer.
 
 use linearizability::{Answer, Condition, Operation, Request};
 
@@ -6,7 +6,7 @@ pub struct Shape {
     pub operations: usize,
     pub clients: u32,
     pub keys: u64,
-    /// Of a hundred operations, those that nobody answers.
+    /// The percentage of unanswered operations.
     pub unanswered: u64,
     /// One answer is wrong.
     pub errs: bool,
@@ -115,7 +115,7 @@ fn answer(key: &mut Key, version: &mut u64, request: Request) -> Answer {
     }
 }
 
-/// One read finds what was there some time ago, or what never was.
+/// Makes one read return a stale or invented value.
 fn err(dice: &mut Dice, history: &mut [Operation]) {
     let start = history.len() / 2 + dice.below(history.len() as u64 / 2) as usize;
     let is_read = |operation: &Operation| operation.request == Request::Get && operation.answered.is_some();

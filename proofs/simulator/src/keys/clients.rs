@@ -1,4 +1,4 @@
-//! Clients and watchers, and how they understand what they are told.
+//! Simulated key-value clients and watchers.
 
 use super::history::{History, Judgement};
 use super::version_check::{VersionCheck, number};
@@ -18,10 +18,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const WATCHERS: usize = 2;
 
-/// Their requests are told from those of others by their numbers.
+/// Request ids from here on belong to these clients.
 const FIRST_REQUEST: u64 = 1_000_000;
 
-/// When it is somebody's turn. Turns that were planned before the latest are off.
+/// A client's next scheduled action. It supersedes earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Turn {
     pub at: Time,
@@ -34,7 +34,7 @@ pub struct Clients {
     all: Vec<Client>,
     /// Who waits for which answer.
     open: BTreeMap<RequestId, usize>,
-    /// Nobody waits for these any more, and an answer may be on its way.
+    /// Requests that timed out, but may still be answered.
     given_up: BTreeSet<RequestId>,
     next_request: u64,
     next_value: u64,
@@ -54,11 +54,11 @@ struct Client {
     open: Option<Open>,
     /// What it read or wrote last of each key.
     versions: [Option<u64>; KEYS],
-    /// What it will ask once more, somewhere else.
+    /// A request to retry at another member.
     again: Option<(usize, Request)>,
-    /// A watcher: up to where it knows everything.
+    /// For a watcher, the last version received.
     watched: Version,
-    /// After all faults: what it has done of a put and a read of its key.
+    /// Progress of the final put and read, after the faults have ended.
     done: u8,
 }
 
@@ -93,7 +93,6 @@ impl Clients {
         }
     }
 
-    /// Everybody begins some time soon.
     pub fn begin(&mut self, now: Time, rng: &mut Rng) -> Vec<Turn> {
         (0..self.all.len()).map(|who| self.next_turn(who, now, (100, 1_500), rng)).collect()
     }
@@ -111,7 +110,7 @@ impl Clients {
         Turn { at: now + wait, who, number: client.turn }
     }
 
-    /// Somebody's time has come: what it waited for it gives up, and asks the next.
+    /// Abandons the client's pending request, and sends its next one.
     pub fn act(&mut self, turn: Turn, up: &[NodeId], rng: &mut Rng) -> (Vec<Call>, Option<Turn>) {
         let Turn { at, who, number } = turn;
         if self.all[who].turn != number {
@@ -199,7 +198,6 @@ impl Clients {
         }
     }
 
-    /// Whether this is an answer for one of us.
     pub fn is_ours(id: RequestId) -> bool {
         id.0 >= FIRST_REQUEST
     }
@@ -273,7 +271,7 @@ impl Clients {
         Ok(())
     }
 
-    /// A member's state only ever goes on, so what it shows does too, however old it is.
+    /// Checks monotonic reads: even stale reads from one process never go back in time.
     fn read(
         &mut self,
         node: NodeId,
@@ -308,7 +306,7 @@ impl Clients {
         Ok(())
     }
 
-    /// It may have happened, may happen later, or never.
+    /// Records an operation with an unknown outcome.
     fn never_known(&mut self, who: usize, open: Open, rng: &mut Rng) {
         let What::Operation { key, request } = open.what else { return };
         self.unknown += 1;
@@ -346,7 +344,7 @@ impl Clients {
         turns
     }
 
-    /// What was not done after all faults.
+    /// Describes what the clients have not yet completed during recovery.
     pub fn missing(&self, state: &State) -> Result<Option<String>, Violation> {
         let (clients, watchers) = self.all.split_at(KEYS);
         if let Some(number) = clients.iter().position(|client| client.done < 2) {

@@ -1,4 +1,4 @@
-//! What clients asked and were told, for the judge of linearizability.
+//! Records client operations for the linearizability checker.
 
 use super::PASSING;
 use super::version_check::VersionCheck;
@@ -23,13 +23,13 @@ pub enum Judgement {
 
 impl History {
     pub fn add(&mut self, operation: Operation) {
-        // A read that nobody saw the end of says nothing.
+        // An unanswered read carries no information.
         if operation.request != Request::Get || operation.answered.is_some() {
             self.operations.push(operation);
         }
     }
 
-    /// Values of the passing key stay for `ttl` at least, but for what clocks may be apart.
+    /// Values of the expiring key must live for at least `ttl`, minus the clock skew `apart`.
     pub fn judge(&self, check: &VersionCheck, ttl: Duration, apart: Duration) -> Judgement {
         let mut operations = self.operations.clone();
         operations.extend(self.expiries(check, ttl.saturating_sub(apart)));
@@ -40,8 +40,7 @@ impl History {
         }
     }
 
-    /// A value whose time is over goes as if somebody deleted that version and did not hear of it: once, some time after its
-    /// time, or never.
+    /// Models each expiry as an unanswered conditional delete, called when the TTL ends.
     fn expiries(&self, check: &VersionCheck, stays: Duration) -> Vec<Operation> {
         let passing = super::key(PASSING).to_string();
         let mut written: BTreeMap<u64, Time> = BTreeMap::new();
@@ -49,7 +48,7 @@ impl History {
         for operation in self.operations.iter().filter(|operation| operation.key == passing) {
             let called_at = Time::from_micros(operation.called_at);
             if let Request::Put(value, _) = operation.request {
-                // Who asks again with the same value may find that the first attempt wrote it.
+                // After a retry, the first attempt may be the one that wrote the value.
                 written.entry(value).or_insert(called_at);
             }
             let seen = match operation.answered {

@@ -1,10 +1,10 @@
-//! What people do with keys meanwhile, and what they may rely on.
+//! The key-value workload and its checks.
 //!
-//! Clients put, compare, delete and read a few keys, each one thing after the other, at whichever member they come to. Who
-//! is not answered in time turns to another member and will never know what became of it. Watchers listen to all changes.
+//! Clients put, compare-and-swap, delete and read a few keys at random members, one request at a time. After a timeout
+//! the outcome stays unknown. Watchers receive all changes.
 //!
-//! Everything that anybody is told about a version has to agree at once ([`VersionCheck`](version_check::VersionCheck)); in the end one order of events
-//! has to explain all answers ([`History`](history::History)), and the cluster has to hold what the changes come to.
+//! [`VersionCheck`](version_check::VersionCheck) checks each reply immediately. At the end, the
+//! [`History`](history::History) must be linearizable, and the cluster's state must match the changes.
 
 mod clients;
 mod history;
@@ -15,7 +15,7 @@ pub use history::Judgement;
 
 use node::state_machine::Key;
 
-/// Few, so that clients get in each other's way.
+/// Few, to cause contention.
 const KEYS: usize = 4;
 
 /// Every value of this one has a time to live.

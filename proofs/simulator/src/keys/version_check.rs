@@ -1,5 +1,5 @@
-//! A version names one change for ever, and every put writes a value that no other writes: so whatever anybody is
-//! told, by whichever member, has to agree both ways. A change that is applied twice shows as a value with two versions.
+//! Checks that versions and values correspond one to one. Every put writes a unique value, so a change that is applied
+//! twice shows as a value with two versions.
 
 use node::state_machine::{KeyEvent, KeyHappened, State, Version};
 use std::collections::BTreeMap;
@@ -18,12 +18,12 @@ pub struct VersionCheck {
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Change {
     key: usize,
-    /// None: the key went.
+    /// `None` for a deletion.
     value: Option<u64>,
 }
 
 impl VersionCheck {
-    /// Somebody is about to write this.
+    /// Registers a put before it is sent.
     pub fn call(&mut self, value: u64, key: usize) {
         self.called.insert(value, key);
     }
@@ -32,7 +32,7 @@ impl VersionCheck {
         self.changes.get(&version)?.value
     }
 
-    /// Somebody was told that `version` wrote `value` to `key`, or removed what was there.
+    /// Records a reply that `version` wrote `value` to `key`, or deleted it.
     pub fn told(&mut self, version: Version, key: usize, value: Option<u64>) -> Result<(), String> {
         let change = Change { key, value };
         let known = *self.changes.entry(version).or_insert(change);
@@ -72,7 +72,7 @@ impl VersionCheck {
         Ok(())
     }
 
-    /// Whether the state is what all changes come to. `None`: not all of them were told.
+    /// Whether the state matches the observed changes. `None` if some changes were not observed.
     pub fn agrees(&self, state: &State) -> Option<Result<(), String>> {
         let last = state.keys.version();
         if self.changes.len() as u64 != last.get() {
@@ -84,7 +84,7 @@ impl VersionCheck {
             expected[change.key] = change.value.map(|value| (*version, value));
         }
         Some((0..KEYS).try_for_each(|number| {
-            // What is over is there until the leader takes it out.
+            // Expired keys remain until the leader deletes them.
             let entry = state.keys.with_prefix("", None, base::time::Time::ZERO);
             let mut entry = entry.filter(|(known, _)| **known == key(number));
             let there = match entry.next() {

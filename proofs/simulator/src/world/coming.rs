@@ -1,4 +1,4 @@
-//! Members come, with a disk or without, and go.
+//! The lifecycle of members: joining, crashing and shutting down, and invited groups that leave with their disks.
 
 use super::{Due, World, recovery::blocks};
 use crate::disk::Disk;
@@ -22,7 +22,7 @@ impl World {
         let clock = self.clockwork.clock(&mut self.rng);
         let name = self.transcript.next_name();
         let durable = eligibility == Eligibility::Never || self.memory.gives_disk(id, kind);
-        // A tab that keeps nothing has its page from the relay each time.
+        // A tab without storage always loads the current version from the relay.
         let program = if durable { self.upgrades.first_program() } else { Program::this() };
         let profile =
             Profile { threads: 2, domain, durable, program, eligibility, ..Profile::new(name, kind) };
@@ -32,7 +32,7 @@ impl World {
         self.agenda.plan(self.now + delay, Due::Start { node: id });
     }
 
-    /// The process dies, and is started again after `down`. What has no disk lives on as long as others rely on it.
+    /// Crashes a process and restarts it after `down`. Members without a disk are spared while others depend on them.
     pub(super) fn crash(&mut self, node: NodeId, down: Duration) {
         let Some(member) = self.members.get(&node).filter(|member| member.is_up()) else { return };
         let (kind, durable) = (member.profile.kind, member.profile.durable);
@@ -50,7 +50,7 @@ impl World {
         }
     }
 
-    /// It votes alone in a cluster that nobody else has learned of, and nobody was promised anything.
+    /// Whether the node is the only member of its cluster, and no request has been acknowledged.
     fn is_unheard(&self, node: NodeId) -> bool {
         let cluster = |member: &Member| member.disk.issued_cluster();
         let own = self.members.get(&node).and_then(cluster);
@@ -58,7 +58,7 @@ impl World {
         own.is_some() && is_alone && self.workload.acknowledged + self.keys.answered == 0
     }
 
-    /// Somebody goes home, and closes all tabs that have no disk.
+    /// Occasionally closes all tabs without a disk.
     pub(super) fn close_tabs(&mut self) {
         if self.memory.are_closed() {
             let tabs = self.members.keys().copied().filter(|node| self.memory.contains(*node));
@@ -69,7 +69,7 @@ impl World {
         }
     }
 
-    /// Looks whether disks have taken over, which nobody can promise for what was done before they came.
+    /// Marks tabs without a disk as expendable, once members with disks have all votes and all acknowledged data.
     pub(super) fn look_at_disks(&mut self) {
         if self.memory.is_expendable || !self.workload.is_idle() {
             return;

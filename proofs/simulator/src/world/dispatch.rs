@@ -1,4 +1,4 @@
-//! What is due, happens.
+//! Dispatches scheduled events.
 
 use super::{Due, World};
 use crate::checker::Violation;
@@ -67,7 +67,7 @@ impl World {
                 Ok(())
             }
             Due::TroubleOver => self.end_trouble(),
-            // Meant for a process or a connection that is gone.
+            // The event's process or connection no longer exists.
             _ => Ok(()),
         }
     }
@@ -109,8 +109,7 @@ impl World {
         Ok(())
     }
 
-    /// A connection begins with the handshake of a running process, so a member that is down has none: the timer of a
-    /// process that died in between rings for nobody.
+    /// Connects a member to the relay, unless it is down or already connected.
     fn connect(&mut self, node: NodeId) -> Result<(), Violation> {
         let Some(member) = self.members.get(&node).filter(|member| member.is_up()) else { return Ok(()) };
         if self.network.connection_of(node).is_some() {
@@ -152,7 +151,8 @@ impl World {
         Ok(())
     }
 
-    /// Where clients may ask: members that run, also a founder whose cluster may never come to be, which acknowledges nothing.
+    /// The members that clients may contact: all running ones, including unconfirmed founders, which acknowledge
+    /// nothing.
     fn up(&self) -> Vec<NodeId> {
         self.members.values().filter(|member| member.is_up()).map(|member| member.id).collect()
     }

@@ -48,7 +48,7 @@ impl World {
             to_relay,
             blocks,
             compute,
-            // What has begun may well be over.
+            // Cancellation is best effort: the task may have finished already.
             call_off: _,
             replies,
             events,
@@ -78,7 +78,7 @@ impl World {
                 // In order, however late the answers come.
                 match &operation {
                     BlockOp::Put { .. } if *full_until > self.now => refused = true,
-                    // One that is refused is answered so when it is done.
+                    // A failure is reported when the operation completes.
                     BlockOp::Put { name, bytes, .. } => drop(disk.put(*name, bytes.clone())),
                     BlockOp::Delete { names } => names.iter().for_each(|name| disk.delete_block(*name)),
                     BlockOp::Get { .. } => {}
@@ -121,7 +121,7 @@ impl World {
         process.deadline += 1;
         let number = process.deadline;
         let at = process.clock.when(at);
-        // A timer never rings at once: a node whose deadline has passed would otherwise stop the world.
+        // Time must advance, or an overdue deadline would loop forever.
         let at = at.max(self.now + Duration::from_micros(50));
         self.agenda.plan(at, Due::Deadline { node, boot, number });
     }

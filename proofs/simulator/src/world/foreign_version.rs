@@ -1,5 +1,5 @@
-//! A program of a version that is not ours has come into the room: it sends frames of a newer protocol, messages of
-//! unknown kinds and broken ones, and answers nothing. Nobody may fall over it or wait for it.
+//! A peer of an unknown version. It sends newer, unknown and malformed messages, and never replies. No member may crash
+//! or stall because of it.
 
 use super::{Due, World};
 use crate::checker::Violation;
@@ -40,7 +40,7 @@ impl World {
     }
 
     fn strange_head(&mut self) -> Bytes {
-        // Behind the version comes the number of the message's kind; ours are 0 to 4, and 0 is raft's.
+        // The version byte is followed by the message kind. Known kinds are 0 (Raft) to 4.
         let start = match self.rng.below(3) {
             0 => vec![PEER_VERSION + 1, self.rng.below(8) as u8],
             1 => vec![PEER_VERSION, 5 + self.rng.below(100) as u8],

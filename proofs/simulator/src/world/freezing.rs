@@ -1,4 +1,4 @@
-//! Processes that stand still for a while, as frozen tabs do.
+//! Suspends and resumes processes, as browsers do with tabs.
 
 use super::{Due, Sleep, World};
 use crate::checker::Violation;
@@ -25,8 +25,7 @@ impl World {
         self.agenda.plan(until, Due::Thaw { node });
     }
 
-    /// What a frozen process would do waits until it thaws, and then happens in its order: its sockets and its threads
-    /// are queues, and what a connection carries later never passes what was carried before.
+    /// Defers the events of a frozen process. They keep their order, as they would in its sockets and queues.
     pub(super) fn unless_frozen(&mut self, due: Due) -> Option<Due> {
         let node = match &due {
             Due::Frame { to, .. } | Due::Told { to, .. } => *to,
@@ -68,7 +67,7 @@ impl World {
             process.clock.slept(slept);
             self.clockwork.slept(slept);
         }
-        // Drivers notice most standstills. Nothing may depend on it: one in four is told nobody.
+        // Drivers detect most suspensions, but correctness must not depend on it: one in four goes unreported.
         let is_noticed = !slept.as_micros().is_multiple_of(4);
         if slept >= limits::SUSPENSION_MIN && is_noticed {
             self.handle(node, Input::Woke)?;

@@ -6,7 +6,7 @@ use base::time::Duration;
 use node::wire::session::{Eligibility, Kind};
 
 impl World {
-    /// They come to a room that somebody has founded, one class at a time.
+    /// Adds a group of invited members to an established room, one group at a time.
     pub(super) fn guests_come(&mut self, guests: u64, stay: Duration) {
         if self.leader().is_none() || !self.network.is_reserved || !self.guests().is_empty() {
             return;

@@ -1,4 +1,4 @@
-//! Faults strike.
+//! Injects faults, within the bounds that the cluster guarantees to survive.
 
 use super::recovery::blocks;
 use super::{Due, World};
@@ -39,7 +39,7 @@ impl World {
         }
         let nodes: Vec<NodeId> = self.members.keys().copied().collect();
         let fault = Fault::draw(&nodes, &mut self.rng);
-        // A series of deaths comes to nothing if other faults cross it.
+        // Other faults would disrupt a series of targeted crashes.
         let pause_max = if matches!(fault, Fault::TargetedCrash(_)) { 6_000 } else { 1_500 };
         let next = self.now + self.rng.between(Duration::from_millis(20), Duration::from_millis(pause_max));
         self.agenda.plan(next, Due::Fault);
@@ -56,7 +56,7 @@ impl World {
             Fault::CrashAll { down } => {
                 nodes.into_iter().for_each(|node| self.crash(node, down));
             }
-            // Leases count on clocks that go on.
+            // Leases assume that clocks keep running.
             Fault::Freeze { node, time, stops_clock } => {
                 self.freeze(node, time, stops_clock && !self.config.raft.lease_reads);
             }
@@ -65,7 +65,7 @@ impl World {
                     self.clockwork.step(&mut member.clock, &mut self.rng);
                 }
             }
-            // Who sleeps may have lost it already, and would hear of the second loss after it is back.
+            // A frozen member may be disconnected already, and would see the second loss after reconnecting.
             Fault::Disconnect { node, time } if self.network.connection_of(node).is_some() => {
                 self.hang_up(node);
                 let boot = self.boot_of(node);
@@ -91,14 +91,14 @@ impl World {
             Fault::Stop { nodes, returns, down } => self.stop_together(nodes, returns, down),
             Fault::Guests { guests, stay } => self.guests_come(guests, stay),
             Fault::TargetedCrash(crash) => {
-                // Its moments come when the cluster works.
+                // Its triggers need a working cluster.
                 self.network.heal();
                 self.targeted_crash = Some(crash);
             }
         }
     }
 
-    /// Whoever lay in wait for what `node` has just done, strikes.
+    /// Crashes `node` if its last transition triggers the pending targeted crash.
     pub(super) fn strike(&mut self, node: NodeId, before: Footing, after: Footing) {
         let Some(crash) = self.targeted_crash.take_if(|crash| crash.strikes(before, after)) else { return };
         self.faults += 1;
@@ -132,8 +132,8 @@ impl World {
         }
     }
 
-    /// A founder died before the relay heard of its cluster, and meanwhile the room became another's. Its keeper is told,
-    /// empties the disk, and it comes back as somebody new.
+    /// A founder crashed before it notified the relay, and another cluster took the room. As an operator would, this
+    /// wipes its disk and adds it as a new member.
     pub(super) fn start_over(&mut self, node: NodeId) {
         self.note(node, || "belongs to a cluster that never came to be, and starts over".to_owned());
         let Some(kind) = self.members.get(&node).map(|member| member.profile.kind) else { return };
@@ -156,7 +156,7 @@ impl World {
         self.newcomer(kind);
     }
 
-    /// Nobody promised to survive that every copy rots at the same time.
+    /// Corrupts a block, but never its last good copy.
     fn rot(&mut self, node: NodeId) {
         if !self.rots {
             return;
@@ -176,9 +176,8 @@ impl World {
         }
     }
 
-    /// Whether the rest could still decide, whichever configuration turns out to be in force: a majority of the voters of
-    /// each half keeps its disks. Nobody promised to survive more than that; nor what else might be lost while somebody is down.
-    /// What was stored when there were fewer voters is copied only after more have come, so it may be on one disk for a while.
+    /// Whether losing this disk is within the guarantees: no member is down, both halves of every possible
+    /// configuration keep a majority, and no block loses its only copy, as it could just after the cluster has grown.
     fn can_spare(&self, node: NodeId) -> bool {
         let stays = |voter: &&NodeId| **voter != node && self.members.contains_key(*voter);
         let others = || self.members.values().filter(|member| member.id != node);

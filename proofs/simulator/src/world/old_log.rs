@@ -1,6 +1,5 @@
-//! A member comes back without the end of its log, though it had acknowledged that: its disk was replaced by an older copy, or its
-//! file system lost it. Nobody promised to survive that while other members are as far behind, so it happens only where a majority
-//! without this member has everything that this one had.
+//! A member restarts without acknowledged log entries, as after restoring an old disk image. Raft survives that only if
+//! a majority of the voters has those entries without it, so the fault is injected only then.
 
 use super::World;
 use base::ids::NodeId;
@@ -28,7 +27,7 @@ impl World {
         }
     }
 
-    /// Whichever configuration turns out to be in force: a majority of the voters of each half has it on disk.
+    /// Whether other members with `last` on disk are a majority of both halves of every possible configuration.
     fn is_held_by_others(&self, node: NodeId, last: Position) -> bool {
         let holds = |voter: &&NodeId| {
             let member = self.members.get(*voter).filter(|_| **voter != node);
@@ -36,7 +35,7 @@ impl World {
         };
         let running = self.members.values().filter_map(|member| member.process.as_ref());
         let memberships = running.map(|process| process.node.inspect().raft.membership);
-        // Who has only just come knows of no voters.
+        // A new member knows no voters yet.
         let mut memberships = memberships.filter(|membership| !membership.voters.is_empty()).peekable();
         memberships.peek().is_some()
             && memberships.all(|membership| {
@@ -52,8 +51,8 @@ fn holds(log: &Stored, position: Position) -> bool {
     covered || log.entries.iter().any(|entry| entry.position() == position)
 }
 
-/// What no member can do without: its snapshot, and the latest configuration. By an earlier one it might elect itself, in a term
-/// that has a leader already.
+/// The snapshot and the latest configuration must survive. With an older configuration, the member could elect itself
+/// in a term that already has a leader.
 fn oldest(log: &Stored) -> Index {
     let snapshot = log.snapshot.as_ref().map_or(Index::new(1), |snapshot| snapshot.meta.last.index);
     let has_members = |entry: &&Entry| matches!(entry.payload, Payload::Membership(_));

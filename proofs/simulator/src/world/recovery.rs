@@ -1,4 +1,4 @@
-//! The second part of a run: no more faults, and everything that was acknowledged has to be there.
+//! The recovery phase: without faults, the cluster must converge and still have everything that it acknowledged.
 
 use super::{Due, World};
 use crate::checker::Violation;
@@ -42,7 +42,7 @@ impl World {
         self.thaw_all()
     }
 
-    /// The power fails once more, after all is over.
+    /// Checks durability with a final power failure.
     pub(super) fn check_disks(&mut self) -> Result<(), Violation> {
         for member in self.members.values_mut() {
             member.disk.crash(&mut self.rng);
@@ -53,7 +53,7 @@ impl World {
         Ok(())
     }
 
-    /// Where every member stands at the end, and what was wrong with the world, for whoever looks into a violation.
+    /// Adds the final state of all members and the network to the transcript, for debugging.
     pub(super) fn lay_bare(&mut self) {
         for member in self.members.values() {
             let sleeps = if self.sleepers.contains_key(&member.id) { ", frozen" } else { "" };
@@ -71,7 +71,7 @@ impl World {
         self.transcript.line(self.now, || format!("== {}", self.network));
     }
 
-    /// What the cluster still owes; nothing when it has recovered.
+    /// The first unmet condition of recovery, if any.
     pub(super) fn what_is_missing(&mut self) -> Result<Option<String>, Violation> {
         let seen: Vec<_> = (self.members.values())
             .filter_map(|member| Some((member.id, member.process.as_ref()?.node.inspect())))
@@ -126,7 +126,7 @@ impl World {
         Ok(in_danger)
     }
 
-    /// A block that the loss of a minority of the voters would lose, learners or not, or that is on fewer disks than it should.
+    /// Finds a block that is under-replicated, or would be lost with a minority of the voters.
     fn in_danger(&self, membership: &Membership, state: &State) -> Option<String> {
         if membership.is_joint() {
             return Some("the end of a change of voters".to_owned());
@@ -149,7 +149,7 @@ impl World {
     }
 }
 
-/// Of documents, also of one that somebody asked to delete, and of results.
+/// The blocks of all documents and results, including those with a pending deletion.
 pub(super) fn blocks(state: &State) -> impl Iterator<Item = &BlockRef> {
     let documents = state.documents.values().flat_map(|document| &document.blocks);
     let results = state.jobs.values().filter_map(|job| match &job.state {

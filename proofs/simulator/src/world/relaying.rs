@@ -1,4 +1,4 @@
-//! What the relay does by itself: lets in, founds the room, tells who is there.
+//! The simulated relay: admission, founding of the room, and presence.
 
 use super::{Due, World};
 use crate::network::Room;
@@ -8,7 +8,7 @@ use node::program::Program;
 use node::wire::session::{Claim, Peer, Presence, Welcome};
 use node::{Input, RelayNotice};
 
-/// From what the relay learns to whom it tells, a connection that opens or closes for one.
+/// The latency of the relay's own notifications.
 const NEWS_DELAY: Duration = Duration::from_millis(1);
 
 impl World {
@@ -59,7 +59,7 @@ impl World {
                     }
                 }
             }
-            // Here nobody closes tabs that others rely on: they are all on their way back.
+            // Takeover is not simulated: tabs that others depend on always return.
             RelayNotice::Succeed { .. } => {}
             // Nobody is blocked here.
             RelayNotice::Block(_) => {}
@@ -85,7 +85,7 @@ impl World {
         self.members.get(&node).is_none_or(|member| member.profile.program.speaks(self.network.level))
     }
 
-    /// Somebody was refused because of the program, and does what the refusal says.
+    /// Upgrades a member that was refused as too old.
     pub(super) fn update(&mut self, node: NodeId) {
         self.note(node, || "is too old for the cluster, and updated".to_owned());
         if let Some(member) = self.members.get_mut(&node) {
@@ -101,9 +101,7 @@ impl World {
         }
     }
 
-    /// The relay puts what it has to say itself into the queue of each connection, one after the other and under one lock, and
-    /// drops none of it while the connection lives. So it is never overtaken by what it says later, whatever becomes of frames:
-    /// all of it takes the same time here.
+    /// The real relay's notifications are ordered and reliable per connection, so they all have the same delay here.
     fn tell_one(&mut self, to: NodeId, news: Input) {
         let Some(connection) = self.network.connection_of(to) else { return };
         self.agenda.plan(self.now + NEWS_DELAY, Due::Told { to, connection, news });

@@ -7,13 +7,13 @@ use base::time::Duration;
 use node::api::Request;
 use node::{Input, RequestId};
 
-/// As servers do.
+/// The time allowed for a graceful shutdown, as on servers.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Requests with these ids are ours.
+/// Request ids from here on belong to shutdown requests.
 const FIRST_REQUEST: u64 = 1 << 40;
 
-/// A process that has been told to stop.
+/// A process that is shutting down.
 pub(super) struct Stop {
     node: NodeId,
     boot: u64,

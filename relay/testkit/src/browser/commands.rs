@@ -22,7 +22,7 @@ impl WebDriverCompatibleCommand for DevTools {
     }
 }
 
-/// The console messages since the last time it was asked for.
+/// The command that fetches new console messages.
 #[derive(Debug)]
 pub struct BrowserLog;
 

@@ -1,8 +1,7 @@
 //! A headless Chromium with one profile, and its tabs.
 //!
-//! All tabs of a [`Browser`] share storage and locks, as those of one person do. Each is opened by itself, with a
-//! renderer of its own, so that one can crash without the others. The browser keeps an empty window besides, and lives
-//! on when all tabs are closed.
+//! The tabs of a [`Browser`] share storage and locks. Each has its own renderer, so that it can crash alone. An extra
+//! empty window keeps the browser alive when all tabs are closed.
 
 mod commands;
 mod tab;
@@ -53,7 +52,7 @@ pub struct Browser {
     driver: Process,
 }
 
-/// WebDriver knows one current window; whoever holds the lock has made it theirs.
+/// WebDriver has a single current window, which the lock protects.
 pub(crate) struct Session {
     client: Mutex<Client>,
 }
@@ -76,7 +75,7 @@ impl Browser {
         Browser::launch(&THROTTLING_SWITCHES, json!({})).await
     }
 
-    /// For somebody who has forbidden pages to store anything: tabs keep all in memory.
+    /// With site data blocked, so that tabs keep everything in memory.
     pub async fn start_without_disk() -> Browser {
         Browser::launch(&[], json!({ "profile.default_content_setting_values.cookies": 2 })).await
     }
@@ -117,7 +116,7 @@ impl Browser {
         entries.as_array().into_iter().flatten().map(ConsoleMessage::of).collect()
     }
 
-    /// The errors among them. A page in order has none.
+    /// The errors among the new console messages.
     pub async fn console_errors(&self) -> Vec<ConsoleMessage> {
         let mut messages = self.console().await;
         messages.retain(|message| message.level == "SEVERE");

@@ -1,4 +1,4 @@
-//! One tab: what a person does in it, and what they see.
+//! Drives and inspects one browser tab.
 
 use super::Session;
 use crate::wait::{PATIENCE, until};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A window's size, but for tabs that pretend to another screen.
+/// The default window size.
 const WIDTH: u32 = 1280;
 const HEIGHT: u32 = 900;
 
@@ -21,7 +21,7 @@ pub struct Tab {
     window: WindowHandle,
 }
 
-/// The screen that a tab pretends to have.
+/// An emulated screen.
 #[derive(Clone, Copy, Debug)]
 pub enum Screen {
     Desktop,
@@ -44,7 +44,7 @@ impl Tab {
         self.run_with(script, Vec::new()).await
     }
 
-    /// The same with `arguments`, as the script's function calls them.
+    /// Like [`Tab::run`], passing `arguments` to the script.
     pub async fn run_with(&self, script: &str, arguments: Vec<Value>) -> Value {
         self.try_run(script, arguments).await.unwrap_or_else(|error| panic!("{script}: {error}"))
     }
@@ -53,7 +53,7 @@ impl Tab {
         self.session.at(&self.window).await?.execute(script, arguments).await
     }
 
-    /// Waits until an expression is true in the page. Gives up with what the page says instead.
+    /// Waits until an expression is true. On a timeout, panics with the page's text.
     pub async fn until(&self, expression: &str, patience: Duration) {
         let script = format!("return Boolean({expression}) || document.body.innerText");
         until(expression, patience, async || match self.try_run(&script, Vec::new()).await {
@@ -70,7 +70,7 @@ impl Tab {
         node.as_str().expect("an id is a text").to_owned()
     }
 
-    /// The text of the first element that `selector` finds, as a person reads it.
+    /// The visible text of the first match of `selector`.
     pub async fn text(&self, selector: &str) -> String {
         let element = self.element(selector).await;
         element.text().await.unwrap_or_else(|error| panic!("{selector} has no text: {error}"))
@@ -81,7 +81,6 @@ impl Tab {
         element.click().await.unwrap_or_else(|error| panic!("{selector} cannot be clicked: {error}"));
     }
 
-    /// Types into an element, which gets the focus by that.
     pub async fn type_into(&self, selector: &str, text: &str) {
         let element = self.element(selector).await;
         element.send_keys(text).await.unwrap_or_else(|error| panic!("{selector} takes no keys: {error}"));
@@ -130,13 +129,11 @@ impl Tab {
         client.refresh().await.expect("a page can be loaded again");
     }
 
-    /// What the browser's button *Back* does.
     pub async fn back(&self) {
         let client = self.session.at(&self.window).await.expect("the tab is open");
         client.back().await.expect("there is a page before this one");
     }
 
-    /// Closes it as a person does.
     pub async fn close(self) {
         let client = self.session.at(&self.window).await.expect("the tab is open");
         client.close_window().await.expect("a tab can be closed");
@@ -144,7 +141,7 @@ impl Tab {
 
     /// Ends its renderer at once, as when memory runs out: no handler of the page runs.
     pub async fn crash(self) {
-        // The answer to this never comes from a renderer that is gone, so an error is what success looks like.
+        // A crashed renderer cannot reply, so an error is expected.
         let crash = self.session.dev_tools(&self.window, "Page.crash", json!({}));
         let _ = tokio::time::timeout(Duration::from_secs(5), crash).await;
         if let Ok(client) = self.session.at(&self.window).await {
@@ -186,7 +183,7 @@ impl Tab {
         self.dev_tools("Emulation.setDeviceMetricsOverride", metrics).await;
     }
 
-    /// What keeps people out of the page as it is shown now, by axe-core. A page in order has nothing.
+    /// The accessibility violations that axe-core finds on the page.
     pub async fn barriers(&self) -> Vec<String> {
         let path = target().join("tools/axe/node_modules/axe-core/axe.min.js");
         let axe = std::fs::read_to_string(&path).unwrap_or_else(|error| {
@@ -201,7 +198,7 @@ impl Tab {
         serde_json::from_value(self.run(&script).await).expect("a list of texts")
     }
 
-    /// In dark and light, on a desktop and on a phone, with a picture of each.
+    /// Checks accessibility in both themes and on both screens, and saves screenshots.
     pub async fn has_no_barriers(&self, state: &str) {
         let mut found = Vec::new();
         for screen in [Screen::Phone, Screen::Desktop] {
@@ -218,7 +215,7 @@ impl Tab {
         assert!(found.is_empty(), "{state}\n{}", found.join("\n"));
     }
 
-    /// Chooses one of a `<select>`, as people do.
+    /// Selects an option of a `<select>`.
     pub async fn choose(&self, selector: &str, value: &str) {
         self.element(selector).await;
         let script = "const select = document.querySelector(arguments[0]);
@@ -233,7 +230,7 @@ impl Tab {
         answer.unwrap_or_else(|error| panic!("{method}: {error}"))
     }
 
-    /// A picture for people to look at, in `target/screenshots/NAME.png`.
+    /// Saves `target/screenshots/NAME.png`.
     pub async fn screenshot(&self, name: &str) -> PathBuf {
         let client = self.session.at(&self.window).await.expect("the tab is open");
         let png = client.screenshot().await.expect("chromedriver takes screenshots");
