@@ -10,10 +10,11 @@ use super::{Global, documents, input, jobs, progress, reading, report, retry, si
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use indicatif::ProgressBar;
+use parking_lot::Mutex;
 use reqwest::Method;
 use serde::Deserialize;
 use server::api::{JobView, Options, RefusedFile, Submission};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Longer than a new cluster takes to agree on its protocol level.
@@ -57,11 +58,11 @@ struct Traces {
 
 impl LeftBehind {
     fn note(&self, note: impl FnOnce(&mut Traces)) {
-        note(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        note(&mut self.0.lock());
     }
 
     fn traces(&self) -> Traces {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 
     async fn cancel(&self, client: &Client) {

@@ -3,17 +3,17 @@
 
 use super::failure::Failure;
 use super::input::Input;
-use super::local::{self, lock};
+use super::local;
 use super::pieces::Pieces;
 use super::reading::Reading;
 use super::texts::{self, Text, Texts};
 use indicatif::ProgressBar;
 use node::storage::ReadBuffer;
+use parking_lot::Mutex;
 use server::service::Hidden;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::num::NonZeroUsize;
-use std::sync::{Mutex, PoisonError};
 use tempfile::SpooledTempFile;
 use words::{
     Blocks, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter, Overview,
@@ -54,15 +54,15 @@ pub fn find(
     let new_lane = || NgramThreadCounter::new(mode, length, parts);
     let per_input = local::for_each(inputs, threads, |input, threads| {
         let count = |pieces: &Pieces| {
-            let (text, mut taken) = lock(&lanes).take(threads, new_lane);
+            let (text, mut taken) = lanes.lock().take(threads, new_lane);
             let counting = Counting { input, pieces, seam: Mutex::default(), shelf: &shelf, progress };
             let counted = counting.count(&mut taken);
-            lock(&lanes).idle.extend(taken);
+            lanes.lock().idle.extend(taken);
             counted.map(|()| text)
         };
         texts::for_each(input, reading, count, |text| text)
     })?;
-    let mut lanes = lanes.into_inner().unwrap_or_else(PoisonError::into_inner).idle;
+    let mut lanes = lanes.into_inner().idle;
     lanes.sort_unstable_by_key(|(number, _)| *number);
     lanes
         .iter_mut()
@@ -104,7 +104,7 @@ impl Phrases {
         let look = || {
             let mut seen = NgramStats::new(top, all_from);
             let mut next = || {
-                let part = lock(&parts).next()?;
+                let part = parts.lock().next()?;
                 Some(self.shelf.blocks(part, self.lanes))
             };
             self.found.count_partitions(&mut next, &mut seen);
@@ -118,7 +118,7 @@ impl Phrases {
             }
             seen
         });
-        match lock(&self.shelf.0).unreadable.take() {
+        match self.shelf.0.lock().unreadable.take() {
             Some(error) => Err(unable(error)),
             None => Ok(seen),
         }
@@ -175,7 +175,7 @@ impl Counting<'_> {
             // The caller reads it again in another encoding.
             return Ok(());
         }
-        let seam = self.seam.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let seam = self.seam.into_inner();
         seam.close(&mut first.1).map_err(|error| uncountable(self.input, &error))
     }
 
@@ -202,7 +202,7 @@ impl Counting<'_> {
         let Some((index, bytes)) = next else { return Ok(false) };
         self.progress.inc(bytes.len() as u64);
         let edges = lane.count(bytes);
-        (edges.and_then(|edges| lock(&self.seam).add(index, edges, lane)))
+        (edges.and_then(|edges| self.seam.lock().add(index, edges, lane)))
             .map_err(|error| uncountable(self.input, &error))?;
         lane.take_blocks(BLOCK_BYTES, |part, bytes| self.shelf.put(part, number, bytes))?;
         Ok(true)
@@ -234,7 +234,7 @@ impl Default for Shelf {
 
 impl Shelf {
     fn put(&self, part: usize, lane: usize, bytes: &[u8]) -> Result<(), Failure> {
-        let mut kept = lock(&self.0);
+        let mut kept = self.0.lock();
         let Kept { file, end, places, .. } = &mut *kept;
         file.write_all(bytes).map_err(unable)?;
         places.entry((part, lane)).or_default().push((*end, bytes.len()));
@@ -244,7 +244,7 @@ impl Shelf {
 
     /// The blocks of one partition, for each counter.
     fn blocks(&self, part: usize, lanes: usize) -> Vec<Blocks<'_>> {
-        let kept = lock(&self.0);
+        let kept = self.0.lock();
         let of_lane = |lane| -> Blocks<'_> {
             let mut places = kept.places.get(&(part, lane)).cloned().unwrap_or_default().into_iter();
             Box::new(move |block| places.next().is_some_and(|place| self.read(place, block)))
@@ -254,7 +254,7 @@ impl Shelf {
 
     fn read(&self, (start, bytes): (u64, usize), block: &mut Vec<u8>) -> bool {
         block.resize(bytes, 0);
-        let Kept { file, unreadable, .. } = &mut *lock(&self.0);
+        let Kept { file, unreadable, .. } = &mut *self.0.lock();
         let read = file.seek(SeekFrom::Start(start)).and_then(|_| file.read_exact(block));
         read.map_err(|error| *unreadable = Some(error)).is_ok()
     }

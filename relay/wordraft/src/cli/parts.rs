@@ -176,9 +176,10 @@ mod tests {
     use base::ids::RoomName;
     use indicatif::ProgressBar;
     use node::NodeConfig;
+    use parking_lot::Mutex;
     use serde_json::{Value, json};
     use server::host::{self, RelayOptions};
-    use std::sync::{Arc, Mutex};
+    use std::sync::Arc;
 
     const TEXT: &str = "one two two, and some more words";
 
@@ -255,11 +256,11 @@ mod tests {
         let state = Arc::new(Mutex::new(Forgetful::default()));
         let relay = state.clone();
         let take = put(async move |headers: HeaderMap, part: Bytes| {
-            relay.lock().unwrap().take(headers["content-range"].to_str().unwrap(), &part)
+            relay.lock().take(headers["content-range"].to_str().unwrap(), &part)
         });
         let server = serve("/api/v1/rooms/lobby/uploads/{name}", take).await;
         assert_eq!(send_text(server, 8).await.first.document.name, TEXT);
-        assert_eq!(state.lock().unwrap().beginnings, 2);
+        assert_eq!(state.lock().beginnings, 2);
     }
 
     #[tokio::test]
@@ -267,7 +268,7 @@ mod tests {
         let keys = Arc::new(Mutex::new(Vec::new()));
         let seen = keys.clone();
         let add = post(async move |headers: HeaderMap, text: String| {
-            let mut seen = seen.lock().unwrap();
+            let mut seen = seen.lock();
             seen.push(headers["idempotency-key"].clone());
             let is_first = seen.len() == 1;
             let pieces = [Ok(added(&text).to_string()), Err(std::io::Error::other("the relay is killed"))];
@@ -275,7 +276,7 @@ mod tests {
         });
         let server = serve("/api/v1/rooms/lobby/documents", add).await;
         assert_eq!(send_text(server, 1000).await.first.document.name, TEXT);
-        let keys = keys.lock().unwrap();
+        let keys = keys.lock();
         assert!(keys.len() == 2 && keys[0] == keys[1], "{keys:?}");
     }
 

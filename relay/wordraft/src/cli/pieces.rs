@@ -3,6 +3,7 @@
 use super::failure::Failure;
 use super::input::Input;
 use node::storage::{READ_BYTES, ReadBuffer};
+use parking_lot::Mutex;
 #[cfg(unix)]
 use server::intake::{HEAD_BYTES, WINDOW_BYTES, is_plain};
 #[cfg(unix)]
@@ -12,7 +13,6 @@ use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
 #[cfg(unix)]
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 pub enum Pieces {
     /// A regular file, up to its length when opened. Threads read concurrently, because taking turns costs a third of
@@ -118,9 +118,7 @@ impl Pieces {
                 }
                 Ok((!piece.is_empty()).then_some((index, piece)))
             }
-            Pieces::Stream(stream) => {
-                stream.lock().unwrap_or_else(PoisonError::into_inner).next(&mut buffer[..])
-            }
+            Pieces::Stream(stream) => stream.lock().next(&mut buffer[..]),
         }
     }
 
@@ -129,7 +127,7 @@ impl Pieces {
         match self {
             #[cfg(unix)]
             Pieces::File { bytes, next, .. } => next.store(*bytes, Ordering::Relaxed),
-            Pieces::Stream(stream) => stream.lock().unwrap_or_else(PoisonError::into_inner).source = None,
+            Pieces::Stream(stream) => stream.lock().source = None,
         }
     }
 }

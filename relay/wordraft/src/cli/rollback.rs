@@ -41,8 +41,9 @@ mod tests {
     use axum::extract::Path;
     use axum::http::StatusCode;
     use axum::routing::delete;
+    use parking_lot::Mutex;
     use std::collections::BTreeSet;
-    use std::sync::{Arc, Mutex};
+    use std::sync::Arc;
 
     #[tokio::test]
     async fn all_that_was_stored_under_a_key_goes_and_nothing_else() {
@@ -53,7 +54,7 @@ mod tests {
         let stored = BTreeSet::from([id("a", 0), id("a", 1), id("a", 9), id("b", 0)]);
         let stored = Arc::new(Mutex::new(stored));
         let relay = stored.clone();
-        let remove = delete(async move |Path(id): Path<String>| match relay.lock().unwrap().remove(&id) {
+        let remove = delete(async move |Path(id): Path<String>| match relay.lock().remove(&id) {
             true => StatusCode::NO_CONTENT,
             false => StatusCode::NOT_FOUND,
         });
@@ -62,6 +63,6 @@ mod tests {
         let routes = Router::new().route("/api/v1/rooms/lobby/documents/{id}", remove);
         tokio::spawn(async move { axum::serve(listener, routes).await });
         rollback(&Client::new(link).unwrap(), "a").await;
-        assert_eq!(*stored.lock().unwrap(), BTreeSet::from([id("b", 0)]));
+        assert_eq!(*stored.lock(), BTreeSet::from([id("b", 0)]));
     }
 }

@@ -2,10 +2,10 @@
 
 use super::failure::Failure;
 use super::size::counted;
+use parking_lot::Mutex;
 use serde::Serialize;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use tables::{Format, Row, Sheet};
 use tempfile::NamedTempFile;
 use words::CountReport;
@@ -36,9 +36,7 @@ impl TableFile {
             .prefix(".wordraft-")
             .tempfile_in(folder)
             .map_err(|error| Failure::unwritable(path, &error))?;
-        if let Ok(mut unfinished) = UNFINISHED.lock() {
-            *unfinished = Some(file.path().to_owned());
-        }
+        *UNFINISHED.lock() = Some(file.path().to_owned());
         Ok(TableFile { path: path.to_owned(), form, file })
     }
 
@@ -88,7 +86,7 @@ impl TableFile {
 
 /// Deletes the temporary file before an exit that runs no destructors.
 pub fn remove_unfinished() {
-    if let Some(path) = UNFINISHED.lock().ok().and_then(|mut unfinished| unfinished.take()) {
+    if let Some(path) = UNFINISHED.lock().take() {
         // It may have been renamed already.
         let _removed = std::fs::remove_file(path);
     }

@@ -10,13 +10,14 @@ use super::{parts, progress, retry};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use indicatif::ProgressBar;
+use parking_lot::Mutex;
 use reqwest::{Body, Method, RequestBuilder};
 use serde::de::DeserializeOwned;
 use server::api::{AddedDocument, AddedFile, RefusedFile};
 use std::cell::OnceCell;
 use std::io::{self, Read};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -139,7 +140,7 @@ async fn upload(
         }))
     };
     // Report a read error rather than the aborted request that it caused.
-    let explain = |answer| match broken.lock().ok().and_then(|mut broken| broken.take()) {
+    let explain = |answer| match broken.lock().take() {
         Some(error) => Err(Failure::input(input.name(), &error)),
         None => answer,
     };
@@ -243,9 +244,7 @@ fn read(mut source: Box<dyn Read + Send>, broken: Broken) -> impl Pieces {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => Ok(()),
                 Err(error) => {
                     let told = io::Error::from(error.kind());
-                    if let Ok(mut broken) = broken.lock() {
-                        *broken = Some(error);
-                    }
+                    *broken.lock() = Some(error);
                     sender.blocking_send(Err(told))
                 }
             };

@@ -1,10 +1,11 @@
 //! Limits how often a message is logged, and keeps the contents of messages between members out of the log.
 
 use super::json::Fields;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::HashMap;
 use std::mem;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tracing::callsite::Identifier;
 use tracing::{Event, Level, Metadata, Subscriber};
@@ -47,7 +48,7 @@ impl<S: Subscriber> Layer<S> for RateLimit {
 
 impl RateLimit {
     fn takes(&self, event: &Event<'_>) -> bool {
-        let mut told = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut told = self.0.lock();
         let told = told.entry(event.metadata().callsite()).or_default();
         if told.lines < LINES_MAX {
             told.lines += 1;
@@ -72,7 +73,7 @@ impl RateLimit {
     }
 
     fn reset(&self) -> Vec<Logged> {
-        let told = mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let told = mem::take(&mut *self.0.lock());
         told.into_values().filter(|told| told.left_out > 0).collect()
     }
 }
