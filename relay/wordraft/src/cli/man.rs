@@ -106,3 +106,15 @@ fn heading(page: &mut Vec<u8>, level: &str, text: &str) -> io::Result<()> {
 fn item(page: &mut Vec<u8>, name: &str, text: &str) -> io::Result<()> {
     Roff::new().control("TP", []).text([bold(name)]).text([roman(text)]).to_writer(page)
 }
+
+/// Print completions for a shell
+#[derive(Debug, clap::Args)]
+pub struct CompletionsArguments {
+    shell: clap_complete::Shell,
+}
+
+pub fn completions(arguments: CompletionsArguments, output: &mut Output) -> Result<(), Failure> {
+    let mut script = Vec::new();
+    clap_complete::generate(arguments.shell, &mut super::Cli::command(), "wordraft", &mut script);
+    output.bytes(&script)
+}

@@ -10,7 +10,6 @@ mod backup;
 mod client;
 mod cluster_job;
 mod compare;
-mod completions;
 mod count;
 mod documents;
 mod failure;
@@ -112,7 +111,7 @@ enum Command {
     Recover(recover::Arguments),
     Sample(sample::Arguments),
     Replay(replay::Arguments),
-    Completions(completions::Arguments),
+    Completions(man::CompletionsArguments),
     Man(man::Arguments),
 }
 
@@ -221,7 +220,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Recover(arguments) => recover::run(global, arguments, output).await,
         Command::Sample(arguments) => sample::run(arguments, output),
         Command::Replay(arguments) => replay::run(arguments, output),
-        Command::Completions(arguments) => completions::run(arguments, output),
+        Command::Completions(arguments) => man::completions(arguments, output),
         Command::Man(arguments) => man::run(arguments, output),
     };
     signals::give_way().await;
