@@ -46,7 +46,6 @@ mod sample;
 mod search;
 mod signals;
 mod size;
-mod sse;
 mod status;
 mod table_file;
 mod text_table;
