@@ -8,7 +8,7 @@ use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
 use super::text_table::{Align, TextTable};
-use super::{Global, fields, input, relative_time, upload};
+use super::{Global, fields, input, time, upload};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use node::state_machine::TextFields;
@@ -134,13 +134,12 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
             }
             Some(MissingChunks { lost, .. }) => format!(", {} lost", thousands(lost.into())),
         };
-        let kept = expires_at
-            .map_or_else(|| "for good".to_owned(), |at| format!("for {}", relative_time::until(at)));
+        let kept = expires_at.map_or_else(|| "for good".to_owned(), |at| format!("for {}", time::until(at)));
         table.row([
             id.to_string(),
             thousands(bytes),
             format!("{}{missing}", thousands(chunks)),
-            relative_time::ago(added_at),
+            time::ago(added_at),
             kept,
             document.kind.unwrap_or_default(),
             name,

@@ -4,7 +4,7 @@ use super::client::Client;
 use super::failure::Failure;
 use super::link::Link;
 use super::output::Output;
-use super::{Global, qr, until};
+use super::{Global, qr, time};
 use node::wire::fragment::{Fragment, Pass};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
@@ -25,7 +25,7 @@ pub struct Arguments {
     #[arg(long, conflicts_with = "watch")]
     contribute: bool,
     /// Let the link expire, such as 12h, 7d or 2027-01-31T18:00Z
-    #[arg(long, value_name = "TIME", value_parser = until::parse)]
+    #[arg(long, value_name = "TIME", value_parser = time::parse)]
     until: Option<Minute>,
     /// Also print a QR code
     #[arg(long)]

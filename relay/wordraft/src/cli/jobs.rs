@@ -7,7 +7,7 @@ use super::output::{Output, printable};
 use super::size::{counted, show as show_bytes, thousands};
 use super::text_table::{Align, TextTable};
 use super::watch::{self, Told};
-use super::{Global, progress, relative_time, report};
+use super::{Global, progress, report, time};
 use base::ids::JobId;
 use base::limits;
 use reqwest::Method;
@@ -115,7 +115,7 @@ async fn list(client: &Client, output: &mut Output) -> Result<(), Failure> {
             figure(figures.as_ref().map(|figures| figures.total)),
             figure(figures.as_ref().map(|figures| figures.unique)),
             figures.map(|figures| format!("{:.2}", figures.seconds)).unwrap_or_default(),
-            relative_time::ago(submitted_at),
+            time::ago(submitted_at),
         ]);
     }
     table.write("Nothing has been counted yet. `wordraft count FILE` does.", output)
@@ -141,7 +141,7 @@ async fn show(client: &Client, job: JobId, top: u32, output: &mut Output) -> Res
         None => {
             let reason = view.reason.as_deref().map(|reason| format!(": {}", printable(reason)));
             let deleted = |DeletedView { at, why }| {
-                format!("; its result was deleted {} {}", relative_time::ago(at), why.in_words())
+                format!("; its result was deleted {} {}", time::ago(at), why.in_words())
             };
             let reason = reason.or_else(|| view.deleted.map(deleted));
             output.line(format!("Job {job} is {}{}", state_name(view.state), reason.unwrap_or_default()))

@@ -36,7 +36,6 @@ mod progress;
 mod qr;
 mod reading;
 mod recover;
-mod relative_time;
 mod relay;
 mod replay;
 mod report;
@@ -50,8 +49,8 @@ mod status;
 mod table_file;
 mod text_table;
 mod texts;
+mod time;
 mod tls;
-mod until;
 mod upload;
 mod watch;
 

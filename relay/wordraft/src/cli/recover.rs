@@ -6,7 +6,7 @@ use super::failure::Failure;
 use super::output::{self, Output, printable};
 use super::relay::unusable;
 use super::size::thousands;
-use super::{Global, relative_time};
+use super::{Global, time};
 use base::ids::JobId;
 use node::state_machine::State;
 use server::api::ClusterView;
@@ -81,7 +81,7 @@ fn findings(survivor: &IdleNode, missing: &Missing) -> String {
         "{name} was one of {} voters. It knows the cluster up to entry {}, of {}: {}.\n",
         voters.len(),
         thousands(index.get()),
-        relative_time::ago(*now),
+        time::ago(*now),
         amounts(keys, texts, results),
     );
     text.push_str(
