@@ -33,7 +33,6 @@ mod output;
 mod parts;
 mod pieces;
 mod progress;
-mod qr;
 mod reading;
 mod recover;
 mod relay;

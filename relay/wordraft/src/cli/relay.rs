@@ -4,7 +4,7 @@ use super::failure::Failure;
 use super::logging::LogFormat;
 use super::output::{self, Output};
 use super::tls::TlsChoice;
-use super::{local_network, qr, signals, size};
+use super::{invite, local_network, signals, size};
 use ::relay::tls::TlsError;
 use base::ids::RoomName;
 use base::limits;
@@ -188,7 +188,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
             print_message!("open {}", running.link);
             running.other_links.iter().for_each(|link| print_message!("or   {link}"));
             // A phone cannot reach a loopback address.
-            let code = if running.addr.ip().is_loopback() { None } else { qr::code(&running.link) };
+            let code = if running.addr.ip().is_loopback() { None } else { invite::qr_code(&running.link) };
             output::prompt(&code.unwrap_or_default());
         }
         LogFormat::Text => {
