@@ -4,7 +4,7 @@ use super::client::Client;
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::relay::unusable;
-use super::size::thousands;
+use super::size::{counted, thousands};
 use super::{Global, progress, signals};
 use indicatif::ProgressBar;
 use reqwest::{Method, Response};
@@ -111,13 +111,11 @@ fn check_complete(manifest: &Manifest, file: &str) -> Result<(), Failure> {
 
 /// `parts of 2 texts (a.txt, b.txt) and of 1 result`
 fn missing(Missing { texts, results }: &Missing) -> Option<String> {
-    let s = |number: usize| if number == 1 { "" } else { "s" };
     let of_texts = (!texts.is_empty()).then(|| {
         let names = some_of(texts.iter().map(String::as_str));
-        format!("of {} text{} ({})", thousands(texts.len() as u64), s(texts.len()), printable(&names))
+        format!("of {} ({})", counted(texts.len() as u64, "text"), printable(&names))
     });
-    let of_results = (!results.is_empty())
-        .then(|| format!("of {} result{}", thousands(results.len() as u64), s(results.len())));
+    let of_results = (!results.is_empty()).then(|| format!("of {}", counted(results.len() as u64, "result")));
     let parts: Vec<String> = of_texts.into_iter().chain(of_results).collect();
     (!parts.is_empty()).then(|| format!("parts {}", parts.join(" and ")))
 }
@@ -215,8 +213,7 @@ fn contents(manifest: &Manifest) -> String {
 
 /// "100 keys, 1 text and 3 results"
 pub fn amounts(keys: u64, texts: u64, results: u64) -> String {
-    let some = |number, what| format!("{} {what}{}", thousands(number), if number == 1 { "" } else { "s" });
-    format!("{}, {} and {}", some(keys, "key"), some(texts, "text"), some(results, "result"))
+    format!("{}, {} and {}", counted(keys, "key"), counted(texts, "text"), counted(results, "result"))
 }
 
 fn described(manifest: &Manifest, bytes: u64) -> Result<serde_json::Value, Failure> {
