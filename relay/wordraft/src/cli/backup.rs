@@ -61,8 +61,11 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
         return Err(Failure::usage("--json cannot be used when the backup is written to standard output")
             .hint("name a file"));
     }
-    let mut file =
-        if is_piped { None } else { Some(beside(path).map_err(|error| Failure::unwritable(path, &error))?) };
+    let mut file = if is_piped {
+        None
+    } else {
+        Some(temporary_file(path).map_err(|error| Failure::unwritable(path, &error))?)
+    };
     let response = match client.send(client.request(Method::GET, "backup?incomplete=true")).await {
         // Earlier versions do not know the parameter.
         Err(failure) if failure.api_code() == Some("bad_request") => {
@@ -81,7 +84,7 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
     };
     // The earlier backup may contain what is missing now.
     let keeps_earlier = !manifest.missing.is_empty() && path.exists();
-    let path = if keeps_earlier { incomplete_beside(path) } else { path.to_owned() };
+    let path = if keeps_earlier { incomplete_path(path) } else { path.to_owned() };
     backup::keep(file, &path).map_err(|error| Failure::unwritable(&path, &error))?;
     print_message!("wordraft: {} has {}, {} bytes", path.display(), contents(&manifest), thousands(bytes));
     if output.is_json() {
@@ -92,7 +95,7 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
 }
 
 /// `monday.backup.incomplete`
-fn incomplete_beside(path: &Path) -> PathBuf {
+fn incomplete_path(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".incomplete");
     name.into()
@@ -224,7 +227,7 @@ fn described(manifest: &Manifest, bytes: u64) -> Result<serde_json::Value, Failu
 }
 
 /// Creates a private temporary file in the folder of `path`.
-fn beside(path: &Path) -> io::Result<NamedTempFile> {
+fn temporary_file(path: &Path) -> io::Result<NamedTempFile> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // The final rename would replace any special file, even /dev/null.
     if fs::metadata(path).is_ok_and(|there| !there.is_file()) {

@@ -45,7 +45,7 @@ struct ErrorDetails {
 }
 
 /// Headers that identify the user. Only contributors need a persistent key.
-fn who(link: &Link) -> HeaderMap {
+fn identity_headers(link: &Link) -> HeaderMap {
     let contributes = link.token().is_some_and(|token| token.permission() == Permission::Contribute);
     let name = utf8_percent_encode(&person::name(), NON_ALPHANUMERIC).to_string();
     let key = if contributes { person::key() } else { None };
@@ -68,7 +68,7 @@ impl Client {
             // Clients without a user agent get responses in the format of the first release.
             let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
             let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
-            let builder = builder.default_headers(who(&link));
+            let builder = builder.default_headers(identity_headers(&link));
             match link.authority() {
                 Some(authority) => builder.tls_backend_preconfigured(trust::client_config(authority)),
                 None => builder,
@@ -199,7 +199,7 @@ impl Client {
 
     /// An answer began and could not be read to its end.
     pub fn unreadable(&self, error: &reqwest::Error) -> Failure {
-        if deepest(error).is::<serde_json::Error>() {
+        if root_cause(error).is::<serde_json::Error>() {
             return self.not_ours(&cause(error));
         }
         self.unreachable(error)
@@ -251,15 +251,15 @@ fn kind(status: StatusCode, code: &str) -> Kind {
 }
 
 fn cause(error: &reqwest::Error) -> String {
-    deepest(error).to_string()
+    root_cause(error).to_string()
 }
 
-fn deepest(error: &reqwest::Error) -> &(dyn std::error::Error + 'static) {
-    let mut deepest: &(dyn std::error::Error + 'static) = error;
-    while let Some(source) = deepest.source() {
-        deepest = source;
+fn root_cause(error: &reqwest::Error) -> &(dyn std::error::Error + 'static) {
+    let mut root_cause: &(dyn std::error::Error + 'static) = error;
+    while let Some(source) = root_cause.source() {
+        root_cause = source;
     }
-    deepest
+    root_cause
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use super::count::{Counting, write_report};
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::table_file::TableFile;
-use super::watch::Told;
+use super::watch::JobEvent;
 use super::{Global, documents, input, jobs, progress, reading, report, retry, signals, upload, watch};
 use base::ids::{DocumentId, JobId};
 use base::limits;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Longer than a new cluster takes to agree on its protocol level.
-const LEARNING_TIME: Duration = Duration::from_secs(20);
+const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Counts n-grams of length `sequence`; 1 counts words.
 pub async fn run(
@@ -30,8 +30,8 @@ pub async fn run(
     let top = arguments.top.filter(|_| !arguments.csv);
     top.map_or(Ok(()), report::check_top)?;
     let client = Client::new(global.relay.clone())?;
-    let left_behind = LeftBehind::default();
-    let (interrupted, on_signal) = (client.clone(), left_behind.clone());
+    let cleanup = Cleanup::default();
+    let (interrupted, on_signal) = (client.clone(), cleanup.clone());
     let forget = arguments.forget;
     signals::exit_on_signal(global.json, move || async move {
         on_signal.cancel(&interrupted).await;
@@ -39,41 +39,41 @@ pub async fn run(
             on_signal.forget(&interrupted).await;
         }
     });
-    let counted = run_on_cluster(&client, &arguments, sequence, &left_behind, output).await;
+    let counted = run_on_cluster(&client, &arguments, sequence, &cleanup, output).await;
     if forget {
-        left_behind.forget(&client).await;
+        cleanup.forget(&client).await;
     }
     counted
 }
 
 /// The job and temporary texts to remove from the cluster after a signal, or with `--forget`.
 #[derive(Clone, Default)]
-struct LeftBehind(Arc<Mutex<Traces>>);
+struct Cleanup(Arc<Mutex<Created>>);
 
 #[derive(Clone, Default)]
-struct Traces {
+struct Created {
     job: Option<JobId>,
     documents: Vec<DocumentId>,
 }
 
-impl LeftBehind {
-    fn note(&self, note: impl FnOnce(&mut Traces)) {
+impl Cleanup {
+    fn note(&self, note: impl FnOnce(&mut Created)) {
         note(&mut self.0.lock());
     }
 
-    fn traces(&self) -> Traces {
+    fn created(&self) -> Created {
         self.0.lock().clone()
     }
 
     async fn cancel(&self, client: &Client) {
-        if let Some(job) = self.traces().job {
+        if let Some(job) = self.created().job {
             let _ended_already = client.delete(&format!("jobs/{job}")).await;
         }
     }
 
     /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
-        for document in self.traces().documents {
+        for document in self.created().documents {
             if let Err(failure) = client.delete(&format!("documents/{document}")).await {
                 tracing::warn!(%document, "the text could not be deleted: {failure}");
             }
@@ -90,7 +90,7 @@ async fn run_on_cluster(
     client: &Client,
     arguments: &Counting,
     sequence: u8,
-    left_behind: &LeftBehind,
+    cleanup: &Cleanup,
     output: &mut Output,
 ) -> Result<(), Failure> {
     let file = arguments.output.as_deref().map(TableFile::create).transpose()?;
@@ -100,7 +100,7 @@ async fn run_on_cluster(
             let stored = documents::chosen_once(client, which).await?;
             (stored.into_iter().map(|text| text.id).collect(), Vec::new())
         }
-        None => bring(client, arguments, left_behind).await?,
+        None => upload_files(client, arguments, cleanup).await?,
     };
     if documents.is_empty() {
         return reading::check_refused(&refused);
@@ -114,23 +114,23 @@ async fn run_on_cluster(
         sequence,
     };
     let id = submit(client, &Submission { documents, options }).await?;
-    left_behind.note(|traces| traces.job = Some(id));
+    cleanup.note(|created| created.job = Some(id));
     let bar = progress::job();
     let mut absent = Vec::new();
-    let ended = watch::until_ended(client, id, |told| {
-        progress::tell(&bar, told);
-        if let Told::Job(view) = told
+    let ended = watch::until_ended(client, id, |update| {
+        progress::show_job(&bar, update);
+        if let JobEvent::Job(view) = update
             && view.waiting_for != absent
         {
             absent.clone_from(&view.waiting_for);
-            bar.suspend(|| tell_absent(&absent));
+            bar.suspend(|| report_offline(&absent));
         }
         Ok(())
     })
     .await;
     bar.finish_and_clear();
     watch::check_done(ended?)?;
-    left_behind.note(|traces| traces.job = None);
+    cleanup.note(|created| created.job = None);
     // CSV output and lists with hidden words are fetched separately, not as part of the report.
     let in_report = if arguments.csv || !hidden.is_empty() { 0 } else { top };
     let path = format!("jobs/{id}?top={in_report}");
@@ -182,7 +182,7 @@ async fn run_on_cluster(
 }
 
 /// Printed even without a progress bar, since nothing else explains the delay.
-fn tell_absent(members: &[String]) {
+fn report_offline(members: &[String]) {
     if !members.is_empty() {
         let names = members.iter().map(|name| printable(name).to_string()).collect::<Vec<_>>().join(" and ");
         print_message!("wordraft: waiting for {names}, which have parts of the texts");
@@ -190,10 +190,10 @@ fn tell_absent(members: &[String]) {
 }
 
 /// Uploads the files. Returns the stored texts and the unreadable files.
-async fn bring(
+async fn upload_files(
     client: &Client,
     arguments: &Counting,
-    left_behind: &LeftBehind,
+    cleanup: &Cleanup,
 ) -> Result<(Vec<DocumentId>, Vec<RefusedFile>), Failure> {
     let inputs = input::all(arguments.files.clone())?;
     check_number(inputs.len())?;
@@ -202,7 +202,7 @@ async fn bring(
     let refused = upload::all(client, &inputs, names, &arguments.reading, arguments.keep, |_, document| {
         documents.push(document.document.id);
         if !arguments.keep {
-            left_behind.note(|traces| traces.documents.push(document.document.id));
+            cleanup.note(|created| created.documents.push(document.document.id));
         }
         Ok(())
     })
@@ -219,7 +219,7 @@ async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failu
             Err(failure)
                 if submission.options.sequence > 1
                     && failure.api_code() == Some("not_ready")
-                    && start.elapsed() < LEARNING_TIME =>
+                    && start.elapsed() < LEVEL_TIMEOUT =>
             {
                 tokio::time::sleep(Duration::from_millis(500)).await;
             }

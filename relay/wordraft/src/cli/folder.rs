@@ -45,7 +45,7 @@ pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<
 /// Asks the relay for the room's cluster id, waiting until it is reachable. `None`: it refuses, or knows none.
 async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
     let client = Client::new(global.relay.clone()).ok()?;
-    let mut has_told = false;
+    let mut has_logged = false;
     loop {
         match client.get::<ClusterView>("cluster").await {
             Ok(view) if view.cluster.is_some() => return view.cluster,
@@ -53,7 +53,7 @@ async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
             Err(failure) if failure.api_code() == Some("no_node") => return recorded_cluster(&client).await,
             Ok(_) | Err(_) => {}
         }
-        if !std::mem::replace(&mut has_told, true) {
+        if !std::mem::replace(&mut has_logged, true) {
             tracing::info!(relay = %global.relay, "waiting for the relay: it knows which cluster's data is needed");
         }
         tokio::time::sleep(ASK_AGAIN_AFTER).await;
@@ -85,7 +85,7 @@ pub fn check(folder: &Path) {
 }
 
 /// Warns if the node founded a new cluster, which often means a mistyped room name.
-pub async fn tell_if_alone(node: NodeHandle) {
+pub async fn warn_if_alone(node: NodeHandle) {
     let mut events = node.events();
     let mut view = node.cluster().await.ok();
     loop {

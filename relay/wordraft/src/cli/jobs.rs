@@ -6,7 +6,7 @@ use super::hiding::Hiding;
 use super::output::{Output, printable};
 use super::size::{counted, show as show_bytes, thousands};
 use super::text_table::{Align, TextTable};
-use super::watch::{self, Told};
+use super::watch::{self, JobEvent};
 use super::{Global, progress, report, time};
 use base::ids::JobId;
 use base::limits;
@@ -152,11 +152,11 @@ async fn show(client: &Client, job: JobId, top: u32, output: &mut Output) -> Res
 /// Shows a job's progress, or with `--json` one event per line.
 async fn follow(client: &Client, job: JobId, output: &mut Output) -> Result<(), Failure> {
     let bar = progress::job();
-    let ended = watch::until_ended(client, job, |told| {
-        progress::tell(&bar, told);
-        match told {
-            Told::Progress(progress) if output.is_json() => output.json(progress)?,
-            Told::Job(view) if output.is_json() => output.json(view)?,
+    let ended = watch::until_ended(client, job, |update| {
+        progress::show_job(&bar, update);
+        match update {
+            JobEvent::Progress(progress) if output.is_json() => output.json(progress)?,
+            JobEvent::Job(view) if output.is_json() => output.json(view)?,
             _ => {}
         }
         output.flush()

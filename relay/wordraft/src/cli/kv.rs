@@ -275,14 +275,14 @@ async fn follow(client: &Client, prefix: &str, output: &mut Output) -> Result<()
     let prefix = url_part(prefix);
     let path = format!("kv?watch=true&values=true&prefix={prefix}");
     watch::events(client, &path, None, |event| {
-        tell(event, output)?;
+        print_event(event, output)?;
         output.flush()?;
         Ok(ControlFlow::<()>::Continue(()))
     })
     .await
 }
 
-fn tell(event: &Event, output: &mut Output) -> Result<(), Failure> {
+fn print_event(event: &Event, output: &mut Output) -> Result<(), Failure> {
     let happened = event.name.as_str();
     // After `cut`, the watch reconnects without losing events.
     if matches!(happened, "watching" | "cut") {

@@ -32,9 +32,9 @@ const BLOCK_BYTES: usize = 8 << 10;
 /// The partitioned n-grams of all texts.
 pub struct Phrases {
     found: NgramPartitions,
-    shelf: Shelf,
+    spill: SpillFile,
     parts: usize,
-    lanes: usize,
+    counters: usize,
     threads: usize,
 }
 
@@ -50,32 +50,33 @@ pub fn find(
     let bytes: Option<u64> = inputs.iter().map(Input::bytes).sum();
     let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
     let parts = parts.next_power_of_two() as usize;
-    let (lanes, shelf) = (Mutex::new(Lanes { idle: Vec::new(), made: 0, texts: 0 }), Shelf::default());
-    let new_lane = || NgramThreadCounter::new(mode, length, parts);
+    let (counters, spill) =
+        (Mutex::new(CounterPool { idle: Vec::new(), made: 0, texts: 0 }), SpillFile::default());
+    let new_counter = || NgramThreadCounter::new(mode, length, parts);
     let per_input = local::for_each(inputs, threads, |input, threads| {
         let count = |pieces: &Pieces| {
-            let (text, mut taken) = lanes.lock().take(threads, new_lane);
-            let counting = Counting { input, pieces, seam: Mutex::default(), shelf: &shelf, progress };
-            let counted = counting.count(&mut taken);
-            lanes.lock().idle.extend(taken);
+            let (text, mut taken) = counters.lock().take(threads, new_counter);
+            let pass = TextPass { input, pieces, merger: Mutex::default(), spill: &spill, progress };
+            let counted = pass.count(&mut taken);
+            counters.lock().idle.extend(taken);
             counted.map(|()| text)
         };
         texts::for_each(input, reading, count, |text| text)
     })?;
-    let mut lanes = lanes.into_inner().idle;
-    lanes.sort_unstable_by_key(|(number, _)| *number);
-    lanes
-        .iter_mut()
-        .try_for_each(|(number, lane)| lane.take_blocks(0, |part, bytes| shelf.put(part, *number, bytes)))?;
+    let mut counters = counters.into_inner().idle;
+    counters.sort_unstable_by_key(|(number, _)| *number);
+    counters.iter_mut().try_for_each(|(number, counter)| {
+        counter.take_blocks(0, |part, bytes| spill.put(part, *number, bytes))
+    })?;
     let numbers: Vec<u32> = per_input.iter().flat_map(|texts| &texts.made).map(|text| text.made).collect();
-    let count = lanes.len();
-    let found = NgramPartitions::of(lanes.into_iter().map(|(_, lane)| lane).collect(), &numbers);
+    let count = counters.len();
+    let found = NgramPartitions::of(counters.into_iter().map(|(_, counter)| counter).collect(), &numbers);
     let without_number = |Text { name, about, .. }: Text<u32>| Text { name, about, made: () };
     let per_input = per_input.into_iter().map(|Texts { made, refused }| Texts {
         made: made.into_iter().map(without_number).collect(),
         refused,
     });
-    Ok((Phrases { found, shelf, parts, lanes: count, threads: threads.get() }, per_input.collect()))
+    Ok((Phrases { found, spill, parts, counters: count, threads: threads.get() }, per_input.collect()))
 }
 
 impl Phrases {
@@ -83,7 +84,8 @@ impl Phrases {
     pub fn overview(&self, top: usize, hidden: &Hidden) -> Result<(Overview, Vec<Totals>), Failure> {
         let mut looked_at = top;
         loop {
-            let (mut overview, documents) = self.found.overview(self.look(looked_at, u64::MAX)?, looked_at);
+            let (mut overview, documents) =
+                self.found.overview(self.count_partitions(looked_at, u64::MAX)?, looked_at);
             let are_all = overview.top.len() < looked_at;
             overview.top.retain(|phrase| !hidden.hides(&phrase.word));
             if are_all || overview.top.len() >= top {
@@ -96,43 +98,44 @@ impl Phrases {
 
     /// All n-grams that occur at least `min` times, most frequent first.
     pub fn by_count(&self, min: u64) -> Result<impl Iterator<Item = (Vec<u8>, u64)>, Failure> {
-        Ok(self.found.by_count(self.look(0, min)?))
+        Ok(self.found.by_count(self.count_partitions(0, min)?))
     }
 
-    fn look(&self, top: usize, all_from: u64) -> Result<NgramStats, Failure> {
+    fn count_partitions(&self, top: usize, all_from: u64) -> Result<NgramStats, Failure> {
         let parts = Mutex::new(0..self.parts);
-        let look = || {
+        let count_partitions = || {
             let mut seen = NgramStats::new(top, all_from);
             let mut next = || {
                 let part = parts.lock().next()?;
-                Some(self.shelf.blocks(part, self.lanes))
+                Some(self.spill.blocks(part, self.counters))
             };
             self.found.count_partitions(&mut next, &mut seen);
             seen
         };
         let seen = std::thread::scope(|scope| {
-            let others: Vec<_> = (1..self.threads.min(self.parts)).map(|_| scope.spawn(look)).collect();
-            let mut seen = look();
+            let others: Vec<_> =
+                (1..self.threads.min(self.parts)).map(|_| scope.spawn(count_partitions)).collect();
+            let mut seen = count_partitions();
             for other in others {
                 seen.absorb(other.join().expect("counting does not panic"));
             }
             seen
         });
-        match self.shelf.0.lock().unreadable.take() {
-            Some(error) => Err(unable(error)),
+        match self.spill.0.lock().unreadable.take() {
+            Some(error) => Err(spill_failure(error)),
             None => Ok(seen),
         }
     }
 }
 
 /// A pool of numbered per-thread counters.
-struct Lanes {
+struct CounterPool {
     idle: Vec<(usize, NgramThreadCounter)>,
     made: usize,
     texts: u32,
 }
 
-impl Lanes {
+impl CounterPool {
     /// Takes `count` counters for the next text, and returns them with the text's number.
     fn take(
         &mut self,
@@ -146,25 +149,26 @@ impl Lanes {
             taken.push((self.made, new()));
             self.made += 1;
         }
-        taken.iter_mut().for_each(|(_, lane)| lane.begin(text));
+        taken.iter_mut().for_each(|(_, counter)| counter.begin(text));
         (text, taken)
     }
 }
 
-struct Counting<'a> {
+struct TextPass<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
-    seam: Mutex<NgramEdgeMerger>,
-    shelf: &'a Shelf,
+    merger: Mutex<NgramEdgeMerger>,
+    spill: &'a SpillFile,
     progress: &'a ProgressBar,
 }
 
-impl Counting<'_> {
+impl TextPass<'_> {
     /// Runs one thread per counter.
-    fn count(self, lanes: &mut [(usize, NgramThreadCounter)]) -> Result<(), Failure> {
-        let [first, others @ ..] = lanes else { return Ok(()) };
+    fn count(self, counters: &mut [(usize, NgramThreadCounter)]) -> Result<(), Failure> {
+        let [first, others @ ..] = counters else { return Ok(()) };
         std::thread::scope(|scope| {
-            let others: Vec<_> = others.iter_mut().map(|lane| scope.spawn(|| self.count_in(lane))).collect();
+            let others: Vec<_> =
+                others.iter_mut().map(|counter| scope.spawn(|| self.count_in(counter))).collect();
             let own = self.count_in(first);
             others
                 .into_iter()
@@ -175,15 +179,15 @@ impl Counting<'_> {
             // The caller reads it again in another encoding.
             return Ok(());
         }
-        let seam = self.seam.into_inner();
-        seam.close(&mut first.1).map_err(|error| uncountable(self.input, &error))
+        let merger = self.merger.into_inner();
+        merger.close(&mut first.1).map_err(|error| uncountable(self.input, &error))
     }
 
     /// Counts pieces until none is left. An error also stops the other threads.
-    fn count_in(&self, (number, lane): &mut (usize, NgramThreadCounter)) -> Result<(), Failure> {
+    fn count_in(&self, (number, counter): &mut (usize, NgramThreadCounter)) -> Result<(), Failure> {
         let mut buffer = ReadBuffer::new();
         loop {
-            let counted = self.count_next(*number, lane, &mut buffer);
+            let counted = self.count_next(*number, counter, &mut buffer);
             if !matches!(counted, Ok(true)) {
                 self.pieces.end();
                 return counted.map(drop);
@@ -195,16 +199,16 @@ impl Counting<'_> {
     fn count_next(
         &self,
         number: usize,
-        lane: &mut NgramThreadCounter,
+        counter: &mut NgramThreadCounter,
         buffer: &mut ReadBuffer,
     ) -> Result<bool, Failure> {
         let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
         let Some((index, bytes)) = next else { return Ok(false) };
         self.progress.inc(bytes.len() as u64);
-        let edges = lane.count(bytes);
-        (edges.and_then(|edges| self.seam.lock().add(index, edges, lane)))
+        let edges = counter.count(bytes);
+        (edges.and_then(|edges| self.merger.lock().add(index, edges, counter)))
             .map_err(|error| uncountable(self.input, &error))?;
-        lane.take_blocks(BLOCK_BYTES, |part, bytes| self.shelf.put(part, number, bytes))?;
+        counter.take_blocks(BLOCK_BYTES, |part, bytes| self.spill.put(part, number, bytes))?;
         Ok(true)
     }
 }
@@ -214,53 +218,53 @@ fn uncountable(input: &Input, error: &dyn std::fmt::Display) -> Failure {
 }
 
 /// An append-only temporary file with the blocks of all partitions.
-struct Shelf(Mutex<Kept>);
+struct SpillFile(Mutex<Spilled>);
 
-struct Kept {
+struct Spilled {
     file: SpooledTempFile,
     end: u64,
     /// Offset and length of each block, by partition and counter.
-    places: BTreeMap<(usize, usize), Vec<(u64, usize)>>,
+    extents: BTreeMap<(usize, usize), Vec<(u64, usize)>>,
     /// Why a block could not be read again.
     unreadable: Option<io::Error>,
 }
 
-impl Default for Shelf {
-    fn default() -> Shelf {
+impl Default for SpillFile {
+    fn default() -> SpillFile {
         let file = SpooledTempFile::new(MEMORY_BYTES);
-        Shelf(Mutex::new(Kept { file, end: 0, places: BTreeMap::new(), unreadable: None }))
+        SpillFile(Mutex::new(Spilled { file, end: 0, extents: BTreeMap::new(), unreadable: None }))
     }
 }
 
-impl Shelf {
-    fn put(&self, part: usize, lane: usize, bytes: &[u8]) -> Result<(), Failure> {
-        let mut kept = self.0.lock();
-        let Kept { file, end, places, .. } = &mut *kept;
-        file.write_all(bytes).map_err(unable)?;
-        places.entry((part, lane)).or_default().push((*end, bytes.len()));
+impl SpillFile {
+    fn put(&self, part: usize, counter: usize, bytes: &[u8]) -> Result<(), Failure> {
+        let mut spilled = self.0.lock();
+        let Spilled { file, end, extents, .. } = &mut *spilled;
+        file.write_all(bytes).map_err(spill_failure)?;
+        extents.entry((part, counter)).or_default().push((*end, bytes.len()));
         *end += bytes.len() as u64;
         Ok(())
     }
 
     /// The blocks of one partition, for each counter.
-    fn blocks(&self, part: usize, lanes: usize) -> Vec<Blocks<'_>> {
-        let kept = self.0.lock();
-        let of_lane = |lane| -> Blocks<'_> {
-            let mut places = kept.places.get(&(part, lane)).cloned().unwrap_or_default().into_iter();
-            Box::new(move |block| places.next().is_some_and(|place| self.read(place, block)))
+    fn blocks(&self, part: usize, counters: usize) -> Vec<Blocks<'_>> {
+        let spilled = self.0.lock();
+        let of_counter = |counter| -> Blocks<'_> {
+            let mut extents = spilled.extents.get(&(part, counter)).cloned().unwrap_or_default().into_iter();
+            Box::new(move |block| extents.next().is_some_and(|extent| self.read(extent, block)))
         };
-        (0..lanes).map(of_lane).collect()
+        (0..counters).map(of_counter).collect()
     }
 
     fn read(&self, (start, bytes): (u64, usize), block: &mut Vec<u8>) -> bool {
         block.resize(bytes, 0);
-        let Kept { file, unreadable, .. } = &mut *self.0.lock();
+        let Spilled { file, unreadable, .. } = &mut *self.0.lock();
         let read = file.seek(SeekFrom::Start(start)).and_then(|_| file.read_exact(block));
         read.map_err(|error| *unreadable = Some(error)).is_ok()
     }
 }
 
-fn unable(error: io::Error) -> Failure {
+fn spill_failure(error: io::Error) -> Failure {
     Failure::failed(format!("a temporary file failed: {error}"))
         .hint("phrases need up to four times the size of the texts. Set TMPDIR to use another folder")
 }

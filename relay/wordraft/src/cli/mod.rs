@@ -115,16 +115,16 @@ enum Command {
 pub fn main() -> ExitCode {
     let Cli { global, command } = match Cli::try_parse() {
         Ok(cli) => cli,
-        Err(error) => return refuse(&error),
+        Err(error) => return usage_error(&error),
     };
     let mut output = Output::new(global.json);
     let end = match command {
         // Local counts skip the async runtime and logging, which take longer to start than a small text to count.
         Command::Count(arguments) if arguments.is_local() => {
-            alone(&global, || count::run_local(arguments, &mut output))
+            run_local(&global, || count::run_local(arguments, &mut output))
         }
         Command::Ngrams(arguments) if arguments.is_local() => {
-            alone(&global, || ngrams::run_local(arguments, &mut output))
+            run_local(&global, || ngrams::run_local(arguments, &mut output))
         }
         command => connect(&global, command, &mut output),
     };
@@ -138,7 +138,7 @@ pub fn main() -> ExitCode {
 }
 
 /// Prints help or a usage error. With `--json`, the error is JSON.
-fn refuse(error: &clap::Error) -> ExitCode {
+fn usage_error(error: &clap::Error) -> ExitCode {
     if !error.use_stderr() || !std::env::args_os().any(|word| word == "--json") {
         error.exit();
     }
@@ -149,20 +149,20 @@ fn refuse(error: &clap::Error) -> ExitCode {
     failure.exit_code()
 }
 
-fn alone(global: &Global, run: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
+fn run_local(global: &Global, run: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
     if global.logging.format() == logging::LogFormat::Json {
-        let _frugal = global.logging.start();
+        let _rate_limit = global.logging.start();
     }
-    signals::exit_at_once(global.json);
+    signals::exit_on_signal_blocking(global.json);
     let end = run();
-    signals::give_way_at_once();
+    signals::block_if_exiting();
     end
 }
 
 fn connect(global: &Global, command: Command, output: &mut Output) -> Result<(), Failure> {
     let log = global.logging.start();
     let runtime = start_runtime()?;
-    runtime.spawn(log.tell_left_out());
+    runtime.spawn(log.report_suppressed());
     let end = runtime.block_on(run(global, command, output));
     // Do not wait for interrupted work that still blocks a thread.
     runtime.shutdown_background();
@@ -220,7 +220,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Completions(arguments) => man::completions(arguments, output),
         Command::Man(arguments) => man::run(arguments, output),
     };
-    signals::give_way().await;
+    signals::wait_if_exiting().await;
     end
 }
 

@@ -97,21 +97,23 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         config,
     };
     let memcached = memcached.address();
-    let is_told = options.data.is_some();
+    let has_explicit_folder = options.data.is_some();
     options.data.iter().for_each(|folder| folder::check(folder));
     loop {
-        if !is_told {
+        if !has_explicit_folder {
             options.data = folder::of_cluster(global, &options.relay).await?;
         }
         let is_new = folder::is_new(&options.relay, options.data.as_deref());
         let running = match standalone::start(options.clone(), http, public_url.clone(), memcached).await {
             // Another node has found the same folder.
-            Err(StandaloneError::Node(StartError::Data(DataError::InUse { .. }))) if !is_told => continue,
+            Err(StandaloneError::Node(StartError::Data(DataError::InUse { .. }))) if !has_explicit_folder => {
+                continue;
+            }
             started => started.map_err(not_started)?,
         };
         announce(global, &running, output)?;
         if is_new {
-            tokio::spawn(folder::tell_if_alone(running.node.clone()));
+            tokio::spawn(folder::warn_if_alone(running.node.clone()));
         }
         let end = tokio::select! {
             end = running.node.ended() => end,
@@ -123,7 +125,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         let folder = running.node.folder().to_owned();
         running.shutdown().await;
         if !other_cluster::start_over(&folder) {
-            return Err(ended(&end, &folder).hint(other_cluster::ways_out(global, &folder).await));
+            return Err(ended(&end, &folder).hint(other_cluster::remedies(global, &folder).await));
         }
         tracing::warn!(
             "the room has another cluster. This node's own cluster is empty, so the node joins as a new member"

@@ -24,7 +24,7 @@ pub fn start_over(folder: &Path) -> bool {
 }
 
 /// A hint that describes both clusters and lists the operator's options.
-pub async fn ways_out(global: &Global, folder: &Path) -> String {
+pub async fn remedies(global: &Global, folder: &Path) -> String {
     let own = IdleNode::open(folder).map(|IdleNode { cluster, known, .. }| {
         let Manifest { keys, texts, results, .. } = manifest(Some(cluster), known.last.index, &known.machine);
         amounts(keys, texts, results)

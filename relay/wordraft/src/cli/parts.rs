@@ -3,7 +3,7 @@
 
 use super::failure::{Failure, Kind};
 use super::retry::retry_while_unavailable;
-use super::upload::{Line, Pieces};
+use super::upload::{ByteStream, Transfer};
 use bytes::{Buf as _, Bytes};
 use data_encoding::HEXLOWER;
 use futures_util::StreamExt as _;
@@ -21,7 +21,7 @@ pub const PART_BYTES: usize = 4 << 20;
 const PART_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// How often an upload is started if the relay keeps losing acknowledged parts.
-const BEGINNINGS_MAX: usize = 3;
+const ATTEMPTS_MAX: usize = 3;
 
 /// The API's error code for an unknown upload.
 const UNKNOWN: &str = "not_found";
@@ -46,32 +46,32 @@ struct Received {
 }
 
 /// Uploads a text, in a single request if it fits in one part. `open` is called again if the upload must restart.
-pub async fn send<P: Pieces>(
-    line: &Line<'_>,
+pub async fn send<P: ByteStream>(
+    transfer: &Transfer<'_>,
     part_bytes: usize,
     mut open: impl FnMut() -> Result<P, Failure>,
 ) -> Result<AddedFile, Failure> {
-    let mut beginnings = 1;
-    let path = format!("uploads/{}", line.key);
+    let mut attempts = 1;
+    let path = format!("uploads/{}", transfer.key);
     let mut pieces = open()?;
     let mut part = next(&mut pieces, 0, part_bytes).await?;
     if part.is_last {
-        let send = async || line.send_whole(pieces_of(&part, 0)).await;
-        return retry_while_unavailable(line.timeouts.retry, false, line.bar, send).await;
+        let send = async || transfer.send_whole(pieces_of(&part, 0)).await;
+        return retry_while_unavailable(transfer.timeouts.retry, false, transfer.bar, send).await;
     }
     loop {
-        let first = match send_part(line, &path, &part).await {
+        let first = match send_part(transfer, &path, &part).await {
             Ok(Some(added)) => return Ok(added),
             Ok(None) => part.first + part.bytes,
             Err(failure) if !is_unknown(&failure, &part) => return Err(failure),
             // Earlier relays do not support resumable uploads.
             Err(_) if part.first == 0 => {
-                return line.send_whole(pieces_of(&part, 0).chain(pieces)).await;
+                return transfer.send_whole(pieces_of(&part, 0).chain(pieces)).await;
             }
-            Err(failure) if beginnings == BEGINNINGS_MAX => return Err(failure),
+            Err(failure) if attempts == ATTEMPTS_MAX => return Err(failure),
             // The relay has lost its folder, or the upload has expired.
             Err(_) => {
-                beginnings += 1;
+                attempts += 1;
                 pieces = open()?;
                 0
             }
@@ -86,7 +86,7 @@ fn is_unknown(failure: &Failure, part: &Part) -> bool {
 }
 
 /// Returns the stored file after the last part.
-async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<AddedFile>, Failure> {
+async fn send_part(transfer: &Transfer<'_>, path: &str, part: &Part) -> Result<Option<AddedFile>, Failure> {
     let end = part.first + part.bytes;
     let total = if part.is_last { end.to_string() } else { "*".to_owned() };
     let mut is_sent = false;
@@ -94,7 +94,7 @@ async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<Ad
         let mut from = part.first;
         // On a retry, skip the bytes that the relay already has.
         if std::mem::replace(&mut is_sent, true) {
-            from = match line.client.get::<Received>(path).await {
+            from = match transfer.client.get::<Received>(path).await {
                 Ok(Received { received }) if received >= part.first => received.min(end),
                 Err(failure) if part.first > 0 || !is_unknown(&failure, part) => return Err(failure),
                 Err(_) => part.first,
@@ -106,8 +106,8 @@ async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<Ad
             true => format!("bytes */{total}"),
             false => format!("bytes {from}-{}/{total}", end - 1),
         };
-        let request = line.client.upload_request(Method::PUT, path).header(CONTENT_RANGE, &range);
-        match line.send(request, pieces_of(part, from - part.first)).await? {
+        let request = transfer.client.upload_request(Method::PUT, path).header(CONTENT_RANGE, &range);
+        match transfer.send(request, pieces_of(part, from - part.first)).await? {
             Answer::Added(added) => Ok(Some(*added)),
             Answer::Received(Received { received }) if received == end => Ok(None),
             Answer::Received(Received { received }) => {
@@ -115,11 +115,11 @@ async fn send_part(line: &Line<'_>, path: &str, part: &Part) -> Result<Option<Ad
             }
         }
     };
-    retry_while_unavailable(line.timeouts.retry, part.first > 0, line.bar, send).await
+    retry_while_unavailable(transfer.timeouts.retry, part.first > 0, transfer.bar, send).await
 }
 
 /// The part without its first `arrived` bytes.
-fn pieces_of(part: &Part, mut arrived: u64) -> impl Pieces + use<> {
+fn pieces_of(part: &Part, mut arrived: u64) -> impl ByteStream + use<> {
     let mut pieces = part.pieces.clone();
     for piece in &mut pieces {
         let of_piece = arrived.min(piece.len() as u64);
@@ -129,7 +129,7 @@ fn pieces_of(part: &Part, mut arrived: u64) -> impl Pieces + use<> {
     futures_util::stream::iter(pieces.into_iter().map(Ok))
 }
 
-async fn next(pieces: &mut impl Pieces, first: u64, bytes_max: usize) -> Result<Part, Failure> {
+async fn next(pieces: &mut impl ByteStream, first: u64, bytes_max: usize) -> Result<Part, Failure> {
     let mut part = Part { first, pieces: Vec::new(), bytes: 0, is_last: false };
     let mut until = None;
     while part.bytes < bytes_max as u64 {
@@ -189,7 +189,7 @@ mod tests {
             let pieces = TEXT.as_bytes().chunks(8).map(|piece| Ok(Bytes::from_static(piece)));
             Ok(futures_util::stream::iter(pieces))
         };
-        send(&Line::to(&client, "text", &ProgressBar::hidden()), part_bytes, open).await.unwrap()
+        send(&Transfer::to(&client, "text", &ProgressBar::hidden()), part_bytes, open).await.unwrap()
     }
 
     #[tokio::test]
@@ -223,7 +223,7 @@ mod tests {
     #[derive(Default)]
     struct Forgetful {
         text: Vec<u8>,
-        beginnings: usize,
+        attempts: usize,
     }
 
     impl Forgetful {
@@ -232,8 +232,8 @@ mod tests {
             let (first, total) = range.strip_prefix("bytes ").unwrap().split_once('/').unwrap();
             let first = first.split('-').next().unwrap();
             match first.parse::<usize>() {
-                Ok(0) => *self = Forgetful { text: Vec::new(), beginnings: self.beginnings + 1 },
-                Ok(_) if self.beginnings == 1 => {
+                Ok(0) => *self = Forgetful { text: Vec::new(), attempts: self.attempts + 1 },
+                Ok(_) if self.attempts == 1 => {
                     let error = json!({"error": {"code": "not_found", "message": "nothing is here"}});
                     return (StatusCode::NOT_FOUND, Json(error)).into_response();
                 }
@@ -260,7 +260,7 @@ mod tests {
         });
         let server = serve("/api/v1/rooms/lobby/uploads/{name}", take).await;
         assert_eq!(send_text(server, 8).await.first.document.name, TEXT);
-        assert_eq!(state.lock().beginnings, 2);
+        assert_eq!(state.lock().attempts, 2);
     }
 
     #[tokio::test]

@@ -1,7 +1,7 @@
 //! Progress on the standard error: bars on a terminal, nothing in a pipe.
 
 use super::size::show;
-use super::watch::Told;
+use super::watch::JobEvent;
 use indicatif::{HumanDuration, ProgressBar, ProgressStyle};
 use node::wire::peer::Stage;
 use std::time::Duration;
@@ -38,8 +38,8 @@ pub fn job() -> ProgressBar {
     bar
 }
 
-pub fn tell(bar: &ProgressBar, told: &Told) {
-    let Told::Progress(progress) = told else { return };
+pub fn show_job(bar: &ProgressBar, update: &JobEvent) {
+    let JobEvent::Progress(progress) = update else { return };
     bar.set_length(progress.bytes);
     bar.set_position(progress.bytes_done);
     bar.set_prefix(match progress.stage {

@@ -42,11 +42,11 @@ fn topics() -> impl clap::builder::TypedValueParser<Value = Topic> {
 }
 
 pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let mut tape = Tape::open(&arguments)?;
-    let start = tape.start()?;
+    let mut recording = RecordingFile::open(&arguments)?;
+    let start = recording.start()?;
     let mut transcript = Transcript::new(&arguments, &start, output)?;
     let mut replay =
-        Replay::new(start).map_err(|error| Failure::failed(format!("{}: {error}", tape.name)))?;
+        Replay::new(start).map_err(|error| Failure::failed(format!("{}: {error}", recording.name)))?;
     let same = |replay: &Replay, before| {
         replay.compare(before).map_err(|divergence| {
             Failure::failed(divergence.to_string()).hint(format!(
@@ -56,7 +56,7 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
         })
     };
     let ending = loop {
-        match tape.record()? {
+        match recording.record()? {
             Some(Record::Input { before, at, input }) => {
                 same(&replay, before)?;
                 if arguments.to == Some(replay.inputs()) {
@@ -83,7 +83,7 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
                 before.map_or(Ok(()), |before| same(&replay, before))?;
                 break Ending::Marked(why);
             }
-            None => break Ending::Cut(tape.reader.rest()),
+            None => break Ending::Cut(recording.reader.rest()),
         }
     };
     transcript.finish(&replay, ending)
@@ -113,7 +113,7 @@ impl Ending {
 }
 
 /// Reads a recording incrementally.
-struct Tape {
+struct RecordingFile {
     name: String,
     file: File,
     reader: Reader,
@@ -121,11 +121,17 @@ struct Tape {
     has_ended: bool,
 }
 
-impl Tape {
-    fn open(arguments: &Arguments) -> Result<Tape, Failure> {
+impl RecordingFile {
+    fn open(arguments: &Arguments) -> Result<RecordingFile, Failure> {
         let name = arguments.file.display().to_string();
         let file = File::open(&arguments.file).map_err(|error| Failure::input(&name, &error))?;
-        Ok(Tape { name, file, reader: Reader::default(), piece: vec![0; PIECE_BYTES], has_ended: false })
+        Ok(RecordingFile {
+            name,
+            file,
+            reader: Reader::default(),
+            piece: vec![0; PIECE_BYTES],
+            has_ended: false,
+        })
     }
 
     fn start(&mut self) -> Result<Start, Failure> {

@@ -12,14 +12,14 @@ const CLEANUP_TIMEOUT: Duration = Duration::from_secs(3);
 static ENDING: AtomicBool = AtomicBool::new(false);
 
 /// Never returns once a signal has arrived, so that the signal handler decides the exit code.
-pub async fn give_way() {
+pub async fn wait_if_exiting() {
     if ENDING.load(Ordering::SeqCst) {
         std::future::pending::<()>().await;
     }
 }
 
-/// The blocking form of [`give_way`]. Input that ended because its sender was interrupted must not count as complete.
-pub fn give_way_at_once() {
+/// The blocking form of [`wait_if_exiting`]. Input that ended because its sender was interrupted must not count as complete.
+pub fn block_if_exiting() {
     while ENDING.load(Ordering::SeqCst) {
         std::thread::park();
     }
@@ -43,7 +43,7 @@ where
 
 /// Exits at the first signal. For commands without an async runtime.
 #[cfg(unix)]
-pub fn exit_at_once(json: bool) {
+pub fn exit_on_signal_blocking(json: bool) {
     use signal_hook::consts::{SIGINT, SIGTERM};
     use signal_hook::iterator::Signals;
     if let Ok(mut signals) = Signals::new([SIGINT, SIGTERM]) {
@@ -57,7 +57,7 @@ pub fn exit_at_once(json: bool) {
 
 /// The default handler ends the process.
 #[cfg(not(unix))]
-pub fn exit_at_once(_json: bool) {}
+pub fn exit_on_signal_blocking(_json: bool) {}
 
 fn exit(json: bool) -> ! {
     table_file::remove_unfinished();

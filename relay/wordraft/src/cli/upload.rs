@@ -118,19 +118,19 @@ async fn upload(
     keep: bool,
     bar: &ProgressBar,
 ) -> Result<AddedFile, Failure> {
-    let broken = Arc::new(Mutex::new(None));
+    let read_error = Arc::new(Mutex::new(None));
     let parameters = reading.parameters().into_iter().map(|(name, value)| (name, value.to_owned()));
     let parameters = [("name", name), ("keep", keep.to_string())].into_iter().chain(parameters).collect();
-    let line = Line { timeouts, client, text: input.name(), key: parts::name(), bar, parameters };
+    let transfer = Transfer { timeouts, client, text: input.name(), key: parts::name(), bar, parameters };
     let read_bytes = Arc::new(AtomicU64::new(0));
     let mut is_open = false;
     let mut open = || {
         if std::mem::replace(&mut is_open, true) {
-            check_again(input)?;
+            check_rereadable(input)?;
             bar.dec(read_bytes.swap(0, Ordering::Relaxed));
         }
         let (bar, read_bytes) = (bar.clone(), read_bytes.clone());
-        Ok(read(input.open()?, broken.clone()).inspect(move |piece| {
+        Ok(read(input.open()?, read_error.clone()).inspect(move |piece| {
             let bytes = piece.as_ref().map_or(0, |piece| piece.len() as u64);
             bar.inc(bytes);
             if read_bytes.fetch_add(bytes, Ordering::Relaxed) == 0 {
@@ -140,26 +140,26 @@ async fn upload(
         }))
     };
     // Report a read error rather than the aborted request that it caused.
-    let explain = |answer| match broken.lock().take() {
+    let explain = |answer| match read_error.lock().take() {
         Some(error) => Err(Failure::input(input.name(), &error)),
         None => answer,
     };
     let added = if !client.is_on_this_machine() || input.bytes().is_none() {
-        explain(parts::send(&line, parts::PART_BYTES, open).await)
+        explain(parts::send(&transfer, parts::PART_BYTES, open).await)
     } else {
         // Resending over loopback is cheap, and a resumable upload takes 50% longer.
-        let send = async || explain(line.send_whole(open()?).await);
+        let send = async || explain(transfer.send_whole(open()?).await);
         retry::retry_while_unavailable(timeouts.retry, false, bar, send).await
     };
     let is_refused = added.as_ref().is_err_and(|failure| failure.kind() != Kind::Unavailable);
     if is_refused && read_bytes.load(Ordering::Relaxed) > 0 {
-        rollback(client, &line.key).await;
+        rollback(client, &transfer.key).await;
     }
     added
 }
 
 /// Fails unless the input can be read again to restart an upload.
-fn check_again(input: &Input) -> Result<(), Failure> {
+fn check_rereadable(input: &Input) -> Result<(), Failure> {
     if input.bytes().is_some() {
         return Ok(());
     }
@@ -168,7 +168,7 @@ fn check_again(input: &Input) -> Result<(), Failure> {
 }
 
 /// The upload of one file.
-pub struct Line<'a> {
+pub struct Transfer<'a> {
     pub timeouts: Timeouts,
     pub client: &'a Client,
     /// The file's name in messages.
@@ -179,13 +179,13 @@ pub struct Line<'a> {
     parameters: Vec<(&'static str, String)>,
 }
 
-impl Line<'_> {
+impl Transfer<'_> {
     #[cfg(test)]
-    pub fn to<'a>(client: &'a Client, text: &'a str, bar: &'a ProgressBar) -> Line<'a> {
-        Line { timeouts: TIMEOUTS, client, text, key: parts::name(), bar, parameters: Vec::new() }
+    pub fn to<'a>(client: &'a Client, text: &'a str, bar: &'a ProgressBar) -> Transfer<'a> {
+        Transfer { timeouts: TIMEOUTS, client, text, key: parts::name(), bar, parameters: Vec::new() }
     }
 
-    pub async fn send_whole(&self, pieces: impl Pieces) -> Result<AddedFile, Failure> {
+    pub async fn send_whole(&self, pieces: impl ByteStream) -> Result<AddedFile, Failure> {
         let request = self.client.upload_request(Method::POST, "documents");
         self.send(request.header("idempotency-key", &self.key), pieces).await
     }
@@ -194,7 +194,7 @@ impl Line<'_> {
     pub async fn send<T: DeserializeOwned>(
         &self,
         request: RequestBuilder,
-        pieces: impl Pieces,
+        pieces: impl ByteStream,
     ) -> Result<T, Failure> {
         let (stage, watched) = watch::channel(Stage::Sending);
         let body = Body::wrap_stream(body(pieces, stage.clone()));
@@ -224,14 +224,14 @@ async fn stalled(mut stage: watch::Receiver<Stage>, timeouts: Timeouts, name: &s
     }
 }
 
-type Broken = Arc<Mutex<Option<io::Error>>>;
+type ReadError = Arc<Mutex<Option<io::Error>>>;
 
-pub trait Pieces: Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static {}
+pub trait ByteStream: Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static {}
 
-impl<T: Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static> Pieces for T {}
+impl<T: Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static> ByteStream for T {}
 
 /// Reads on a separate thread. The bounded channel provides back-pressure.
-fn read(mut source: Box<dyn Read + Send>, broken: Broken) -> impl Pieces {
+fn read(mut source: Box<dyn Read + Send>, read_error: ReadError) -> impl ByteStream {
     let (sender, mut pieces) = mpsc::channel(PIECES_WAITING);
     std::thread::spawn(move || {
         let mut buffer = vec![0; PIECE_BYTES];
@@ -243,9 +243,9 @@ fn read(mut source: Box<dyn Read + Send>, broken: Broken) -> impl Pieces {
                 Ok(bytes) => sender.blocking_send(Ok(Bytes::copy_from_slice(&buffer[..bytes]))),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => Ok(()),
                 Err(error) => {
-                    let told = io::Error::from(error.kind());
-                    *broken.lock() = Some(error);
-                    sender.blocking_send(Err(told))
+                    let copy = io::Error::from(error.kind());
+                    *read_error.lock() = Some(error);
+                    sender.blocking_send(Err(copy))
                 }
             };
             if sent.is_err() {
@@ -257,7 +257,7 @@ fn read(mut source: Box<dyn Read + Send>, broken: Broken) -> impl Pieces {
 }
 
 /// Wraps the pieces in a request body that reports its [`Stage`].
-fn body(mut pieces: impl Pieces, stage: watch::Sender<Stage>) -> impl Stream<Item = io::Result<Bytes>> {
+fn body(mut pieces: impl ByteStream, stage: watch::Sender<Stage>) -> impl Stream<Item = io::Result<Bytes>> {
     futures_util::stream::poll_fn(move |context| {
         let polled = pieces.poll_next_unpin(context);
         stage.send_replace(match &polled {

@@ -15,7 +15,7 @@ const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Between two attempts to reach it.
 const PAUSE: Duration = Duration::from_millis(500);
 
-pub enum Told {
+pub enum JobEvent {
     Progress(ProgressView),
     Job(Box<JobView>),
 }
@@ -24,13 +24,13 @@ pub enum Told {
 pub async fn until_ended(
     client: &Client,
     job: JobId,
-    mut tell: impl FnMut(&Told) -> Result<(), Failure>,
+    mut notify: impl FnMut(&JobEvent) -> Result<(), Failure>,
 ) -> Result<JobView, Failure> {
     let take = |event: &Event| {
-        let Some(told) = understand(event)? else { return Ok(ControlFlow::Continue(())) };
-        tell(&told)?;
-        match told {
-            Told::Job(view) if view.state != StateView::Running => Ok(ControlFlow::Break(*view)),
+        let Some(update) = parse_job_event(event)? else { return Ok(ControlFlow::Continue(())) };
+        notify(&update)?;
+        match update {
+            JobEvent::Job(view) if view.state != StateView::Running => Ok(ControlFlow::Break(*view)),
             _ => Ok(ControlFlow::Continue(())),
         }
     };
@@ -85,10 +85,10 @@ async fn follow<T>(
     Ok(None)
 }
 
-fn understand(event: &Event) -> Result<Option<Told>, Failure> {
+fn parse_job_event(event: &Event) -> Result<Option<JobEvent>, Failure> {
     match event.name.as_str() {
-        "progress" => parse(&event.data).map(|progress| Some(Told::Progress(progress))),
-        "job" => parse(&event.data).map(|job| Some(Told::Job(Box::new(job)))),
+        "progress" => parse(&event.data).map(|progress| Some(JobEvent::Progress(progress))),
+        "job" => parse(&event.data).map(|job| Some(JobEvent::Job(Box::new(job)))),
         _ => Ok(None),
     }
 }

@@ -19,7 +19,7 @@ pub struct JsonLines;
 pub struct Fields(pub Map<String, Value>);
 
 #[derive(Serialize)]
-struct Line<'a> {
+struct Record<'a> {
     timestamp: &'a str,
     level: &'a str,
     message: &'a str,
@@ -31,7 +31,7 @@ struct Line<'a> {
 }
 
 /// Reserved top-level keys. Fields with these names appear only inside `fields`.
-const TAKEN: [&str; 5] = ["timestamp", "level", "message", "target", "fields"];
+const RESERVED: [&str; 5] = ["timestamp", "level", "message", "target", "fields"];
 
 /// The field with the target of events that come from the `log` crate.
 const TARGET_OF_LOG: &str = "log.target";
@@ -52,14 +52,14 @@ where
         let Fields(mut fields) = Fields::of(event);
         let target = fields.get(TARGET_OF_LOG).and_then(Value::as_str).map(str::to_owned);
         fields.retain(|name, _| !name.starts_with("log."));
-        let line = Line {
+        let line = Record {
             timestamp: &timestamp,
             message: fields.get("message").and_then(Value::as_str).unwrap_or_default(),
             level: event.metadata().level().as_str(),
             said: fields
                 .iter()
                 .map(|(name, value)| (name.as_str(), value))
-                .filter(|(name, _)| !TAKEN.contains(name))
+                .filter(|(name, _)| !RESERVED.contains(name))
                 .collect(),
             target: target.as_deref().unwrap_or(event.metadata().target()),
             fields: &fields,

@@ -48,22 +48,22 @@ impl<S: Subscriber> Layer<S> for RateLimit {
 
 impl RateLimit {
     fn takes(&self, event: &Event<'_>) -> bool {
-        let mut told = self.0.lock();
-        let told = told.entry(event.metadata().callsite()).or_default();
-        if told.lines < LINES_MAX {
-            told.lines += 1;
+        let mut logged = self.0.lock();
+        let logged = logged.entry(event.metadata().callsite()).or_default();
+        if logged.lines < LINES_MAX {
+            logged.lines += 1;
             return true;
         }
-        if told.left_out == 0 {
+        if logged.left_out == 0 {
             let message = Fields::of(event).0.remove("message");
-            told.like = message.as_ref().and_then(Value::as_str).unwrap_or_default().to_owned();
+            logged.like = message.as_ref().and_then(Value::as_str).unwrap_or_default().to_owned();
         }
-        told.left_out += 1;
+        logged.left_out += 1;
         false
     }
 
     /// Reports after each [`PERIOD`] how many messages were left out.
-    pub async fn tell_left_out(self) {
+    pub async fn report_suppressed(self) {
         loop {
             tokio::time::sleep(PERIOD).await;
             for Logged { left_out, like, .. } in self.reset() {
@@ -73,8 +73,8 @@ impl RateLimit {
     }
 
     fn reset(&self) -> Vec<Logged> {
-        let told = mem::take(&mut *self.0.lock());
-        told.into_values().filter(|told| told.left_out > 0).collect()
+        let logged = mem::take(&mut *self.0.lock());
+        logged.into_values().filter(|logged| logged.left_out > 0).collect()
     }
 }
 
@@ -109,7 +109,7 @@ mod tests {
 
             let left_out = rate_limit.reset();
             assert_eq!(
-                left_out.iter().map(|told| (told.left_out, told.like.as_str())).collect::<Vec<_>>(),
+                left_out.iter().map(|logged| (logged.left_out, logged.like.as_str())).collect::<Vec<_>>(),
                 [(50, "refused")]
             );
             refuse();
