@@ -5,13 +5,11 @@
 
 mod client;
 mod message;
-mod pieces;
 #[cfg(all(test, target_arch = "wasm32"))]
 mod tests;
 
 pub use client::{Client, ClientError, Notice};
-pub use message::{Attachment, READY, fits, from_value, post, post_with};
-pub use pieces::in_pieces;
+pub use message::{Attachment, READY, fits, from_value, in_pieces, post, post_with};
 
 use base::ids::{DocumentId, NodeId, RoomName};
 use base::time::Duration;
