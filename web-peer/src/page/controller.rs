@@ -4,7 +4,7 @@ use super::deletion::Timers;
 use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
 use super::place::{self, Place};
-use super::{erasing, link, script, table, watcher};
+use super::{link, script, storage, table, watcher};
 use crate::bridge::{Client, ClientError, Connection, Notice, Start};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
@@ -141,7 +141,7 @@ impl Controller {
         let controller = self.clone();
         spawn_local(async move {
             let message = "Another tab of this site is still open. Close it, then try again.".to_owned();
-            controller.dispatch(match erasing::erase().await {
+            controller.dispatch(match storage::erase().await {
                 Ok(()) => Action::Erased,
                 Err(_) => {
                     Action::Problem(Problem { key: controller.next_key(), message, details: Vec::new() })

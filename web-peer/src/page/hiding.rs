@@ -2,7 +2,7 @@
 
 use super::answer::use_answer;
 use super::format::plural;
-use super::{kept, place, text};
+use super::{place, storage, text};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ thread_local! {
 /// Loads the stored setting. Call it before the first render.
 pub async fn recall() {
     if let Some(local) = place::local() {
-        REMEMBERED.set(kept::kept(&local, KEY).await);
+        REMEMBERED.set(storage::load(&local, KEY).await);
     }
 }
 
@@ -54,7 +54,7 @@ impl Hidden {
             spawn_local(async move {
                 if let Some(local) = place::local() {
                     // Without storage, the setting lasts until the page is closed.
-                    let _refused = kept::keep(&local, KEY, "hidden words", &words).await;
+                    let _refused = storage::store(&local, KEY, "hidden words", &words).await;
                 }
             });
         }

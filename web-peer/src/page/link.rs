@@ -1,8 +1,8 @@
 //! The secret or invitation in the link that opened this page. The page removes it from the address bar, where others could read it, and
 //! stores it for when the tab is reloaded.
 
-use super::kept;
 use super::place::{Place, reload, session};
+use super::storage;
 use base::ids::{Hash, RoomName};
 use node::wire::fragment::{Fragment, Pass, split_question};
 use std::cell::RefCell;
@@ -50,7 +50,7 @@ pub async fn recall() {
             Some(pass)
         }
         None => {
-            let kept = kept::kept(&session, &format!("{LINK_KEY}{}", place.room)).await;
+            let kept = storage::load(&session, &format!("{LINK_KEY}{}", place.room)).await;
             kept.and_then(|text| Pass::parse(&text))
         }
     };
@@ -62,13 +62,13 @@ async fn keep(room: &RoomName, pass: &Pass) -> Result<(), JsValue> {
     let session = session().ok_or(JsValue::NULL)?;
     let [a, b, ..] = *Hash::of(pass.to_string().as_bytes()).as_bytes();
     let file = format!("link {room} {a:02x}{b:02x}");
-    kept::keep(&session, &format!("{LINK_KEY}{room}"), &file, &pass.to_string()).await
+    storage::store(&session, &format!("{LINK_KEY}{room}"), &file, &pass.to_string()).await
 }
 
 /// Deletes what this tab has stored of its link.
 pub async fn forget() {
     if let (Ok(place), Some(session)) = (Place::here(), session()) {
-        kept::forget(&session, &format!("{LINK_KEY}{}", place.room)).await;
+        storage::forget(&session, &format!("{LINK_KEY}{}", place.room)).await;
     }
 }
 

@@ -18,7 +18,9 @@ const TICKS: f64 = 4.0;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Scale {
     /// Linear, from zero or from the smallest value.
-    Even { from_zero: bool },
+    Even {
+        from_zero: bool,
+    },
     Logarithmic,
 }
 

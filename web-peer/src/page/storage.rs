@@ -6,22 +6,22 @@ use js_sys::Reflect;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{
-    Blob, FileSystemDirectoryHandle, FileSystemFileHandle, FileSystemGetDirectoryOptions,
-    FileSystemGetFileOptions, FileSystemWritableFileStream, Storage, window,
+    Blob, DomException, FileSystemDirectoryHandle, FileSystemFileHandle, FileSystemGetDirectoryOptions,
+    FileSystemGetFileOptions, FileSystemRemoveOptions, FileSystemWritableFileStream, Storage, window,
 };
 
 /// The prefix of a web storage entry that points to a file.
 const IN_FILE: &str = "file: ";
 
 /// Stores a value. `file` must contain a space, so that it cannot clash with a room's folder.
-pub async fn keep(storage: &Storage, key: &str, file: &str, value: &str) -> Result<(), JsValue> {
+pub async fn store(storage: &Storage, key: &str, file: &str, value: &str) -> Result<(), JsValue> {
     match write(file, value).await {
         Ok(()) => storage.set_item(key, &format!("{IN_FILE}{file}")),
         Err(_) => storage.set_item(key, value),
     }
 }
 
-pub async fn kept(storage: &Storage, key: &str) -> Option<String> {
+pub async fn load(storage: &Storage, key: &str) -> Option<String> {
     let value = storage.get_item(key).ok()??;
     match value.strip_prefix(IN_FILE) {
         Some(file) => read(file).await.ok(),
@@ -72,4 +72,27 @@ async fn folder() -> Result<FileSystemDirectoryHandle, JsValue> {
     let create = FileSystemGetDirectoryOptions::new();
     create.set_create(true);
     Ok(JsFuture::from(root.get_directory_handle_with_options(FOLDER, &create)).await?.unchecked_into())
+}
+
+/// Deletes the data of all rooms, for users of shared computers. Fails if another tab has files open.
+pub async fn erase() -> Result<(), JsValue> {
+    let window = window().ok_or(JsValue::NULL)?;
+    let storage = window.navigator().storage();
+    // The Storage API requires a secure context.
+    if !storage.is_undefined() {
+        let root: FileSystemDirectoryHandle = JsFuture::from(storage.get_directory()).await?.unchecked_into();
+        let options = FileSystemRemoveOptions::new();
+        options.set_recursive(true);
+        let removed = JsFuture::from(root.remove_entry_with_options(FOLDER, &options)).await;
+        removed.map(drop).or_else(|error| if is_missing(&error) { Ok(()) } else { Err(error) })?;
+    }
+    for storage in [window.local_storage()?, window.session_storage()?].into_iter().flatten() {
+        storage.clear()?;
+    }
+    // Remove the room's name from the address too.
+    window.history()?.replace_state_with_url(&JsValue::NULL, "", Some("/"))
+}
+
+fn is_missing(error: &JsValue) -> bool {
+    error.dyn_ref::<DomException>().is_some_and(|error| error.name() == "NotFoundError")
 }
