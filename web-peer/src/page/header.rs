@@ -1,7 +1,7 @@
 //! The page header: the tab's name, its connection, and a summary of the cluster.
 
 use super::controller::Controller;
-use super::link_form::LinkForm;
+use super::link::LinkForm;
 use super::model::Model;
 use super::place::Place;
 use super::{format, place, text};

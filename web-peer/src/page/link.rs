@@ -7,8 +7,9 @@ use base::ids::{Hash, RoomName};
 use node::wire::fragment::{Fragment, Pass, split_question};
 use std::cell::RefCell;
 use wasm_bindgen::JsValue;
-use web_sys::{Url, window};
+use web_sys::{HtmlInputElement, Url, window};
 use yew::platform::spawn_local;
+use yew::prelude::*;
 
 /// Session storage: the secret or invitation; the room's name follows.
 const LINK_KEY: &str = "wordraft link ";
@@ -136,4 +137,32 @@ fn url_of(text: &str, here: &Place) -> Option<Url> {
         false => return None,
     };
     url.ok().filter(is_web)
+}
+
+/// For visitors who came without the room's link, or want to keep it out of the browser's history.
+#[component]
+pub fn LinkForm() -> Html {
+    let (field, problem) = (use_node_ref(), use_state(|| None::<String>));
+    let submit = {
+        let (field, problem) = (field.clone(), problem.clone());
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let Some(input) = field.cast::<HtmlInputElement>() else { return };
+            let problem = problem.clone();
+            spawn_local(async move { problem.set(enter(&input.value()).await.err()) });
+        }
+    };
+    html! {
+        <form id="link-form" onsubmit={submit}>
+            <label for="room-link">{ "Paste the room’s link, or type its secret" }</label>
+            <p class="choices left">
+                // Not a password field: the browser would offer to save it.
+                <input ref={field} id="room-link" type="search" required=true autocomplete="off" autocapitalize="off" spellcheck="false" />
+                <button class="primary">{ "Join" }</button>
+            </p>
+            if let Some(problem) = &*problem {
+                <p role="alert">{ problem.clone() }</p>
+            }
+        </form>
+    }
 }

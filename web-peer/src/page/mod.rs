@@ -23,7 +23,6 @@ mod invite;
 mod job;
 mod lifecycle;
 mod link;
-mod link_form;
 mod lists;
 mod map;
 mod model;
