@@ -29,7 +29,6 @@ mod model;
 mod notices;
 mod place;
 mod plot;
-mod qr;
 mod reading;
 mod result;
 mod rules;
