@@ -18,7 +18,6 @@ mod storage;
 mod tests;
 mod transport;
 mod upload;
-mod usage;
 
 use crate::bridge::{
     Attachment, FormerSlot, READY, SelfView, Start, StoragePlace, ToPage, ToWorker, from_value, post,
@@ -197,7 +196,7 @@ async fn assemble(
         identity,
         proposed: ClusterId::random(&mut rng),
     };
-    usage::watch(signals.clone());
+    signal::watch_usage(signals.clone());
     let driver = Driver::new(Parts {
         node,
         clock,

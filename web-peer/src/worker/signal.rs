@@ -1,10 +1,16 @@
 //! Everything that wakes the driver, in one queue.
 
+use super::clock::scope;
 use super::counting::CounterSignal;
+use super::slots::pause;
 use super::transport::LinkSignal;
 use crate::bridge::{Attachment, CallId, ToPage, ToWorker};
+use base::time::Duration;
 use futures_channel::{mpsc, oneshot};
 use node::api::{Reply, Request, RequestError};
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::StorageEstimate;
 
 pub enum Signal {
     Page(ToWorker, Attachment),
@@ -52,4 +58,34 @@ impl Signals {
     pub fn send(&self, signal: Signal) {
         let _driver_has_ended = self.0.unbounded_send(signal);
     }
+}
+
+const USAGE_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Polls the browser for this origin's storage usage and quota.
+pub fn watch_usage(signals: Signals) {
+    spawn_local(async move {
+        // Stop polling if the browser gives no estimate.
+        while let Ok(usage) = estimate_usage().await
+            && !signals.are_unheard()
+        {
+            signals.send(Signal::Usage(usage));
+            pause(USAGE_INTERVAL).await;
+        }
+    });
+}
+
+async fn estimate_usage() -> Result<Usage, JsValue> {
+    let storage = scope().navigator().storage();
+    if storage.is_undefined() {
+        return Err(JsValue::UNDEFINED);
+    }
+    let estimate: StorageEstimate = JsFuture::from(storage.estimate()?).await?.unchecked_into();
+    let persistent = JsFuture::from(storage.persisted()?).await?.is_truthy();
+    let bytes = |figure: Option<f64>| figure.unwrap_or_default() as u64;
+    Ok(Usage {
+        persistent,
+        used_bytes: bytes(estimate.get_usage()),
+        quota_bytes: bytes(estimate.get_quota()),
+    })
 }
