@@ -54,13 +54,13 @@ pub fn run() {
     crate::failure::report_panics(move |message| {
         let _torn_down = post(&target, &FromCounter::Crashed { message });
     });
-    let desk = RefCell::new(Desk { scope: scope.clone(), inputs: BTreeMap::new() });
+    let runner = RefCell::new(TaskRunner { scope: scope.clone(), inputs: BTreeMap::new() });
     let on_message =
         Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| match from_value(&event.data()) {
-            Ok((message, attachment)) => desk.borrow_mut().take(message, attachment),
+            Ok((message, attachment)) => runner.borrow_mut().take(message, attachment),
             Err(error) => {
                 let message = format!("a counting worker does not understand its node: {error}");
-                let _torn_down = post(&desk.borrow().scope, &FromCounter::Crashed { message });
+                let _torn_down = post(&runner.borrow().scope, &FromCounter::Crashed { message });
             }
         });
     scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
@@ -68,13 +68,13 @@ pub fn run() {
     let _torn_down = scope.post_message(&READY.into());
 }
 
-struct Desk {
+struct TaskRunner {
     scope: DedicatedWorkerGlobalScope,
     /// Outside of this worker's Wasm memory, which never shrinks, until they are read.
     inputs: BTreeMap<BlockName, Uint8Array>,
 }
 
-impl Desk {
+impl TaskRunner {
     fn take(&mut self, message: ToCounter, attachment: Attachment) {
         match (message, attachment) {
             (ToCounter::Input { name }, Attachment::Bytes(bytes)) => {
@@ -84,7 +84,7 @@ impl Desk {
                 // Reducers need them too, for the words at the edges of partials.
                 let asks_dictionaries = function.mode().is_words();
                 let mut blocks =
-                    DeskBlocks { ticket, desk: self, asks_dictionaries, lacks_dictionaries: false };
+                    TaskBlocks { ticket, runner: self, asks_dictionaries, lacks_dictionaries: false };
                 let result = compute::run(&function, &inputs, &mut blocks, &monotonic);
                 let answer = match blocks.lacks_dictionaries {
                     true => FromCounter::NeedsDictionaries,
@@ -99,14 +99,14 @@ impl Desk {
     }
 }
 
-struct DeskBlocks<'a> {
+struct TaskBlocks<'a> {
     ticket: Ticket,
-    desk: &'a Desk,
+    runner: &'a TaskRunner,
     asks_dictionaries: bool,
     lacks_dictionaries: bool,
 }
 
-impl DeskBlocks<'_> {
+impl TaskBlocks<'_> {
     fn check(&mut self, bytes: Vec<u8>) -> Result<Bytes, ComputeError> {
         if self.asks_dictionaries && lacks_dictionaries(&bytes) {
             self.lacks_dictionaries = true;
@@ -116,14 +116,14 @@ impl DeskBlocks<'_> {
     }
 }
 
-impl Blocks for DeskBlocks<'_> {
+impl Blocks for TaskBlocks<'_> {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
-        let bytes = self.desk.inputs.get(&name).ok_or(ComputeError::InputMissing(name))?;
+        let bytes = self.runner.inputs.get(&name).ok_or(ComputeError::InputMissing(name))?;
         self.check(bytes.to_vec())
     }
 
     fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
-        let bytes = self.desk.inputs.get(&name).ok_or(ComputeError::InputMissing(name))?;
+        let bytes = self.runner.inputs.get(&name).ok_or(ComputeError::InputMissing(name))?;
         let start = u32::try_from(offset).unwrap_or(u32::MAX).min(bytes.length());
         let end = start.saturating_add(u32::try_from(bytes_max).unwrap_or(u32::MAX)).min(bytes.length());
         self.check(bytes.subarray(start, end).to_vec())
@@ -132,7 +132,7 @@ impl Blocks for DeskBlocks<'_> {
     fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
         let output = FromCounter::Output { ticket: self.ticket, name };
         let attached = Attachment::Bytes(Uint8Array::from(bytes.as_ref()));
-        post_with(&self.desk.scope, &output, attached)
+        post_with(&self.runner.scope, &output, attached)
             .map_err(|_| ComputeError::Unable("the worker is being torn down".to_owned()))
     }
 }

@@ -26,25 +26,25 @@ pub fn Describe(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (name, value) = (use_state(String::new), use_state(String::new));
     let ticked = use_state(BTreeSet::<DocumentId>::new);
-    let told = use_state(|| None::<Result<String, String>>);
+    let outcome = use_state(|| None::<Result<String, String>>);
     let texts = props.model.texts();
     let fields = fields_of(&texts, &props.model.fields);
     let names: BTreeSet<&str> = fields.iter().map(|field| &*field.name).chain(USUAL).collect();
     let same = fields.iter().find(|field| field.name.to_lowercase() == name.trim().to_lowercase());
     let submit = {
-        let (texts, ticked, name, value, told) =
-            (texts.clone(), ticked.clone(), name.clone(), value.clone(), told.clone());
+        let (texts, ticked, name, value, outcome) =
+            (texts.clone(), ticked.clone(), name.clone(), value.clone(), outcome.clone());
         let model = props.model.clone();
         move |event: SubmitEvent| {
             event.prevent_default();
             let is_meant = |text: &&Rc<Document>| texts.len() == 1 || ticked.contains(&text.id);
             let meant: Vec<Rc<Document>> = texts.iter().filter(is_meant).cloned().collect();
-            let said = TextFields::from([(name.trim().to_owned(), value.trim().to_owned())]);
+            let changes = TextFields::from([(name.trim().to_owned(), value.trim().to_owned())]);
             if meant.is_empty() {
-                return told.set(Some(Err("Tick the texts of which it is true.".to_owned())));
+                return outcome.set(Some(Err("Tick the texts of which it is true.".to_owned())));
             }
-            if let Err(reason) = check_fields(&said) {
-                return told.set(Some(Err(reason)));
+            if let Err(reason) = check_fields(&changes) {
+                return outcome.set(Some(Err(reason)));
             }
             let copies = meant.iter().flat_map(|text| model.copies_of(text)).collect();
             let about = plural(meant.len() as u64, "text", "texts");
@@ -52,15 +52,15 @@ pub fn Describe(props: &Props) -> Html {
                 "" => format!("{about} without {} now.", name.trim()),
                 value => format!("{about} with {} {value} now.", name.trim()),
             };
-            let (controller, ticked, value, told) =
-                (controller.clone(), ticked.clone(), value.clone(), told.clone());
+            let (controller, ticked, value, outcome) =
+                (controller.clone(), ticked.clone(), value.clone(), outcome.clone());
             spawn_local(async move {
-                let done = controller.describe(copies, said).await;
+                let done = controller.describe(copies, changes).await;
                 if done.is_ok() {
                     ticked.set(BTreeSet::new());
                     value.set(String::new());
                 }
-                told.set(Some(done.map(|()| saved)));
+                outcome.set(Some(done.map(|()| saved)));
             });
         }
     };
@@ -94,7 +94,7 @@ pub fn Describe(props: &Props) -> Html {
                     <button type="submit">{ "Save" }</button>
                 </div>
                 <p class="quiet">{ "Clear the value to remove the field." }</p>
-                { match &*told {
+                { match &*outcome {
                     None => Html::default(),
                     Some(Ok(saved)) => html! { <p role="status">{ saved.clone() }</p> },
                     Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },

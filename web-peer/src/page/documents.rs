@@ -42,7 +42,7 @@ pub fn Documents(props: &Props) -> Html {
                         <Deleting key={document.id.to_string()} document={document.clone()} deletion={*deletion} />
                     },
                     None => html! {
-                        <Line key={document.id.to_string()} document={document.clone()} words={words.get(&document.id).copied()}
+                        <DocumentRow key={document.id.to_string()} document={document.clone()} words={words.get(&document.id).copied()}
                             notes={notes.get(&document.id).cloned().unwrap_or_default()} incomplete={incomplete(document)}
                             fields={fields.get(&document.id).map(text::fields)} may_delete={may_delete(document)} />
                     },
@@ -56,7 +56,7 @@ pub fn Documents(props: &Props) -> Html {
 }
 
 #[derive(PartialEq, Properties)]
-struct LineProps {
+struct RowProps {
     document: Rc<Document>,
     words: Option<u64>,
     notes: Vec<String>,
@@ -67,7 +67,7 @@ struct LineProps {
 }
 
 #[component]
-fn Line(props: &LineProps) -> Html {
+fn DocumentRow(props: &RowProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let document = &props.document;
     let id = document.id;

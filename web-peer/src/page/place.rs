@@ -272,9 +272,7 @@ pub fn remembered_theme() -> String {
 }
 
 pub fn set_theme(theme: &str) {
-    if let Some(local) = local() {
-        let _refused = local.set_item(THEME_KEY, theme);
-    }
+    remember(THEME_KEY, theme);
     if let Some(root) = window().and_then(|window| window.document()?.document_element()) {
         // Fails only for invalid attribute names.
         let _never = root.set_attribute("data-theme", theme);

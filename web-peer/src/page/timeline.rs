@@ -31,7 +31,7 @@ pub fn Timeline(props: &Props) -> Html {
                 { for model.happenings.iter().take(shown).map(|happening| html! {
                     <li class={weight(&happening.what)}>
                         <time>{ format::clock(happening.at) }</time>
-                        <span>{ format::sentence(told(model, &happening.what)) }</span>
+                        <span>{ format::sentence(describe(model, &happening.what)) }</span>
                     </li>
                 }) }
             </ol>
@@ -62,7 +62,7 @@ fn weight(what: &What) -> &'static str {
     }
 }
 
-fn told(model: &Model, what: &What) -> String {
+fn describe(model: &Model, what: &What) -> String {
     match what {
         What::MemberJoined { name, kind, .. } => {
             format!("{name} joined ({})", if *kind == Kind::Tab { "browser" } else { "server" })

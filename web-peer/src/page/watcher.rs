@@ -20,7 +20,7 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// The relay sends keep-alives more often than this.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 
-enum Trouble {
+enum StreamError {
     /// Trying again may help.
     Broken(String),
     /// The link is no longer valid.
@@ -30,49 +30,49 @@ enum Trouble {
 }
 
 /// Dispatches events, and reconnects until the link is refused.
-pub async fn watch(place: Place, tell: impl Fn(Action)) {
+pub async fn watch(place: Place, dispatch: impl Fn(Action)) {
     loop {
-        tell(Notice::Connection(Connection::Connecting).into());
-        let trouble = match follow(&place, &tell).await {
+        dispatch(Notice::Connection(Connection::Connecting).into());
+        let trouble = match follow(&place, &dispatch).await {
             Ok(()) if place.has_ended() => {
                 let reason = "Ask whoever gave it to you for a new one.".to_owned();
-                return tell(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
+                return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
             }
             Ok(()) => "the relay ended the connection".to_owned(),
-            Err(Trouble::Broken(reason)) => reason,
-            Err(Trouble::Refused(reason)) => {
-                return tell(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
+            Err(StreamError::Broken(reason)) => reason,
+            Err(StreamError::Refused(reason)) => {
+                return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
             }
-            Err(Trouble::Outdated) => {
+            Err(StreamError::Outdated) => {
                 let reason = "the page is older than the relay: load it anew".to_owned();
-                return tell(Notice::Connection(Connection::Refused { reason, outdated: true }).into());
+                return dispatch(Notice::Connection(Connection::Refused { reason, outdated: true }).into());
             }
         };
-        tell(Notice::Connection(Connection::Waiting { reconnect_in: PAUSE, reason: trouble }).into());
+        dispatch(Notice::Connection(Connection::Waiting { reconnect_in: PAUSE, reason: trouble }).into());
         TimeoutFuture::new(PAUSE.as_millis() as u32).await;
     }
 }
 
-async fn follow(place: &Place, tell: &impl Fn(Action)) -> Result<(), Trouble> {
-    let unreachable = |_| Trouble::Broken("the relay cannot be reached".to_owned());
+async fn follow(place: &Place, dispatch: &impl Fn(Action)) -> Result<(), StreamError> {
+    let unreachable = |_| StreamError::Broken("the relay cannot be reached".to_owned());
     let stop = Stop::new();
     let answer = in_time(place.fetch("cluster/live", Some(&stop.signal()))).await?.map_err(unreachable)?;
     if !answer.ok() {
         let reason = reason_of(&answer).await;
         return Err(match answer.status() {
-            401 | 403 => Trouble::Refused(reason),
-            _ => Trouble::Broken(reason),
+            401 | 403 => StreamError::Refused(reason),
+            _ => StreamError::Broken(reason),
         });
     }
-    let body = answer.body().ok_or_else(|| Trouble::Broken("the relay's answer is empty".to_owned()))?;
+    let body = answer.body().ok_or_else(|| StreamError::Broken("the relay's answer is empty".to_owned()))?;
     let body: ReadableStreamDefaultReader = body.get_reader().unchecked_into();
-    tell(Notice::Connection(Connection::Connected).into());
+    dispatch(Notice::Connection(Connection::Connected).into());
     let mut reader = Reader::default();
     // The stream starts with a snapshot. It replaces the lists, to drop what was deleted while disconnected.
     let mut first = Some((Vec::new(), Vec::new()));
     loop {
         let Some(bytes) = in_time(next_piece(&body)).await?.map_err(unreachable)? else { return Ok(()) };
-        let events = reader.read(&bytes).map_err(|_| Trouble::Outdated)?;
+        let events = reader.read(&bytes).map_err(|_| StreamError::Outdated)?;
         for event in events {
             match (&mut first, event) {
                 (Some((documents, _)), Event::DocumentAdded(document)) => documents.push(*document),
@@ -80,19 +80,19 @@ async fn follow(place: &Place, tell: &impl Fn(Action)) -> Result<(), Trouble> {
                 (_, event) => {
                     // The cluster view ends the snapshot.
                     if let Some((documents, jobs)) = first.take() {
-                        tell(Action::Loaded { documents, jobs, fields: BTreeMap::new() });
+                        dispatch(Action::Loaded { documents, jobs, fields: BTreeMap::new() });
                     }
-                    tell(Notice::Event(event).into());
+                    dispatch(Notice::Event(event).into());
                 }
             }
         }
     }
 }
 
-async fn in_time<T>(future: impl Future<Output = T>) -> Result<T, Trouble> {
+async fn in_time<T>(future: impl Future<Output = T>) -> Result<T, StreamError> {
     let late = TimeoutFuture::new(SILENCE_MAX.as_millis() as u32);
     match select(pin!(future), late).await {
         Either::Left((done, _)) => Ok(done),
-        Either::Right(_) => Err(Trouble::Broken("the relay is silent".to_owned())),
+        Either::Right(_) => Err(StreamError::Broken("the relay is silent".to_owned())),
     }
 }

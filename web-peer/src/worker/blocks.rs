@@ -42,7 +42,7 @@ pub enum Outcome {
     Loaded { ticket: Ticket, name: BlockName, result: Result<Bytes, BlockError> },
 }
 
-enum Room {
+enum Capacity {
     /// Without a disk, the node tracks block sizes and enforces its own limit.
     Memory { held: BTreeMap<BlockName, u64>, bytes_max: u64 },
     /// Estimated from the browser's last report.
@@ -53,7 +53,7 @@ pub struct Blocks {
     store: BlockStore,
     waiting: VecDeque<Work>,
     waiting_bytes: usize,
-    room: Room,
+    capacity: Capacity,
     /// Outputs that could not be stored, by task.
     unstored: BTreeMap<Ticket, BlockError>,
 }
@@ -63,13 +63,13 @@ impl Blocks {
         Blocks::bounded(store, MEMORY_BYTES_MAX)
     }
 
-    /// Limits the store to `bytes_max`, until [`Blocks::set_room`] reports a disk quota.
+    /// Limits the store to `bytes_max`, until [`Blocks::set_quota`] reports a disk quota.
     pub fn bounded(store: BlockStore, bytes_max: u64) -> Blocks {
         Blocks {
             store,
             waiting: VecDeque::new(),
             waiting_bytes: 0,
-            room: Room::Memory { held: BTreeMap::new(), bytes_max },
+            capacity: Capacity::Memory { held: BTreeMap::new(), bytes_max },
             unstored: BTreeMap::new(),
         }
     }
@@ -87,9 +87,9 @@ impl Blocks {
         self.waiting_bytes > WAITING_BYTES_MAX
     }
 
-    pub fn set_room(&mut self, used_bytes: u64, quota_bytes: u64) {
+    pub fn set_quota(&mut self, used_bytes: u64, quota_bytes: u64) {
         let left_bytes = quota_bytes.saturating_sub(used_bytes).saturating_sub(limits::DISK_SPARE_BYTES);
-        self.room = Room::Disk { left_bytes };
+        self.capacity = Capacity::Disk { left_bytes };
     }
 
     /// Runs one step: a group of writes with one sync, or a single other operation.
@@ -105,7 +105,7 @@ impl Blocks {
                 outcomes.push(Outcome::Node(Input::Block { ticket, result }));
             }
             Some(Work::Operation(BlockOp::Delete { names })) => {
-                self.room.give_back(&names);
+                self.capacity.release(&names);
                 // Blocks that remain are found and checked again at the next start.
                 let _still_there = self.store.delete(names);
             }
@@ -169,20 +169,20 @@ impl Blocks {
     }
 
     fn put(&mut self, writes: &[Write]) -> Result<(), BlockError> {
-        self.room.take(writes)?;
+        self.capacity.take(writes)?;
         self.store.put_all(writes.iter().map(|write| (write.name, write.bytes.as_ref())))
     }
 }
 
-impl Room {
+impl Capacity {
     fn take(&mut self, writes: &[Write]) -> Result<(), BlockError> {
         let lengths = || writes.iter().map(|write| (write.name, write.bytes.len() as u64));
         match self {
-            Room::Disk { left_bytes } => {
+            Capacity::Disk { left_bytes } => {
                 let bytes = lengths().map(|(_, bytes)| bytes).sum();
                 *left_bytes = left_bytes.checked_sub(bytes).ok_or(BlockError::Full)?;
             }
-            Room::Memory { held, bytes_max } => {
+            Capacity::Memory { held, bytes_max } => {
                 let new = lengths().filter(|(name, _)| !held.contains_key(name)).map(|(_, bytes)| bytes);
                 if held.values().sum::<u64>() + new.sum::<u64>() > *bytes_max {
                     return Err(BlockError::Full);
@@ -194,8 +194,8 @@ impl Room {
     }
 
     /// Only for memory: freed disk space shows in the browser's next report.
-    fn give_back(&mut self, names: &[BlockName]) {
-        if let Room::Memory { held, .. } = self {
+    fn release(&mut self, names: &[BlockName]) {
+        if let Capacity::Memory { held, .. } = self {
             held.retain(|name, _| !names.contains(name));
         }
     }

@@ -30,7 +30,7 @@ impl Clock {
     }
 
     /// Whether the machine has slept since the last call, or the page was frozen well past `due`.
-    pub fn stood_still(&mut self, due: Option<Time>) -> bool {
+    pub fn was_suspended(&mut self, due: Option<Time>) -> bool {
         let (wall, monotonic) = (js_sys::Date::now(), self.performance.now());
         // Some browsers' monotonic clocks stop with the machine.
         let slept = (wall - self.looked.0) - (monotonic - self.looked.1);
@@ -61,7 +61,7 @@ impl Alarm {
         }
     }
 
-    pub fn rang(&mut self) {
+    pub fn clear(&mut self) {
         self.0 = None;
     }
 }

@@ -162,7 +162,7 @@ impl Driver {
         // A deadline in the past means: at once.
         let due = self.deadline.map(|deadline| deadline.at.max(self.clock.now()));
         let first = signals.next().await.ok_or(End::Stopped)?;
-        if self.clock.stood_still(due) {
+        if self.clock.was_suspended(due) {
             self.feed(Input::Woke)?;
         }
         self.take(first)?;
@@ -186,13 +186,13 @@ impl Driver {
 
     fn take(&mut self, signal: Signal) -> Result<(), End> {
         match signal {
-            Signal::Page(message, attachment) => return self.obey(message, attachment),
+            Signal::Page(message, attachment) => return self.handle_page(message, attachment),
             Signal::Link(signal) => {
                 let outcome = self.link.take(signal, self.cluster, &self.profile);
-                return self.hear(outcome);
+                return self.handle_link(outcome);
             }
             Signal::Deadline => {
-                self.alarm.rang();
+                self.alarm.clear();
                 return self.feed(Input::Deadline);
             }
             Signal::StorageTurn => {
@@ -223,7 +223,7 @@ impl Driver {
             .try_for_each(|requests| self.feed(Input::Requests(requests)))
     }
 
-    fn obey(&mut self, message: ToWorker, attachment: Attachment) -> Result<(), End> {
+    fn handle_page(&mut self, message: ToWorker, attachment: Attachment) -> Result<(), End> {
         if let ToWorker::Requests { id, requests } = message {
             self.asked.extend(self.calls.add_page(id, requests));
             return Ok(());
@@ -262,7 +262,7 @@ impl Driver {
         Ok(())
     }
 
-    fn hear(&mut self, outcome: LinkOutcome) -> Result<(), End> {
+    fn handle_link(&mut self, outcome: LinkOutcome) -> Result<(), End> {
         match outcome {
             LinkOutcome::Nothing => Ok(()),
             LinkOutcome::Lost => self.feed(Input::Disconnected),
@@ -401,7 +401,7 @@ impl Driver {
         let mut view = StorageView { used_bytes, quota_bytes, ..self.storage.clone() };
         if let StoragePlace::Disk { persistent: shown } = &mut view.place {
             *shown = persistent;
-            self.blocks.set_room(used_bytes, quota_bytes);
+            self.blocks.set_quota(used_bytes, quota_bytes);
         }
         if view != self.storage {
             tell_page(&ToPage::Storage(view.clone()));

@@ -20,7 +20,7 @@ const BLOCK_INDEX_FILE: &str = "blocks.redb";
 const NEW_BLOCK_INDEX_FILE: &str = "blocks.redb.new";
 const BLOCKS_FILE: &str = "blocks.data";
 
-pub struct Home {
+pub struct NodeStorage {
     pub identity: Identity,
     pub name: String,
     pub slot: u32,
@@ -57,7 +57,7 @@ impl Files {
 /// Even the in-memory store could not be created.
 #[derive(Debug, thiserror::Error)]
 #[error("the node cannot make a store: {0}")]
-pub struct HomeError(#[from] StorageError);
+pub struct OpenError(#[from] StorageError);
 
 /// Takes a free one of these slots and opens what is in it, unless its disk has failed. `on_files` is called once the browser has
 /// opened the files.
@@ -67,7 +67,7 @@ pub async fn open(
     disk_failure: Option<&str>,
     fresh_seed: [u8; 32],
     on_files: impl FnOnce(),
-) -> Result<Home, HomeError> {
+) -> Result<NodeStorage, OpenError> {
     let Some(slot) = take_slot(&start.room, slots, start.former_slot).await else {
         let reason = match scope().is_secure_context() {
             true => "this browser has no locks to tell its tabs apart",
@@ -77,7 +77,8 @@ pub async fn open(
     };
     let number = slot.number;
     if let Some(reason) = disk_failure {
-        return in_memory(start, fresh_seed, Some(slot), reason).map(|home| Home { slot: number, ..home });
+        return in_memory(start, fresh_seed, Some(slot), reason)
+            .map(|home| NodeStorage { slot: number, ..home });
     }
     match on_disk(start, &slot, fresh_seed, on_files).await {
         Ok(mut home) => {
@@ -85,7 +86,7 @@ pub async fn open(
             Ok(home)
         }
         Err(error) => in_memory(start, fresh_seed, Some(slot), &error.to_string())
-            .map(|home| Home { slot: number, ..home }),
+            .map(|home| NodeStorage { slot: number, ..home }),
     }
 }
 
@@ -102,7 +103,7 @@ async fn on_disk(
     slot: &Slot,
     fresh_seed: [u8; 32],
     on_files: impl FnOnce(),
-) -> Result<Home, DiskError> {
+) -> Result<NodeStorage, DiskError> {
     let directory = Directory::of_slot(&start.room, slot).await?;
     let domain = browser_domain(first_bytes(&fresh_seed)).await?;
     let (key, name) = (directory.open(KEY_FILE).await?, directory.open(NAME_FILE).await?);
@@ -115,7 +116,7 @@ async fn on_disk(
     on_files();
     let Consensus { identity, log, cluster, raft, returned, remark } = open_log(&key, &log_file, fresh_seed)?;
     let (blocks, inventory, damage) = open_blocks(&block_files)?;
-    Ok(Home {
+    Ok(NodeStorage {
         name: name_for(start, &identity, name.read_all().ok()),
         identity,
         slot: slot.number,
@@ -186,10 +187,10 @@ fn in_memory(
     fresh_seed: [u8; 32],
     slot: Option<Slot>,
     reason: &str,
-) -> Result<Home, HomeError> {
+) -> Result<NodeStorage, OpenError> {
     let identity = Identity::from_seed(fresh_seed);
     let (log, cluster, raft) = LogStore::open(InMemoryBackend::new())?;
-    Ok(Home {
+    Ok(NodeStorage {
         name: name_for(start, &identity, None),
         slot: 0,
         domain: u64::from_le_bytes(first_bytes(&fresh_seed)),

@@ -31,7 +31,7 @@ use counting::{Pool, pool_size};
 use driver::{Driver, End, Parts};
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
-use home::Home;
+use home::NodeStorage;
 use node::NodeConfig;
 use node::recording::Start as NodeStart;
 use node::wire::invitation::{Credential, Permission};
@@ -66,12 +66,12 @@ pub fn run() {
     let (signals, page) = signal::queue();
     listen(signals);
     spawn_local(async move {
-        let last_words = match serve(page).await {
+        let outcome = match serve(page).await {
             Ok(()) => ToPage::Stopped,
             Err(message) => ToPage::Failed { message },
         };
         // The driver has been dropped, so its files are closed and the slot is free.
-        tell_page(&last_words);
+        tell_page(&outcome);
         // A closed page can no longer terminate the worker.
         scope().unchecked_into::<DedicatedWorkerGlobalScope>().close();
     });
@@ -160,7 +160,8 @@ async fn assemble(
     let mut rng = Rng::new(random);
     let home = home::open(start, slots, disk_failure, rng.bytes(), || tell_page(&ToPage::Opened)).await;
     let home = home.map_err(|error| error.to_string())?;
-    let Home { identity, name, slot, domain, returned, stored, log, blocks, files, place, remark } = home;
+    let NodeStorage { identity, name, slot, domain, returned, stored, log, blocks, files, place, remark } =
+        home;
     let remark = remark.or_else(|| (slots.start > 0).then(|| OTHER_CLUSTER.to_owned()));
     let clock = Clock::start().ok_or("this browser gives no clock")?;
     let threads = pool_size();

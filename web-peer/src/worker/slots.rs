@@ -55,17 +55,17 @@ impl Drop for Lock {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub enum Patience {
+pub enum LockWait {
     None,
     AtMost(Duration),
 }
 
 /// Takes a lock. `None` if it was not released in time.
-pub async fn lock(name: &str, patience: Patience) -> Result<Option<Lock>, JsValue> {
+pub async fn lock(name: &str, wait: LockWait) -> Result<Option<Lock>, JsValue> {
     let options = Object::new();
-    match patience {
-        Patience::None => Reflect::set(&options, &"ifAvailable".into(), &JsValue::TRUE)?,
-        Patience::AtMost(wait) => {
+    match wait {
+        LockWait::None => Reflect::set(&options, &"ifAvailable".into(), &JsValue::TRUE)?,
+        LockWait::AtMost(wait) => {
             let signal = AbortSignal::timeout_with_u32(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX));
             Reflect::set(&options, &"signal".into(), &signal)?
         }
@@ -104,12 +104,12 @@ pub struct Slot {
 pub async fn take_slot(room: &RoomName, slots: &Range<u32>, preferred: Option<FormerSlot>) -> Option<Slot> {
     if let Some(FormerSlot { number, is_closed }) = preferred.filter(|slot| slots.contains(&slot.number)) {
         let wait = if is_closed { CLOSED_SLOT_WAIT_MAX } else { SLOT_WAIT_MAX };
-        if let Ok(Some(lock)) = lock(&lock_name(room, number), Patience::AtMost(wait)).await {
+        if let Ok(Some(lock)) = lock(&lock_name(room, number), LockWait::AtMost(wait)).await {
             return Some(Slot { number, _lock: lock });
         }
     }
     for number in slots.clone() {
-        if let Some(lock) = lock(&lock_name(room, number), Patience::None).await.ok()? {
+        if let Some(lock) = lock(&lock_name(room, number), LockWait::None).await.ok()? {
             return Some(Slot { number, _lock: lock });
         }
     }
@@ -173,7 +173,7 @@ impl Directory {
 
 /// The failure domain shared by all tabs of this browser.
 pub async fn browser_domain(fresh: [u8; 8]) -> Result<u64, io::Error> {
-    let lock = lock("wordraft/browser", Patience::AtMost(SLOT_WAIT_MAX)).await;
+    let lock = lock("wordraft/browser", LockWait::AtMost(SLOT_WAIT_MAX)).await;
     let file = Directory::root().await?.open(BROWSER_FILE).await?;
     let domain = match file.read_all()?.try_into() {
         Ok(known) => known,

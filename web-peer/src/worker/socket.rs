@@ -67,7 +67,7 @@ impl Socket {
         })
     }
 
-    pub fn speak(&mut self, version: u8) {
+    pub fn set_version(&mut self, version: u8) {
         self.version = version;
         self.cutter = Cutter::new(version);
     }
@@ -101,7 +101,7 @@ impl Socket {
 
     pub fn pump(&mut self) {
         self.pump = None;
-        self.see_pace();
+        self.measure_throughput();
         // Buffer two pieces, so that the connection never idles.
         while self.unsent_bytes() < 2 * self.cutter.piece_bytes() {
             let Some(message) = self.cutter.next(|wanted| self.outbox.take(wanted)) else {
@@ -121,7 +121,7 @@ impl Socket {
     }
 
     /// Estimates the throughput from how fast the send buffer drains.
-    fn see_pace(&mut self) {
+    fn measure_throughput(&mut self) {
         let Some((since, bytes)) = self.held else { return };
         let left = self.unsent_bytes();
         if left < bytes {

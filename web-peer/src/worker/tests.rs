@@ -2,7 +2,7 @@
 
 use super::blocks::{Blocks, Outcome, Work};
 use super::calls::replies;
-use super::home::{self, Home};
+use super::home::{self, NodeStorage};
 use super::slots::{Directory, SLOTS_MAX, take_slot};
 use super::storage::BlockFiles;
 use crate::bridge::{CallId, FormerSlot, Start, StoragePlace, ToPage, fits};
@@ -147,7 +147,7 @@ async fn a_block_beyond_the_quota_is_refused_and_smaller_ones_still_fit() {
     let store = BlockStore::in_memory().unwrap();
     let mut blocks = Blocks::new(store);
     // Only 20 bytes beyond the reserve.
-    blocks.set_room(0, limits::DISK_SPARE_BYTES + 20);
+    blocks.set_quota(0, limits::DISK_SPARE_BYTES + 20);
     let results = put_all(&mut blocks, &[b"more than there is room for", b"fits"]);
     assert_eq!(results, [Err(BlockError::Full), Ok(BlockOutcome::Stored)]);
 }
@@ -212,7 +212,7 @@ async fn a_reloaded_tab_waits_for_its_slot_and_a_copy_gets_another() {
 #[wasm_bindgen_test]
 async fn a_node_comes_back_as_itself_and_a_lost_log_makes_a_new_one() {
     let start = Start { former_slot: open_elsewhere(0), ..start_in("home") };
-    let Home { identity, place, .. } =
+    let NodeStorage { identity, place, .. } =
         home::open(&start, &(0..SLOTS_MAX), None, [1; 32], || {}).await.unwrap();
     assert!(matches!(place, StoragePlace::Disk { .. }), "{place:?}");
 

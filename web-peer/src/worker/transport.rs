@@ -35,9 +35,9 @@ pub enum LinkEvent {
     HandshakeTooSlow,
     PauseOver,
     /// The relay answers HTTP again.
-    Answers,
+    Reachable,
     /// Time for a keep-alive. Pings are not enough, because the browser answers them even for a frozen tab.
-    SignOfLife,
+    KeepAlive,
     /// The send buffer may have drained.
     Pump,
 }
@@ -62,7 +62,7 @@ pub enum LinkOutcome {
 }
 
 /// The connection counts as lost after this many keep-alive intervals without a message from the relay.
-const SILENT_SIGNS_MAX: u32 =
+const SILENT_INTERVALS_MAX: u32 =
     (limits::SILENCE_MAX.as_millis() / limits::KEEP_ALIVE_INTERVAL.as_millis()) as u32;
 
 pub struct Link {
@@ -72,7 +72,7 @@ pub struct Link {
     connection: u64,
     state: State,
     /// Whether a frame was sent in this keep-alive interval.
-    spoke: bool,
+    has_sent: bool,
     /// Keep-alive intervals since the relay's last message. Unlike time, they do not pass while the page is frozen.
     unanswered: u32,
     /// A state change that the driver has yet to report to the page.
@@ -82,7 +82,7 @@ pub struct Link {
 /// The timers stop when they are dropped with their state.
 #[expect(dead_code, reason = "timers are held, not read")]
 enum State {
-    Shaking(Socket, Timeout),
+    Handshaking(Socket, Timeout),
     Up(Socket, Timeout),
     Waiting(Timeout),
     Ended,
@@ -96,7 +96,7 @@ impl Link {
             backoff: Backoff::new(rng),
             connection: 0,
             state: State::Ended,
-            spoke: false,
+            has_sent: false,
             unanswered: 0,
             news: None,
         };
@@ -113,19 +113,19 @@ impl Link {
             LinkEvent::Closed { reason } => self.retry(reason),
             LinkEvent::HandshakeTooSlow => self.retry("the relay does not answer".to_owned()),
             LinkEvent::PauseOver => {
-                self.knock();
+                self.probe();
                 LinkOutcome::Nothing
             }
-            LinkEvent::Answers => {
+            LinkEvent::Reachable => {
                 self.open();
                 LinkOutcome::Nothing
             }
-            LinkEvent::SignOfLife => {
-                if !std::mem::take(&mut self.spoke) {
+            LinkEvent::KeepAlive => {
+                if !std::mem::take(&mut self.has_sent) {
                     self.notify(&ClientFrame::Profile(profile.clone()));
                 }
-                self.arm_sign_of_life();
-                self.check_line()
+                self.arm_keep_alive();
+                self.check_connection()
             }
             LinkEvent::Pump => {
                 if let State::Up(socket, _) = &mut self.state {
@@ -138,7 +138,7 @@ impl Link {
 
     pub fn send(&mut self, Outgoing { to, class, frame }: Outgoing) {
         let State::Up(socket, _) = &mut self.state else { return };
-        self.spoke = true;
+        self.has_sent = true;
         let bytes = frame.bytes();
         socket.offer(class, bytes, ClientFrame::Send { to, class, frame });
     }
@@ -151,9 +151,9 @@ impl Link {
 
     /// Drops a connection that is silent, or too slow even for control frames. Earlier relays send no keep-alives that
     /// a page can see.
-    fn check_line(&mut self) -> LinkOutcome {
+    fn check_connection(&mut self) -> LinkOutcome {
         self.unanswered += 1;
-        let is_silent = self.unanswered > SILENT_SIGNS_MAX;
+        let is_silent = self.unanswered > SILENT_INTERVALS_MAX;
         match &self.state {
             State::Up(socket, _) if socket.is_too_slow() => {
                 self.retry("the connection to the relay is too slow".to_owned())
@@ -176,7 +176,7 @@ impl Link {
         match Socket::open(&self.credentials.url, self.connection, &self.signals) {
             Ok(socket) => {
                 let timer = self.timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
-                self.state = State::Shaking(socket, timer);
+                self.state = State::Handshaking(socket, timer);
             }
             Err(error) => {
                 self.state = State::Ended;
@@ -187,7 +187,7 @@ impl Link {
     }
 
     /// Probes the relay over HTTP first: after several failed WebSockets, Firefox delays the next by up to a minute.
-    fn knock(&mut self) {
+    fn probe(&mut self) {
         let timer = self.timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
         self.state = State::Waiting(timer);
         let (connection, signals) = (self.connection, self.signals.clone());
@@ -195,7 +195,7 @@ impl Link {
         spawn_local(async move {
             // A proxy answers with an error status while the relay is down.
             let what = match JsFuture::from(answer).await {
-                Ok(answer) if answer.unchecked_ref::<Response>().ok() => LinkEvent::Answers,
+                Ok(answer) if answer.unchecked_ref::<Response>().ok() => LinkEvent::Reachable,
                 _ => LinkEvent::Closed { reason: "the relay cannot be reached".to_owned() },
             };
             signals.send(Signal::Link(LinkSignal { connection, what }));
@@ -209,7 +209,7 @@ impl Link {
         self.unanswered = 0;
         let message = js_sys::Uint8Array::new(buffer).to_vec();
         let version = message.first().copied().unwrap_or(SESSION_VERSION);
-        let (State::Shaking(socket, _) | State::Up(socket, _)) = &mut self.state else {
+        let (State::Handshaking(socket, _) | State::Up(socket, _)) = &mut self.state else {
             return LinkOutcome::Nothing;
         };
         let frame = match socket.join(message) {
@@ -232,12 +232,12 @@ impl Link {
                 LinkOutcome::OtherCluster
             }
             (RelayFrame::Refused(refusal), _) => self.give_up(&refusal),
-            (RelayFrame::Challenge { nonce }, State::Shaking(socket, _)) => {
-                socket.speak(version);
+            (RelayFrame::Challenge { nonce }, State::Handshaking(socket, _)) => {
+                socket.set_version(version);
                 socket.send(&ClientFrame::Hello(self.credentials.hello(&nonce, cluster, profile)));
                 LinkOutcome::Nothing
             }
-            (welcome @ RelayFrame::Welcome(_), State::Shaking(..)) => self.admitted(welcome),
+            (welcome @ RelayFrame::Welcome(_), State::Handshaking(..)) => self.admitted(welcome),
             (
                 frame @ (RelayFrame::Deliver { .. }
                 | RelayFrame::Presence(_)
@@ -251,8 +251,8 @@ impl Link {
     }
 
     fn admitted(&mut self, welcome: RelayFrame) -> LinkOutcome {
-        let timer = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::SignOfLife);
-        if let State::Shaking(socket, _) = std::mem::replace(&mut self.state, State::Ended) {
+        let timer = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::KeepAlive);
+        if let State::Handshaking(socket, _) = std::mem::replace(&mut self.state, State::Ended) {
             self.state = State::Up(socket, timer);
         }
         self.backoff.restart();
@@ -281,8 +281,8 @@ impl Link {
         }
     }
 
-    fn arm_sign_of_life(&mut self) {
-        let next = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::SignOfLife);
+    fn arm_keep_alive(&mut self) {
+        let next = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::KeepAlive);
         if let State::Up(_, timer) = &mut self.state {
             *timer = next;
         }
