@@ -3,16 +3,15 @@
 //! The tabs of a [`Browser`] share storage and locks. Each has its own renderer, so that it can crash alone. An extra
 //! empty window keeps the browser alive when all tabs are closed.
 
-mod commands;
 mod tab;
 
 pub use tab::{Scheme, Screen, Tab};
 
 use crate::process::Process;
-use commands::{BrowserLog, DevTools};
 use fantoccini::error::CmdError;
-use fantoccini::wd::{Capabilities, WindowHandle};
+use fantoccini::wd::{Capabilities, WebDriverCompatibleCommand, WindowHandle};
 use fantoccini::{Client, ClientBuilder};
+use http::Method;
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -20,6 +19,7 @@ use std::process::Command;
 use std::sync::Arc;
 use tempfile::TempDir;
 use tokio::sync::{Mutex, MutexGuard};
+use url::{ParseError, Url};
 
 const ARGUMENTS: [&str; 11] = [
     "--headless=new",
@@ -195,4 +195,39 @@ fn program(variable: &str, names: &[&str]) -> PathBuf {
 /// `ChromeDriver was started successfully on port 39813.`
 fn driver_port(line: &str) -> Option<u16> {
     line.split_once("started successfully on port ")?.1.trim_end_matches('.').parse().ok()
+}
+
+/// One command of the DevTools protocol, such as `Page.crash`.
+#[derive(Debug)]
+struct DevTools {
+    method: String,
+    parameters: Value,
+}
+
+impl WebDriverCompatibleCommand for DevTools {
+    fn endpoint(&self, base: &Url, session: Option<&str>) -> Result<Url, ParseError> {
+        in_session(base, session, "goog/cdp/execute")
+    }
+
+    fn method_and_body(&self, _: &Url) -> (Method, Option<String>) {
+        (Method::POST, Some(json!({ "cmd": self.method, "params": self.parameters }).to_string()))
+    }
+}
+
+/// The command that fetches new console messages.
+#[derive(Debug)]
+struct BrowserLog;
+
+impl WebDriverCompatibleCommand for BrowserLog {
+    fn endpoint(&self, base: &Url, session: Option<&str>) -> Result<Url, ParseError> {
+        in_session(base, session, "se/log")
+    }
+
+    fn method_and_body(&self, _: &Url) -> (Method, Option<String>) {
+        (Method::POST, Some(json!({ "type": "browser" }).to_string()))
+    }
+}
+
+fn in_session(base: &Url, session: Option<&str>, command: &str) -> Result<Url, ParseError> {
+    base.join(&format!("session/{}/{command}", session.unwrap_or_default()))
 }
