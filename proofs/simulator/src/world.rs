@@ -24,17 +24,15 @@ use node::{BlockOp, ComputeTask, Input, NodeConfig, Outgoing, PersistSequence, R
 use std::collections::BTreeMap;
 use std::fmt;
 
-mod coming;
 mod dispatch;
 mod driver;
 mod foreign_version;
 mod freezing;
-mod guests;
 mod inject;
+mod lifecycle;
 mod old_log;
 mod recovery;
 mod relaying;
-mod stopping;
 
 /// The start time, large enough for clocks to be behind.
 pub(crate) const START: Time = Time::from_millis(10_000_000);
@@ -195,7 +193,7 @@ pub(crate) struct World {
     sleepers: BTreeMap<NodeId, Sleep>,
     targeted_crash: Option<TargetedCrash>,
     stops: u64,
-    stopping: BTreeMap<RequestId, stopping::Stop>,
+    stopping: BTreeMap<RequestId, lifecycle::Stop>,
     ready: Ready,
     steps: u64,
     faults: u64,

@@ -1,6 +1,6 @@
 //! Gives inputs to nodes and carries out what they ask for, as every driver does.
 
-use super::{Due, World, stopping};
+use super::{Due, World, lifecycle};
 use crate::checker::Violation;
 use crate::disk::Disk;
 use crate::keys::Clients;
@@ -92,7 +92,7 @@ impl World {
             self.agenda.plan(at, Due::TaskDone { node, boot, task });
         }
         for (id, result) in replies {
-            if stopping::is_ours(id) {
+            if lifecycle::is_stop_request(id) {
                 self.agenda.plan(self.now, Due::Stop(id));
             } else if Clients::is_ours(id) {
                 let turn = self.keys.answer(self.now, id, result, &mut self.rng)?;

@@ -4,11 +4,14 @@ use super::{Due, World, recovery::blocks};
 use crate::disk::Disk;
 use crate::member::Member;
 use crate::network::Room;
+use crate::workload::Call;
 use base::ids::{Hash, NodeId};
 use base::time::Duration;
+use node::api::Request;
 use node::program::Program;
 use node::state_machine::JobState;
 use node::wire::session::{Eligibility, Kind, Profile};
+use node::{Input, RequestId};
 
 impl World {
     pub(super) fn newcomer(&mut self, kind: Kind) {
@@ -93,5 +96,70 @@ impl World {
 
     pub(super) fn is_on_disk(&self, hash: &Hash) -> bool {
         self.members.values().any(|member| member.keeps(hash))
+    }
+
+    /// Adds a group of invited members to an established room, one group at a time.
+    pub(super) fn guests_come(&mut self, guests: u64, stay: Duration) {
+        if self.leader().is_none() || !self.network.is_reserved || !self.guests().is_empty() {
+            return;
+        }
+        for number in 0..guests {
+            let kind = if number % 2 == 0 { Kind::Server } else { Kind::Tab };
+            self.comes_after(Duration::ZERO, kind, Eligibility::Never);
+        }
+        self.agenda.plan(self.now + stay, Due::GuestsLeave);
+    }
+
+    pub(super) fn guests_leave(&mut self) {
+        for guest in self.guests() {
+            self.note(guest, || "goes home".to_owned());
+            self.kill(guest);
+            self.members.remove(&guest);
+        }
+    }
+
+    fn guests(&self) -> Vec<NodeId> {
+        (self.members.values()).filter(|member| member.is_guest()).map(|member| member.id).collect()
+    }
+}
+
+/// The time allowed for a graceful shutdown, as on servers.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Request ids from here on belong to shutdown requests.
+const FIRST_REQUEST: u64 = 1 << 40;
+
+/// A process that is shutting down.
+pub(super) struct Stop {
+    node: NodeId,
+    boot: u64,
+    down: Duration,
+}
+
+pub(super) fn is_stop_request(id: RequestId) -> bool {
+    id.0 >= FIRST_REQUEST
+}
+
+impl World {
+    pub(super) fn stop_together(&mut self, nodes: Vec<NodeId>, returns: bool, down: Duration) {
+        for node in nodes {
+            let Some(boot) =
+                self.members.get(&node).filter(|member| member.is_up()).map(|member| member.boot)
+            else {
+                continue;
+            };
+            let id = RequestId(FIRST_REQUEST + self.stops);
+            self.stops += 1;
+            self.stopping.insert(id, Stop { node, boot, down });
+            self.call(Call { node, input: Input::request(id, Request::Leave { returns }) });
+            self.agenda.plan(self.now + LEAVE_TIMEOUT, Due::Stop(id));
+        }
+    }
+
+    pub(super) fn stop(&mut self, id: RequestId) {
+        let Some(Stop { node, boot, down }) = self.stopping.remove(&id) else { return };
+        if self.boot_of(node) == boot {
+            self.crash(node, down);
+        }
     }
 }
