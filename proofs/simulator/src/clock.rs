@@ -5,7 +5,7 @@ use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
 /// Events ordered by time, then by insertion.
-pub struct Agenda<T> {
+pub struct EventQueue<T> {
     queue: BinaryHeap<Reverse<Item<T>>>,
     planned: u64,
 }
@@ -16,9 +16,9 @@ struct Item<T> {
     what: T,
 }
 
-impl<T> Agenda<T> {
-    pub fn new() -> Agenda<T> {
-        Agenda { queue: BinaryHeap::new(), planned: 0 }
+impl<T> EventQueue<T> {
+    pub fn new() -> EventQueue<T> {
+        EventQueue { queue: BinaryHeap::new(), planned: 0 }
     }
 
     pub fn plan(&mut self, at: Time, what: T) {

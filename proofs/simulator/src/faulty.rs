@@ -11,7 +11,7 @@ pub struct FaultyMembers {
     /// How many members run each task. 1 means that no member is faulty.
     pub verify: u8,
     /// Whether the faulty members collude.
-    is_plot: bool,
+    colludes: bool,
     liars: BTreeMap<NodeId, FaultyCounter>,
 }
 
@@ -23,7 +23,7 @@ impl FaultyMembers {
             7 => 5,
             _ => 1,
         };
-        FaultyMembers { verify, is_plot: seed % 16 < 8, liars: BTreeMap::new() }
+        FaultyMembers { verify, colludes: seed % 16 < 8, liars: BTreeMap::new() }
     }
 
     /// The cluster size needed to outvote the faulty members.
@@ -32,7 +32,7 @@ impl FaultyMembers {
     }
 
     pub fn begin(&mut self, members: impl Iterator<Item = NodeId>) {
-        let lies = (0..).map(|n| FaultyCounter(if self.is_plot { 0 } else { n }));
+        let lies = (0..).map(|n| FaultyCounter(if self.colludes { 0 } else { n }));
         self.liars = members.take(usize::from(self.verify / 2)).zip(lies).collect();
     }
 

@@ -12,7 +12,7 @@ const MILLION: u64 = 1_000_000;
 
 /// The bounds on clock errors in a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Clockwork {
+pub struct ClockBounds {
     skew_max: Duration,
     drift_ppm_max: u64,
     /// How far clocks have been behind because of sleep, at most.
@@ -36,11 +36,11 @@ pub struct ProcessClock {
     rate: u64,
 }
 
-impl Clockwork {
-    pub fn draw(rng: &mut Rng) -> Clockwork {
+impl ClockBounds {
+    pub fn draw(rng: &mut Rng) -> ClockBounds {
         let skew_max = [0, 0, 1, 1_200][rng.below(4) as usize];
         let drift_ppm_max = [0, DRIFT_PPM_MAX][rng.below(2) as usize];
-        Clockwork { skew_max: Duration::from_secs(skew_max), drift_ppm_max, slept: Duration::ZERO }
+        ClockBounds { skew_max: Duration::from_secs(skew_max), drift_ppm_max, slept: Duration::ZERO }
     }
 
     pub fn clock(&self, rng: &mut Rng) -> WallClock {

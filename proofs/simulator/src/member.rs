@@ -2,7 +2,7 @@
 
 use crate::disk::Disk;
 use crate::local_clock::{ProcessClock, WallClock};
-use crate::targeted_crash::Footing;
+use crate::targeted_crash::RaftState;
 use base::ids::{ClusterId, Hash, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
@@ -27,7 +27,7 @@ pub struct Member {
 pub struct Process {
     pub clock: ProcessClock,
     pub node: Node,
-    pub footing: Footing,
+    pub raft_state: RaftState,
     /// Messages that wait for their persist.
     pub held: BTreeMap<PersistSequence, Vec<Outgoing>>,
     pub syncs: Syncs,
@@ -114,7 +114,7 @@ impl Member {
         let node = start.node()?;
         self.process = Some(Process {
             clock,
-            footing: Footing::of(&node.inspect()),
+            raft_state: RaftState::of(&node.inspect()),
             node,
             held: BTreeMap::new(),
             syncs: Syncs { running_until: now, next_until: now },

@@ -29,7 +29,7 @@ pub struct Network {
     connections: BTreeMap<NodeId, Connection>,
     next_connection: u64,
     /// For each broken connection, how many of its frames are still delivered.
-    last_words: BTreeMap<u64, u64>,
+    delivered_before_close: BTreeMap<u64, u64>,
     pub room: Room,
     /// The cluster keeps the room, and may store something.
     pub is_reserved: bool,
@@ -48,7 +48,7 @@ struct Connection {
 
 /// Which frame of which connection.
 #[derive(Clone, Copy, Debug)]
-pub struct Postmark {
+pub struct FrameId {
     connection: u64,
     number: u64,
 }
@@ -69,7 +69,7 @@ impl Network {
             cut: BTreeSet::new(),
             connections: BTreeMap::new(),
             next_connection: 0,
-            last_words: BTreeMap::new(),
+            delivered_before_close: BTreeMap::new(),
             room: Room::Empty,
             is_reserved: false,
             level: Level::FIRST,
@@ -85,7 +85,7 @@ impl Network {
     pub fn disconnect(&mut self, node: NodeId, rng: &mut Rng) {
         if let Some(Connection { number, sent, arrived }) = self.connections.remove(&node) {
             let got_out = if rng.below(2) == 0 { 0 } else { rng.below(sent - arrived + 1) };
-            self.last_words.insert(number, arrived + got_out);
+            self.delivered_before_close.insert(number, arrived + got_out);
         }
         if matches!(self.room, Room::Founding(founder, _) if founder == node) {
             self.room = Room::Empty;
@@ -97,20 +97,20 @@ impl Network {
     }
 
     /// `node` sends a frame.
-    pub fn post(&mut self, node: NodeId) -> Option<Postmark> {
+    pub fn post(&mut self, node: NodeId) -> Option<FrameId> {
         let connection = self.connections.get_mut(&node)?;
         connection.sent += 1;
-        Some(Postmark { connection: connection.number, number: connection.sent })
+        Some(FrameId { connection: connection.number, number: connection.sent })
     }
 
     /// Whether a frame was transmitted before its connection broke.
-    pub fn arrives(&mut self, node: NodeId, postmark: Postmark) -> bool {
+    pub fn arrives(&mut self, node: NodeId, frame_id: FrameId) -> bool {
         let current = self.connections.get_mut(&node);
-        if let Some(connection) = current.filter(|current| current.number == postmark.connection) {
-            connection.arrived = connection.arrived.max(postmark.number);
+        if let Some(connection) = current.filter(|current| current.number == frame_id.connection) {
+            connection.arrived = connection.arrived.max(frame_id.number);
             return true;
         }
-        self.last_words.get(&postmark.connection).is_some_and(|last| postmark.number <= *last)
+        self.delivered_before_close.get(&frame_id.connection).is_some_and(|last| frame_id.number <= *last)
     }
 
     pub fn connected(&self) -> Vec<NodeId> {

@@ -46,7 +46,7 @@ enum Moment {
 
 /// The part of a node's Raft state in which transitions are detected.
 #[derive(Clone, Copy, Debug)]
-pub struct Footing {
+pub struct RaftState {
     term: Term,
     last: Position,
     membership: Index,
@@ -63,7 +63,7 @@ impl TargetedCrash {
         TargetedCrash { plan, moment, deaths: 1 + rng.below(30), fallen: None }
     }
 
-    pub fn strikes(&self, before: Footing, after: Footing) -> bool {
+    pub fn strikes(&self, before: RaftState, after: RaftState) -> bool {
         match self.moment {
             Moment::EntersTerm => after.term > before.term,
             Moment::ChangesLog => after.last != before.last,
@@ -122,10 +122,10 @@ impl Plan {
     }
 }
 
-impl Footing {
-    pub fn of(seen: &Inspection) -> Footing {
+impl RaftState {
+    pub fn of(seen: &Inspection) -> RaftState {
         let raft = &seen.raft;
-        Footing {
+        RaftState {
             term: raft.term,
             last: raft.last,
             membership: raft.membership_index,

@@ -1,14 +1,14 @@
 //! One simulation run: derives a cluster and its configuration from a seed, and runs the event loop.
 
 use crate::checker::{Checkers, Violation};
-use crate::clock::Agenda;
+use crate::clock::EventQueue;
 use crate::durability_check::DurabilityCheck;
 use crate::faulty::FaultyMembers;
 use crate::keys::{Clients, Judgement, Turn};
-use crate::local_clock::Clockwork;
+use crate::local_clock::ClockBounds;
 use crate::member::Member;
 use crate::memory::MemoryTabs;
-use crate::network::{Network, Postmark};
+use crate::network::{FrameId, Network};
 use crate::sabotage::Sabotage;
 use crate::stores::Disks;
 use crate::targeted_crash::TargetedCrash;
@@ -143,7 +143,7 @@ pub fn run(options: Options) -> Verdict {
     let mut world = World::new(options);
     let violation = world.live().err();
     if let Some(violation) = &violation {
-        world.lay_bare();
+        world.dump_state();
         world.transcript.line(world.now, || format!("== {violation}"));
     }
     let recordings = world.recordings();
@@ -171,14 +171,14 @@ pub(crate) struct World {
     now: Time,
     rng: Rng,
     config: NodeConfig,
-    agenda: Agenda<Due>,
+    agenda: EventQueue<Due>,
     members: BTreeMap<NodeId, Member>,
     network: Network,
     checkers: Checkers,
     durability: DurabilityCheck,
     workload: Workload,
     keys: Clients,
-    clockwork: Clockwork,
+    clock_bounds: ClockBounds,
     faulty: FaultyMembers,
     upgrades: Upgrades,
     memory: MemoryTabs,
@@ -213,11 +213,11 @@ enum Due {
         to: NodeId,
         connection: u64,
         from: NodeId,
-        postmark: Postmark,
+        frame_id: FrameId,
         frame: Frame,
     },
     /// A notification from the relay.
-    Told {
+    Notification {
         to: NodeId,
         connection: u64,
         news: Input,
@@ -305,20 +305,20 @@ impl World {
         let faulty = FaultyMembers::of_seed(options.seed);
         let upgrades = Upgrades::of_seed(options.seed, &mut config);
         let keys = Clients::new(&mut rng);
-        let clockwork = Clockwork::draw(&mut rng);
+        let clock_bounds = ClockBounds::draw(&mut rng);
         config.raft.lease_reads = rng.below(4) == 0;
         World {
             now: START,
             rng,
             config,
-            agenda: Agenda::new(),
+            agenda: EventQueue::new(),
             members: BTreeMap::new(),
             network: Network::new(),
             checkers: Checkers::default(),
             durability: DurabilityCheck::default(),
             workload: Workload::new(faulty.verify),
             keys,
-            clockwork,
+            clock_bounds,
             faulty,
             upgrades,
             memory: MemoryTabs::of_seed(options.seed),
@@ -389,7 +389,7 @@ impl World {
 
     /// Checks that the key-value history is linearizable.
     fn judge(&mut self) -> Result<(), Violation> {
-        match self.keys.judge(self.clockwork.apart(self.now.since(START))) {
+        match self.keys.judge(self.clock_bounds.apart(self.now.since(START))) {
             Judgement::Linearizable => Ok(()),
             Judgement::Violation(violation) => Err(Violation::NotLinearizable(violation)),
             Judgement::Undecided => {
@@ -414,9 +414,9 @@ impl World {
                 self.durability.hear(from, to, &message)?;
             }
             let Some(connection) = self.network.connection_of(to) else { continue };
-            let Some(postmark) = self.network.post(from) else { continue };
+            let Some(frame_id) = self.network.post(from) else { continue };
             for delay in self.network.deliveries(from, to, &mut self.rng) {
-                let due = Due::Frame { to, connection, from, postmark, frame: frame.clone() };
+                let due = Due::Frame { to, connection, from, frame_id, frame: frame.clone() };
                 self.agenda.plan(self.now + delay, due);
             }
         }

@@ -48,21 +48,26 @@ pub fn seeds() -> Vec<Vec<u8>> {
 /// Checks that every available instruction set produces the reference table.
 fn check(mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
     let expected = reference::table(mode, text);
-    for ability in InstructionSet::all() {
-        let whole = count_by(ability, mode, text);
-        assert_eq!(whole, expected, "{mode} by {ability:?}: {:?}", String::from_utf8_lossy(text));
-        let joined = count_in_parts(ability, mode, text, rng);
-        assert_eq!(joined, expected, "{mode} by {ability:?} in parts: {:?}", String::from_utf8_lossy(text));
+    for instructions in InstructionSet::all() {
+        let whole = count_by(instructions, mode, text);
+        assert_eq!(whole, expected, "{mode} by {instructions:?}: {:?}", String::from_utf8_lossy(text));
+        let joined = count_in_parts(instructions, mode, text, rng);
+        assert_eq!(
+            joined,
+            expected,
+            "{mode} by {instructions:?} in parts: {:?}",
+            String::from_utf8_lossy(text)
+        );
     }
     expected
 }
 
 /// Cuts the text anywhere, and joins neighbours in any order.
-fn count_in_parts(ability: InstructionSet, mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
+fn count_in_parts(instructions: InstructionSet, mode: Mode, text: &[u8], rng: &mut Rng) -> Table {
     let mut below = |bound: usize| rng.below(bound as u64) as usize;
     let mut cuts: Vec<usize> = (0..below(8)).map(|_| below(text.len() + 1)).chain([0, text.len()]).collect();
     cuts.sort_unstable();
-    let count = |ends: &[usize]| Partial::by(ability, mode, &text[ends[0]..ends[1]]);
+    let count = |ends: &[usize]| Partial::by(instructions, mode, &text[ends[0]..ends[1]]);
     let mut parts: Vec<Partial> =
         cuts.windows(2).map(|ends| count(ends).expect("no stretch is too long")).collect();
     while parts.len() > 1 {

@@ -16,7 +16,7 @@ use words::{ENCODING_VERSION, Mode, Partial, Table, Totals, WordRange};
 
 /// The header of a stored partial. Fuzz inputs omit the segments' hashes, which a fuzzer could not guess.
 #[derive(Serialize, Deserialize)]
-struct Front<Segment> {
+struct Header<Segment> {
     totals: Totals,
     edges: Vec<u8>,
     landmarks: Vec<Landmark>,
@@ -24,7 +24,7 @@ struct Front<Segment> {
 }
 
 /// Before that, a stored partial has a digest, a length, and a version.
-const FRONT_AT: usize = 32 + 4 + 1;
+const HEADER_AT: usize = 32 + 4 + 1;
 
 type Segment = Option<Landmark>;
 
@@ -38,18 +38,18 @@ pub fn run(bytes: &[u8]) {
             let _table = twice.close();
         }
     }
-    let Ok((front, table)) = postcard::take_from_bytes::<Front<Segment>>(bytes) else { return };
-    let Ok((mode, ..)) = Partial::decode_edges(&front.edges) else { return };
-    let words: Vec<Vec<u8>> = front.landmarks.iter().map(|landmark| landmark.word.clone()).collect();
-    let mut shelf = Shelf::default();
-    let partial = shelf.put(front, table);
+    let Ok((header, table)) = postcard::take_from_bytes::<Header<Segment>>(bytes) else { return };
+    let Ok((mode, ..)) = Partial::decode_edges(&header.edges) else { return };
+    let words: Vec<Vec<u8>> = header.landmarks.iter().map(|landmark| landmark.word.clone()).collect();
+    let mut store = MemoryBlocks::default();
+    let partial = store.put(header, table);
     for kind in KINDS.map(kind) {
-        if let Some(whole) = shelf.reduce(kind, mode, partial, WordRange::default()) {
+        if let Some(whole) = store.reduce(kind, mode, partial, WordRange::default()) {
             assert!(Table::decode(&whole).is_ok(), "what is written can be read");
         }
         if words.len() <= PARTIAL_LANDMARKS_MAX && words.is_sorted_by(|one, next| one < next) {
             let ranges = WordRange::cut_at(words.iter().cloned());
-            ranges.into_iter().for_each(|range| drop(shelf.reduce(kind, mode, partial, range)));
+            ranges.into_iter().for_each(|range| drop(store.reduce(kind, mode, partial, range)));
         }
     }
 }
@@ -79,29 +79,29 @@ fn encoded(mode: Mode, text: &[u8]) -> Vec<u8> {
 
 /// As [`run`] takes it.
 fn stored(kind: JobKind, mode: Mode, text: &[u8]) -> Vec<u8> {
-    let mut shelf = Shelf::default();
-    let text = shelf.add(BlockName::Content, Bytes::copy_from_slice(text));
+    let mut store = MemoryBlocks::default();
+    let text = store.add(BlockName::Content, Bytes::copy_from_slice(text));
     let BlockName::Content(hash) = text else { unreachable!() };
     let function = Function::count(kind, mode, task_key(kind, mode, [&hash]));
-    let Ok(TaskOutput::Counted { digest, .. }) = compute::run(&function, &[text], &mut shelf, &|| Time::ZERO)
+    let Ok(TaskOutput::Counted { digest, .. }) = compute::run(&function, &[text], &mut store, &|| Time::ZERO)
     else {
         panic!("a short text can be counted")
     };
-    let partial = &shelf.0[&BlockName::Partial(digest)];
-    let (front, table): (Front<(Hash, Segment)>, _) =
-        postcard::take_from_bytes(&partial[FRONT_AT..]).expect("a front");
-    let Front { totals, edges, landmarks, segments } = front;
+    let partial = &store.0[&BlockName::Partial(digest)];
+    let (header, table): (Header<(Hash, Segment)>, _) =
+        postcard::take_from_bytes(&partial[HEADER_AT..]).expect("a front");
+    let Header { totals, edges, landmarks, segments } = header;
     let segments: Vec<Segment> = segments.into_iter().map(|(_, landmark)| landmark).collect();
-    let mut bytes = postcard::to_stdvec(&Front { totals, edges, landmarks, segments }).expect("it was read");
+    let mut bytes = postcard::to_stdvec(&Header { totals, edges, landmarks, segments }).expect("it was read");
     bytes.extend_from_slice(table);
     bytes
 }
 
 /// A block store that verifies no hashes.
 #[derive(Default)]
-struct Shelf(BTreeMap<BlockName, Bytes>);
+struct MemoryBlocks(BTreeMap<BlockName, Bytes>);
 
-impl Shelf {
+impl MemoryBlocks {
     fn add(&mut self, name: fn(Hash) -> BlockName, bytes: Bytes) -> BlockName {
         let name = name(Hash::of(&bytes));
         self.0.insert(name, bytes);
@@ -109,13 +109,13 @@ impl Shelf {
     }
 
     /// Stores a partial with the hashes that belong there.
-    fn put(&mut self, front: Front<Segment>, table: &[u8]) -> BlockName {
-        let Front { totals, edges, landmarks, segments } = front;
+    fn put(&mut self, header: Header<Segment>, table: &[u8]) -> BlockName {
+        let Header { totals, edges, landmarks, segments } = header;
         let hashes = table.chunks(PARTIAL_SEGMENT_BYTES).map(Hash::of);
         let segments: Vec<(Hash, Segment)> = hashes.zip(segments).collect();
-        let front = codec::encode(ENCODING_VERSION, &Front { totals, edges, landmarks, segments });
-        let length = (front.len() as u32).to_le_bytes();
-        let stored = [Hash::of(&front).as_bytes(), length.as_slice(), &front, table].concat();
+        let header = codec::encode(ENCODING_VERSION, &Header { totals, edges, landmarks, segments });
+        let length = (header.len() as u32).to_le_bytes();
+        let stored = [Hash::of(&header).as_bytes(), length.as_slice(), &header, table].concat();
         self.add(BlockName::Partial, stored.into())
     }
 
@@ -133,7 +133,7 @@ impl Shelf {
     }
 }
 
-impl Blocks for Shelf {
+impl Blocks for MemoryBlocks {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
         self.0.get(&name).cloned().ok_or(ComputeError::InputMissing(name))
     }

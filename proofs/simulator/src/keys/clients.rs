@@ -2,7 +2,7 @@
 
 use super::history::{History, Judgement};
 use super::version_check::{VersionCheck, number};
-use super::{KEYS, PASSING, key};
+use super::{EXPIRING, KEYS, key};
 use crate::checker::Violation;
 use crate::workload::Call;
 use crate::world::START;
@@ -186,7 +186,7 @@ impl Clients {
             }
             What::Operation { key, request: Request::Put(value, condition) } => {
                 let value = Bytes::from(value.to_string());
-                let ttl = (*key == PASSING).then_some(self.ttl);
+                let ttl = (*key == EXPIRING).then_some(self.ttl);
                 change(*key, condition, KeyOperation::Put { value, ttl })
             }
             What::Operation { key, request: Request::Delete(condition) } => {

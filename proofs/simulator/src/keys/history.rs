@@ -1,6 +1,6 @@
 //! Records client operations for the linearizability checker.
 
-use super::PASSING;
+use super::EXPIRING;
 use super::version_check::VersionCheck;
 use base::time::{Duration, Time};
 use linearizability::{Answer, Condition, Operation, Request, Unproven, Violation, check_within};
@@ -42,7 +42,7 @@ impl History {
 
     /// Models each expiry as an unanswered conditional delete, called when the TTL ends.
     fn expiries(&self, check: &VersionCheck, stays: Duration) -> Vec<Operation> {
-        let passing = super::key(PASSING).to_string();
+        let passing = super::key(EXPIRING).to_string();
         let mut written: BTreeMap<u64, Time> = BTreeMap::new();
         let mut versions: BTreeMap<u64, Time> = BTreeMap::new();
         for operation in self.operations.iter().filter(|operation| operation.key == passing) {

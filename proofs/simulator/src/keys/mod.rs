@@ -19,7 +19,7 @@ use node::state_machine::Key;
 const KEYS: usize = 4;
 
 /// Every value of this one has a time to live.
-const PASSING: usize = KEYS - 1;
+const EXPIRING: usize = KEYS - 1;
 
 fn key(number: usize) -> Key {
     format!("key-{number}").parse().expect("short, and not empty")

@@ -15,13 +15,15 @@ impl World {
     pub(super) fn happen(&mut self, due: Due) -> Result<(), Violation> {
         let Some(due) = self.unless_frozen(due) else { return Ok(()) };
         match due {
-            Due::Frame { to, connection, from, postmark, frame }
-                if self.network.arrives(from, postmark)
+            Due::Frame { to, connection, from, frame_id, frame }
+                if self.network.arrives(from, frame_id)
                     && self.network.connection_of(to) == Some(connection) =>
             {
                 self.handle(to, Input::frame(from, frame))
             }
-            Due::Told { to, connection, news } if self.network.connection_of(to) == Some(connection) => {
+            Due::Notification { to, connection, news }
+                if self.network.connection_of(to) == Some(connection) =>
+            {
                 self.handle(to, news)
             }
             Due::Input { node, boot, input } if self.boot_of(node) == boot => self.handle(node, input),

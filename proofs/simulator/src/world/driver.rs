@@ -5,7 +5,7 @@ use crate::checker::Violation;
 use crate::disk::Disk;
 use crate::keys::Clients;
 use crate::member::Member;
-use crate::targeted_crash::Footing;
+use crate::targeted_crash::RaftState;
 use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -34,8 +34,8 @@ impl World {
         if !self.network.is_reserved && !process.node.state().is_unused() {
             return Err(Violation::Unreserved { node });
         }
-        let after = Footing::of(&seen);
-        let before = mem::replace(&mut process.footing, after);
+        let after = RaftState::of(&seen);
+        let before = mem::replace(&mut process.raft_state, after);
         self.strike(node, before, after);
         Ok(())
     }
@@ -162,7 +162,7 @@ impl World {
         let Some(process) = &member.process else { return Ok(()) };
         let now = process.clock.read(now);
         let is_full = member.full_until > self.now;
-        let mut desk = Desk { disk: &mut member.disk, verify: self.verifies_reads, is_full };
+        let mut desk = TaskBlocks { disk: &mut member.disk, verify: self.verifies_reads, is_full };
         let (function, inputs, clock) = (&task.function, &task.inputs, || now);
         let result = match self.faulty.counter_of(node) {
             None => compute::run(function, inputs, &mut desk, &clock),
@@ -173,13 +173,13 @@ impl World {
 }
 
 /// A member's blocks as its pool sees them.
-struct Desk<'a> {
+struct TaskBlocks<'a> {
     disk: &'a mut Disk,
     verify: bool,
     is_full: bool,
 }
 
-impl Blocks for Desk<'_> {
+impl Blocks for TaskBlocks<'_> {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
         self.disk.read(name, self.verify).map_err(|_| ComputeError::InputMissing(name))
     }

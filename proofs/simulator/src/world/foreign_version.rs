@@ -11,7 +11,7 @@ use node::wire::PEER_VERSION;
 use node::wire::session::{Class, Frame, Kind, Peer, Presence, Profile};
 
 impl World {
-    pub(super) fn foreign_comes(&mut self) {
+    pub(super) fn foreign_joins(&mut self) {
         if self.foreign.is_some() {
             return;
         }

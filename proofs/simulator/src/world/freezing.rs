@@ -28,7 +28,7 @@ impl World {
     /// Defers the events of a frozen process. They keep their order, as they would in its sockets and queues.
     pub(super) fn unless_frozen(&mut self, due: Due) -> Option<Due> {
         let node = match &due {
-            Due::Frame { to, .. } | Due::Told { to, .. } => *to,
+            Due::Frame { to, .. } | Due::Notification { to, .. } => *to,
             Due::Input { node, .. }
             | Due::Deadline { node, .. }
             | Due::Synced { node, .. }
@@ -65,7 +65,7 @@ impl World {
         let process = self.members.get_mut(&node).and_then(|member| member.process.as_mut());
         if let Some(process) = process.filter(|_| sleep.stops_clock) {
             process.clock.slept(slept);
-            self.clockwork.slept(slept);
+            self.clock_bounds.slept(slept);
         }
         // Drivers detect most suspensions, but correctness must not depend on it: one in four goes unreported.
         let is_noticed = !slept.as_micros().is_multiple_of(4);

@@ -4,7 +4,7 @@ use super::recovery::blocks;
 use super::{Due, World};
 use crate::faults::Fault;
 use crate::member::Member;
-use crate::targeted_crash::Footing;
+use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
 use base::time::Duration;
 use node::wire::session::{Kind, Presence};
@@ -62,7 +62,7 @@ impl World {
             }
             Fault::SetClock { node } => {
                 if let Some(member) = self.members.get_mut(&node) {
-                    self.clockwork.step(&mut member.clock, &mut self.rng);
+                    self.clock_bounds.step(&mut member.clock, &mut self.rng);
                 }
             }
             // A frozen member may be disconnected already, and would see the second loss after reconnecting.
@@ -86,10 +86,10 @@ impl World {
             }
             Fault::OldLog { node, down } => self.log_gets_old(node, down),
             Fault::Replace { node } => self.replace(node),
-            Fault::Foreign => self.foreign_comes(),
+            Fault::Foreign => self.foreign_joins(),
             Fault::Join => self.join(Kind::Tab),
             Fault::Stop { nodes, returns, down } => self.stop_together(nodes, returns, down),
-            Fault::Guests { guests, stay } => self.guests_come(guests, stay),
+            Fault::Guests { guests, stay } => self.guests_join(guests, stay),
             Fault::TargetedCrash(crash) => {
                 // Its triggers need a working cluster.
                 self.network.heal();
@@ -99,7 +99,7 @@ impl World {
     }
 
     /// Crashes `node` if its last transition triggers the pending targeted crash.
-    pub(super) fn strike(&mut self, node: NodeId, before: Footing, after: Footing) {
+    pub(super) fn strike(&mut self, node: NodeId, before: RaftState, after: RaftState) {
         let Some(crash) = self.targeted_crash.take_if(|crash| crash.strikes(before, after)) else { return };
         self.faults += 1;
         self.note(node, || format!("dies in an {crash:?}"));

@@ -16,13 +16,13 @@ use node::{Input, RequestId};
 impl World {
     pub(super) fn newcomer(&mut self, kind: Kind) {
         let soon = self.rng.between(Duration::ZERO, Duration::from_millis(300));
-        self.comes_after(soon, kind, Eligibility::AtOnce);
+        self.join_after(soon, kind, Eligibility::AtOnce);
     }
 
-    pub(super) fn comes_after(&mut self, delay: Duration, kind: Kind, eligibility: Eligibility) {
+    pub(super) fn join_after(&mut self, delay: Duration, kind: Kind, eligibility: Eligibility) {
         let id = NodeId::random(&mut self.rng);
         let domain = self.rng.next_u64();
-        let clock = self.clockwork.clock(&mut self.rng);
+        let clock = self.clock_bounds.clock(&mut self.rng);
         let name = self.transcript.next_name();
         let durable = eligibility == Eligibility::Never || self.memory.gives_disk(id, kind);
         // A tab without storage always loads the current version from the relay.
@@ -49,7 +49,7 @@ impl World {
             }
             self.kill(node);
             self.members.remove(&node);
-            self.comes_after(down, kind, Eligibility::AtOnce);
+            self.join_after(down, kind, Eligibility::AtOnce);
         }
     }
 
@@ -99,13 +99,13 @@ impl World {
     }
 
     /// Adds a group of invited members to an established room, one group at a time.
-    pub(super) fn guests_come(&mut self, guests: u64, stay: Duration) {
+    pub(super) fn guests_join(&mut self, guests: u64, stay: Duration) {
         if self.leader().is_none() || !self.network.is_reserved || !self.guests().is_empty() {
             return;
         }
         for number in 0..guests {
             let kind = if number % 2 == 0 { Kind::Server } else { Kind::Tab };
-            self.comes_after(Duration::ZERO, kind, Eligibility::Never);
+            self.join_after(Duration::ZERO, kind, Eligibility::Never);
         }
         self.agenda.plan(self.now + stay, Due::GuestsLeave);
     }

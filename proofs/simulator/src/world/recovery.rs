@@ -54,7 +54,7 @@ impl World {
     }
 
     /// Adds the final state of all members and the network to the transcript, for debugging.
-    pub(super) fn lay_bare(&mut self) {
+    pub(super) fn dump_state(&mut self) {
         for member in self.members.values() {
             let sleeps = if self.sleepers.contains_key(&member.id) { ", frozen" } else { "" };
             let stands = member.process.as_ref().map_or("is down".to_owned(), |process| {

@@ -104,6 +104,6 @@ impl World {
     /// The real relay's notifications are ordered and reliable per connection, so they all have the same delay here.
     fn tell_one(&mut self, to: NodeId, news: Input) {
         let Some(connection) = self.network.connection_of(to) else { return };
-        self.agenda.plan(self.now + NEWS_DELAY, Due::Told { to, connection, news });
+        self.agenda.plan(self.now + NEWS_DELAY, Due::Notification { to, connection, news });
     }
 }
