@@ -62,6 +62,7 @@ fn weight(what: &What) -> &'static str {
     }
 }
 
+#[expect(clippy::too_many_lines, reason = "one arm per kind of event")]
 fn describe(model: &Model, what: &What) -> String {
     match what {
         What::MemberJoined { name, kind, .. } => {

@@ -131,21 +131,7 @@ async fn a_backup_taken_under_load_is_the_cluster_at_one_entry_and_grows_anew() 
     let file = folder.path().join("all.backup");
 
     let done = Arc::new(AtomicBool::new(false));
-    let load = tokio::spawn({
-        let (room, done) = (relay.room(), done.clone());
-        async move {
-            for number in 0.. {
-                room.put(&format!("kv/load{number}"), "x").await.expect("an answer").ok();
-                let added = room.post("documents?name=passing", format!("text {number}")).await;
-                let id = added.expect("an answer").ok().json()["id"].as_str().expect("an id").to_owned();
-                room.post("count?mode=ascii", format!("words {number}")).await.expect("an answer").ok();
-                room.delete(&format!("documents/{id}")).await.expect("an answer").ok();
-                if done.load(Ordering::Relaxed) {
-                    return;
-                }
-            }
-        }
-    });
+    let load = tokio::spawn(generate_load(relay.room(), done.clone()));
     // What members say of themselves while it goes on.
     let seen = Mutex::new(BTreeMap::new());
     let watching = async {
@@ -189,27 +175,7 @@ async fn a_backup_taken_under_load_is_the_cluster_at_one_entry_and_grows_anew() 
     let mut others = ["Second", "Third"].map(|name| TestNode::start_with(&elsewhere.link(), name, &options));
     cluster.see_voters(3).await;
     for other in &mut others {
-        let name = other.name().to_owned();
-        // A count that was under way may have left a partial and its receipt on the first: these are not copied.
-        let is_near = |view: &Value| {
-            let chunks = |name| {
-                members(view).iter().find(|one| one["name"] == name && one["online"] == true)?["chunks"]
-                    .as_u64()
-            };
-            chunks("First") > Some(0) && chunks(&name).map(|chunks| chunks + 2) >= chunks("First")
-        };
-        until("copies of everything on another", PATIENCE, async || {
-            cluster.see("most copies", is_near).await;
-            other.stop().await;
-            let missing = Remains::open(other.data()).expect("a member's data").missing();
-            other.restart();
-            if missing.as_ref().is_ok_and(|missing| *missing == Missing::default()) {
-                Ok(())
-            } else {
-                Err(missing)
-            }
-        })
-        .await;
+        wait_for_copies(&cluster, other).await;
     }
     cluster.see_voters(3).await;
     let cluster = others[0].cluster().await;
@@ -219,4 +185,41 @@ async fn a_backup_taken_under_load_is_the_cluster_at_one_entry_and_grows_anew() 
         .await;
     assert_filled(&cluster, &filled).await;
     cluster.room().post("count", "one two two").await.expect("an answer").ok();
+}
+
+/// Waits until `other` has every text and result that the node "First" has.
+async fn wait_for_copies(cluster: &Cluster, other: &mut TestNode) {
+    let name = other.name().to_owned();
+    // A count that was under way may have left a partial and its receipt on the first: these are not copied.
+    let is_near = |view: &Value| {
+        let chunks = |name| {
+            members(view).iter().find(|one| one["name"] == name && one["online"] == true)?["chunks"].as_u64()
+        };
+        chunks("First") > Some(0) && chunks(&name).map(|chunks| chunks + 2) >= chunks("First")
+    };
+    until("copies of everything on another", PATIENCE, async || {
+        cluster.see("most copies", is_near).await;
+        other.stop().await;
+        let missing = Remains::open(other.data()).expect("a member's data").missing();
+        other.restart();
+        if missing.as_ref().is_ok_and(|missing| *missing == Missing::default()) {
+            Ok(())
+        } else {
+            Err(missing)
+        }
+    })
+    .await;
+}
+
+async fn generate_load(room: testkit::Http, done: Arc<AtomicBool>) {
+    for number in 0.. {
+        room.put(&format!("kv/load{number}"), "x").await.expect("an answer").ok();
+        let added = room.post("documents?name=passing", format!("text {number}")).await;
+        let id = added.expect("an answer").ok().json()["id"].as_str().expect("an id").to_owned();
+        room.post("count?mode=ascii", format!("words {number}")).await.expect("an answer").ok();
+        room.delete(&format!("documents/{id}")).await.expect("an answer").ok();
+        if done.load(Ordering::Relaxed) {
+            return;
+        }
+    }
 }

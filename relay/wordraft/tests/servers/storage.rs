@@ -223,11 +223,7 @@ fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
         let relay = TestRelay::start(0).await;
         let mut servers = Vec::new();
         for name in NAMES {
-            let disk = tempfile::tempdir_in("/run").expect("a directory for a test can be made");
-            mount_disk(disk.path());
-            let mut process = TestNode::start_in(disk, &relay.link(), name, &["--http", "127.0.0.1:0"]);
-            let cluster = process.cluster().await;
-            servers.push(Server { process, cluster });
+            servers.push(start_on_small_disk(&relay, name).await);
         }
         let cluster = servers[0].cluster.clone();
         cluster.see_voters(NAMES.len()).await;
@@ -292,6 +288,14 @@ fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
         cluster.see_voters(NAMES.len()).await;
         assert_whole(&unlucky.cluster, &again, &second).await;
     });
+}
+
+async fn start_on_small_disk(relay: &TestRelay, name: &str) -> Server {
+    let disk = tempfile::tempdir_in("/run").expect("a directory for a test can be made");
+    mount_disk(disk.path());
+    let mut process = TestNode::start_in(disk, &relay.link(), name, &["--http", "127.0.0.1:0"]);
+    let cluster = process.cluster().await;
+    Server { process, cluster }
 }
 
 /// To the last byte.
