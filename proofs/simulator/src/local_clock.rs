@@ -15,7 +15,7 @@ const MILLION: u64 = 1_000_000;
 pub struct ClockBounds {
     skew_max: Duration,
     drift_ppm_max: u64,
-    /// How far clocks have been behind because of sleep, at most.
+    /// The largest lag caused by sleep.
     slept: Duration,
 }
 

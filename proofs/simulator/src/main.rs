@@ -29,7 +29,7 @@ struct Arguments {
     /// With --seed: print only so many lines, the last
     #[arg(long, value_name = "LINES", requires = "seed")]
     last: Option<usize>,
-    /// With --seed: write what each process was told into this directory, for `wordraft replay`
+    /// With --seed: write each process's inputs into this directory, for `wordraft replay`
     #[arg(long, value_name = "DIR", requires = "seed")]
     record: Option<PathBuf>,
     /// Break a rule on purpose: the run has to notice. `list` names the rules, `all` breaks one after the other
@@ -113,7 +113,7 @@ fn all(arguments: &Arguments) -> bool {
 /// Whether every broken rule is detected. Continues after a miss.
 fn sabotage_all(arguments: &Arguments) -> bool {
     let rules = Mutex::new(Sabotage::all().iter());
-    let next = || rules.lock().expect("nobody panics with it").next();
+    let next = || rules.lock().expect("the lock is not poisoned").next();
     let notice_all = || std::iter::from_fn(next).filter(|rule| !hunt(arguments, **rule)).count() == 0;
     std::thread::scope(|scope| {
         let hunters: Vec<_> = (0..jobs(arguments)).map(|_| scope.spawn(notice_all)).collect();

@@ -37,13 +37,13 @@ pub fn run_all(seeds: &[u64], jobs: usize) -> Outcome {
             scope.spawn(|| {
                 while let Some(&seed) = seeds.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let verdict = run(Options { seed, ..Options::default() });
-                    let mut progress = progress.lock().expect("nobody panics with it");
+                    let mut progress = progress.lock().expect("the lock is not poisoned");
                     progress.add(seed, &verdict, seeds.len());
                 }
             });
         }
     });
-    let Progress { outcome, began, .. } = progress.into_inner().expect("nobody panics with it");
+    let Progress { outcome, began, .. } = progress.into_inner().expect("the lock is not poisoned");
     println!("{}", outcome.total);
     println!("{:.1} seeds a second", outcome.seeds as f64 / began.elapsed().as_secs_f64());
     outcome

@@ -38,9 +38,9 @@ enum Moment {
     ChangesLog,
     /// It took another configuration.
     ChangesMembers,
-    /// It won an election, and has an entry that nobody else has.
+    /// It won an election, and has not yet replicated its first entry.
     Wins,
-    /// It leads, and moved its commit index before anybody else.
+    /// It leads, and has advanced its commit index.
     Commits,
 }
 

@@ -24,7 +24,7 @@ fn newest() -> Level {
     level.map_or(Level::NEWEST, |level| Level::spoken(level).expect("a level that this program speaks"))
 }
 
-/// What is decoded and encoded again.
+/// Decodes and re-encodes a sample.
 fn again(kind: &str, bytes: &[u8]) -> Vec<u8> {
     match kind {
         "frame" => {

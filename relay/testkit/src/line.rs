@@ -68,7 +68,7 @@ impl SlowLine {
         self.state.connections.load(Ordering::Relaxed)
     }
 
-    /// What was sent to the relay since the start.
+    /// Total bytes sent to the relay.
     pub fn bytes(&self) -> u64 {
         self.state.bytes.load(Ordering::Relaxed)
     }

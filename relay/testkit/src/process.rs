@@ -132,7 +132,7 @@ fn keep(output: Option<impl Read + Send + 'static>, log: &Arc<Mutex<Vec<String>>
     std::thread::spawn(move || {
         for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
             let line = String::from_utf8_lossy(&line).into_owned();
-            log.lock().expect("nobody panics with the log in hand").push(line);
+            log.lock().expect("the lock is not poisoned").push(line);
         }
     });
 }

@@ -7,7 +7,7 @@ use tempfile::NamedTempFile;
 /// Different words that a text may have.
 const VOCABULARY: u64 = 30_000;
 
-/// What stands between two words. None of it holds a letter or a digit, and none joins words in UAX #29.
+/// Word separators. None contains a letter or digit, or joins words in UAX #29.
 const SEPARATORS: [&str; 8] = [" ", " ", " ", " ", ", ", "\n", "\r\n", " — "];
 
 /// Three alphabets of 20 consonants and 5 vowels. Each is its own lower case, and has capitals of one letter.

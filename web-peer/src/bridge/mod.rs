@@ -18,7 +18,7 @@ use node::state_machine::{Origin, Retention};
 use node::wire::invitation::Credential;
 use serde::{Deserialize, Serialize};
 
-/// Where workers keep everything, in the origin's private file system.
+/// The root folder of all data in the origin private file system (OPFS).
 pub const FOLDER: &str = "wordraft";
 
 /// From the page to the worker. `Start` is sent first, and only once.
@@ -143,7 +143,6 @@ pub enum Connection {
     },
 }
 
-/// Where this tab keeps its log and blocks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StorageView {
     pub place: StoragePlace,

@@ -26,7 +26,7 @@ pub fn Cluster(props: &Props) -> Html {
     html! {
         <section class="card" aria-labelledby="cluster-title">
             <h2 id="cluster-title">{ "The cluster" }</h2>
-            <p class="quiet" id="level" title="What every member's program speaks">{ format!("Level {}", view.level) }</p>
+            <p class="quiet" id="level" title="The protocol level that all members support">{ format!("Level {}", view.level) }</p>
             <Map view={view.clone()} me={model.me.as_ref().map(|me| me.node)} />
             <div class="scroll" tabindex="0" role="region" aria-label="Members and their figures">
                 <table id="members">
@@ -165,7 +165,7 @@ fn state(view: &ClusterView, member: &MemberView) -> String {
         MemberView { online: false, .. } => "away".to_owned(),
         _ if view.members.iter().any(differs) => "state differs!".to_owned(),
         MemberView { lag: 0, hidden: true, .. } => "hidden".to_owned(),
-        MemberView { lag: 0, store, .. } if store.is_full() => "no room for texts".to_owned(),
+        MemberView { lag: 0, store, .. } if store.is_full() => "storage full".to_owned(),
         MemberView { lag: 0, busy: 0, .. } => "up to date".to_owned(),
         MemberView { lag: 0, .. } => "counting".to_owned(),
         MemberView { lag, .. } => format!("{} behind", count(*lag)),
@@ -183,7 +183,7 @@ pub fn Recording() -> Html {
     html! {
         <p>
             <button class="small recording" onclick={save}
-                title="Everything that this tab's node was told, texts included, for `wordraft replay`">
+                title="All inputs of this tab's node, including texts, for `wordraft replay`">
                 { "Save the recording" }
             </button>
         </p>

@@ -216,7 +216,7 @@ impl Controller {
         match self.ask(request).await {
             Some(Ok(_)) => Ok(()),
             Some(Err(error)) => Err(describe(&error)),
-            None => Err("this page has no node that could ask for it".to_owned()),
+            None => Err("this page is not a member of the cluster".to_owned()),
         }
     }
 

@@ -49,8 +49,8 @@ pub fn Describe(props: &Props) -> Html {
             let copies = meant.iter().flat_map(|text| model.copies_of(text)).collect();
             let about = plural(meant.len() as u64, "text", "texts");
             let saved = match value.trim() {
-                "" => format!("{about} without {} now.", name.trim()),
-                value => format!("{about} with {} {value} now.", name.trim()),
+                "" => format!("Removed {} from {about}.", name.trim()),
+                value => format!("Set {} to {value} for {about}.", name.trim()),
             };
             let (controller, ticked, value, outcome) =
                 (controller.clone(), ticked.clone(), value.clone(), outcome.clone());

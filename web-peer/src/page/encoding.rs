@@ -58,7 +58,7 @@ pub fn EncodingQuestion(props: &Props) -> Html {
                     { format!("{files} read as {}, which is a guess. Are these words right? ", name_of(encoding)) }
                     <strong>{ shown }</strong>
                 } else {
-                    { format!("{files} not counted, because nothing tells in which encoding: {shown}") }
+                    { format!("{files} not counted, because the encoding is unknown: {shown}") }
                 }
             </p>
             <label for={id.clone()}>{ if question.encoding.is_some() { "If not, it is" } else { "It is" } }</label>

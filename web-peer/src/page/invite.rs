@@ -58,7 +58,7 @@ pub fn Invite(props: &Props) -> Html {
                         <p>{ "Anyone with this link can change and delete everything. It does not expire." }</p>
                         <Copyable text={address.link(Some(&pass))} what="link to manage" />
                     }
-                    <p>{ "A server joins by this command:" }</p>
+                    <p>{ "To add a server, run:" }</p>
                     <Copyable text={server} what="command" />
                 </details>
             }

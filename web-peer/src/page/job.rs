@@ -146,7 +146,7 @@ fn Progress(props: &ProgressProps) -> Html {
             { for progress.workers.iter().map(share) }
             if progress.reassigned > 0 {
                 <p class="quiet">
-                    { format!("{} given to others because a member went away", plural(u64::from(progress.reassigned), "task", "tasks")) }
+                    { format!("{} reassigned because a member disconnected", plural(u64::from(progress.reassigned), "task", "tasks")) }
                 </p>
             }
         </>

@@ -193,7 +193,6 @@ impl Address {
     }
 }
 
-/// What this page's link permits.
 pub fn permission() -> Permission {
     let place = Place::here().ok();
     place.and_then(|place| Some(place.pass()?.credential().permission())).unwrap_or(Permission::Manage)

@@ -64,7 +64,7 @@ async fn get(client: Client, key: JsValue) -> Result<JsValue, JsValue> {
         Ok(Reply::Key(view)) => Ok(Uint8Array::from(view.value.unwrap_or_default().as_ref()).into()),
         Err(RequestError { code: ErrorCode::NotFound, .. }) => Ok(JsValue::NULL),
         Err(error) => Err(thrown(&error)),
-        Ok(_) => Err(wrong("the node answered another question")),
+        Ok(_) => Err(wrong("the node sent an unexpected reply")),
     }
 }
 
@@ -107,7 +107,7 @@ fn key_of(key: &JsValue) -> Result<Key, JsValue> {
 fn version(result: Result<Reply, RequestError>) -> Result<JsValue, JsValue> {
     match result {
         Ok(Reply::KeyPut { version, .. }) => Ok(JsValue::from_f64(version.get() as f64)),
-        Ok(_) => Err(wrong("the node answered another question")),
+        Ok(_) => Err(wrong("the node sent an unexpected reply")),
         Err(error) => Err(thrown(&error)),
     }
 }

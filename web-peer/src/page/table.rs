@@ -97,7 +97,7 @@ fn blob(parts: &js_sys::Array) -> Result<Blob, RequestError> {
     let options = BlobPropertyBag::new();
     options.set_type("text/csv;charset=utf-8");
     Blob::new_with_u8_array_sequence_and_options(parts, &options)
-        .map_err(|_| broken_table("the browser has no room for the file"))
+        .map_err(|_| broken_table("the browser has no space for the file"))
 }
 
 fn broken_table(error: impl std::fmt::Display) -> RequestError {

@@ -109,9 +109,9 @@ fn describe(model: &Model, what: &What) -> String {
             }
         }
         What::FoundedAnew { name, .. } => {
-            format!("Most voters were gone for good: {name} has founded the cluster anew, with what was left")
+            format!("Most voters were lost, so {name} rebuilt the cluster from the remaining data")
         }
-        What::LevelRaised { level } => format!("The cluster is at level {level}: every member speaks it"),
+        What::LevelRaised { level } => format!("The cluster upgraded to protocol level {level}"),
         What::LeaderLost { name, .. } => format!("Leader {name} was lost"),
         What::LeaderElected { name, term, after_micros: 0, .. } => format!("{name} leads in term {term}"),
         What::LeaderElected { name, term, after_micros, .. } => {
@@ -144,10 +144,10 @@ fn describe(model: &Model, what: &What) -> String {
         What::JobCancelled { by: Some(by), .. } => format!("{by} cancelled a count"),
         What::JobCancelled { .. } => "A count was cancelled".to_owned(),
         What::BlocksDamaged { name, blocks, .. } => {
-            format!("{name} found {} damaged and does without", plural(*blocks, "block", "blocks"))
+            format!("{name} found {} damaged and discarded the data", plural(*blocks, "block", "blocks"))
         }
         What::BlocksRepaired { name, blocks, .. } => {
-            format!("{name} has {} again, from others", plural(*blocks, "block", "blocks"))
+            format!("{name} restored {} from other members", plural(*blocks, "block", "blocks"))
         }
         What::TasksReassigned { node, tasks, .. } => {
             format!(

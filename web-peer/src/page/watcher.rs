@@ -35,7 +35,7 @@ pub async fn watch(place: Place, dispatch: impl Fn(Action)) {
         dispatch(Notice::Connection(Connection::Connecting).into());
         let trouble = match follow(&place, &dispatch).await {
             Ok(()) if place.has_ended() => {
-                let reason = "Ask whoever gave it to you for a new one.".to_owned();
+                let reason = "Ask the person who shared it for a new one.".to_owned();
                 return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
             }
             Ok(()) => "the relay ended the connection".to_owned(),
@@ -44,7 +44,7 @@ pub async fn watch(place: Place, dispatch: impl Fn(Action)) {
                 return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
             }
             Err(StreamError::Outdated) => {
-                let reason = "the page is older than the relay: load it anew".to_owned();
+                let reason = "the page is older than the relay: reload it".to_owned();
                 return dispatch(Notice::Connection(Connection::Refused { reason, outdated: true }).into());
             }
         };

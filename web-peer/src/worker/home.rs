@@ -71,7 +71,7 @@ pub async fn open(
     let Some(slot) = take_slot(&start.room, slots, start.former_slot).await else {
         let reason = match scope().is_secure_context() {
             true => "this browser has no locks to tell its tabs apart",
-            false => "browsers give a disk to https addresses only",
+            false => "browsers allow disk storage only on https addresses",
         };
         return in_memory(start, fresh_seed, None, reason);
     };
@@ -147,7 +147,7 @@ fn open_log(key: &OpfsFile, file: &OpfsFile, fresh_seed: [u8; 32]) -> Result<Con
     let mut remark = None;
     if let Some(seed) = seed {
         let lost = match file.bytes()? {
-            0 => "This tab's log is gone".to_owned(),
+            0 => "This tab's log is missing".to_owned(),
             _ => match LogStore::open(file.backend()) {
                 Ok((log, cluster, raft)) => {
                     let identity = Identity::from_seed(seed);

@@ -60,7 +60,7 @@ pub fn run() {
     report_panics(|message| {
         recording::hand_over();
         tell_page(&ToPage::Failed {
-            message: format!("a defect of the program has stopped this tab's node: {message}"),
+            message: format!("an internal error has stopped this tab's node: {message}"),
         });
     });
     let (signals, page) = signal::queue();
@@ -117,8 +117,7 @@ async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
         // A voter must not silently become a new node: the cluster may need its vote.
         if has_voted && !driver.has_disk() {
             return Err(
-                "this tab's storage failed, and its cluster may wait for what it has: load the page anew"
-                    .to_owned(),
+                "this tab's storage failed, and the cluster may need its data: reload the page".to_owned()
             );
         }
         let (end, Profile { hidden, votes, .. }) = driver.run(inbox, &mut page).await;

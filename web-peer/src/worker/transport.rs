@@ -180,7 +180,7 @@ impl Link {
             }
             Err(error) => {
                 self.state = State::Ended;
-                let reason = format!("{} is no address of a relay ({error:?})", self.credentials.url);
+                let reason = format!("{} is not a valid relay address ({error:?})", self.credentials.url);
                 self.news = Some(Connection::Refused { reason, outdated: false });
             }
         }
@@ -246,7 +246,7 @@ impl Link {
                 | RelayFrame::Reserved),
                 State::Up(..),
             ) => LinkOutcome::Frame(frame),
-            _ => self.retry("the relay sent a frame that is not its turn".to_owned()),
+            _ => self.retry("the relay sent an unexpected frame".to_owned()),
         }
     }
 

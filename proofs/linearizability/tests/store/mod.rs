@@ -57,7 +57,7 @@ pub fn history(seed: u64, shape: &Shape) -> Vec<Operation> {
         let unanswered = dice.below(100) < shape.unanswered;
         let happens = !unanswered || dice.below(2) == 0;
         let answer = if happens { answer(&mut keys[key], &mut version, request) } else { Answer::NoKey };
-        // A client that gave up goes on as another, so its next operation may begin at once.
+        // After a timeout, a client may start its next operation immediately.
         free_at[client] = if unanswered { moment + 1 } else { answered_at };
         history.push(Operation {
             client: client as u32,

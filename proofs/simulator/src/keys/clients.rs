@@ -32,7 +32,7 @@ pub struct Turn {
 pub struct Clients {
     /// One for each key, and then the watchers.
     all: Vec<Client>,
-    /// Who waits for which answer.
+    /// The client of each pending request.
     open: BTreeMap<RequestId, usize>,
     /// Requests that timed out, but may still be answered.
     given_up: BTreeSet<RequestId>,
@@ -257,7 +257,7 @@ impl Clients {
             }
             (Request::Delete(_), Ok(Reply::Done)) => Answer::Deleted,
             (Request::Delete(_), Err(RequestError { code: ErrorCode::NotFound, .. })) => Answer::NoKey,
-            (request, result) => return Err(format!("nobody expected {result:?} to {request:?}")),
+            (request, result) => return Err(format!("unexpected reply {result:?} to {request:?}")),
         };
         let client = &mut self.all[who];
         client.done += u8::from(!self.troubled);
@@ -281,7 +281,7 @@ impl Clients {
         let view = match result {
             Ok(Reply::Key(view)) => view,
             Err(RequestError { code: ErrorCode::NotFound, .. }) => return Ok(None),
-            other => return Err(format!("nobody expected {other:?} to a read")),
+            other => return Err(format!("unexpected reply {other:?} to a read")),
         };
         let value = number(view.value.as_deref().unwrap_or_default())?;
         self.versions.told(view.version, key, Some(value))?;
@@ -301,7 +301,7 @@ impl Clients {
                 *watched = next;
             }
             Ok(Reply::KeyEventsMissed { version }) => *watched = version.max(*watched),
-            other => return Err(format!("nobody expected {other:?} to a watch")),
+            other => return Err(format!("unexpected reply {other:?} to a watch")),
         }
         Ok(())
     }

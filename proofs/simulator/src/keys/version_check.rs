@@ -37,17 +37,15 @@ impl VersionCheck {
         let change = Change { key, value };
         let known = *self.changes.entry(version).or_insert(change);
         if known != change {
-            return Err(format!("version {version} is told to be {known:?} and {change:?}"));
+            return Err(format!("version {version} was reported as both {known:?} and {change:?}"));
         }
         let Some(value) = value else { return Ok(()) };
         if self.called.get(&value) != Some(&key) {
-            return Err(format!(
-                "nobody wrote {value} to key {key}, which version {version} is told to have"
-            ));
+            return Err(format!("version {version} reports {value} for key {key}, which no client wrote"));
         }
         let known = *self.versions.entry(value).or_insert(version);
         if known != version {
-            return Err(format!("{value} was written once, and is there as versions {known} and {version}"));
+            return Err(format!("{value} was written once, but has versions {known} and {version}"));
         }
         Ok(())
     }
@@ -61,7 +59,7 @@ impl VersionCheck {
                 return Err(format!("a watch told {} where {expected} comes next", event.version));
             }
             let Some(key) = (0..KEYS).find(|number| key(*number) == event.key) else {
-                return Err(format!("a watch told of {}, which nobody knows", event.key));
+                return Err(format!("a watch reported the unknown key {}", event.key));
             };
             let value = match &event.happened {
                 KeyHappened::Put { value, .. } => Some(number(value)?),
@@ -77,7 +75,7 @@ impl VersionCheck {
         let last = state.keys.version();
         if self.changes.len() as u64 != last.get() {
             let beyond = self.changes.last_key_value().filter(|(version, _)| **version > last);
-            return beyond.map(|(version, _)| Err(format!("version {version} was told, and is not there")));
+            return beyond.map(|(version, _)| Err(format!("version {version} was reported, but is missing")));
         }
         let mut expected: [Option<(Version, u64)>; KEYS] = [None; KEYS];
         for (version, change) in &self.changes {
@@ -101,5 +99,5 @@ impl VersionCheck {
 
 pub fn number(value: &[u8]) -> Result<u64, String> {
     let text = std::str::from_utf8(value).ok();
-    text.and_then(|text| text.parse().ok()).ok_or_else(|| format!("nobody wrote the value {value:?}"))
+    text.and_then(|text| text.parse().ok()).ok_or_else(|| format!("no client wrote the value {value:?}"))
 }

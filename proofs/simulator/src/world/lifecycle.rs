@@ -44,7 +44,7 @@ impl World {
             self.agenda.plan(self.now + down, Due::Start { node });
         } else if self.memory.is_expendable || self.is_unheard(node) {
             if !self.memory.is_expendable {
-                // The relay forgets a cluster that nobody has.
+                // The relay forgets a cluster without members.
                 (self.network.room, self.network.is_reserved) = (Room::Empty, false);
             }
             self.kill(node);

@@ -61,7 +61,7 @@ impl World {
             }
             // Takeover is not simulated: tabs that others depend on always return.
             RelayNotice::Succeed { .. } => {}
-            // Nobody is blocked here.
+            // Blocking is not simulated.
             RelayNotice::Block(_) => {}
             RelayNotice::Reserve => {
                 self.network.is_reserved = true;
@@ -94,7 +94,7 @@ impl World {
         self.crash(node, Duration::from_millis(20));
     }
 
-    /// Tells everybody else who is connected.
+    /// Notifies all other connected members.
     pub(super) fn tell(&mut self, about: NodeId, presence: &Presence) {
         for to in self.network.connected().into_iter().filter(|to| *to != about) {
             self.tell_one(to, Input::Presence(presence.clone()));

@@ -110,7 +110,7 @@ impl Tab {
         self.run_with(script, vec![json!(target)]).await;
     }
 
-    /// Waits for an element to be there.
+    /// Waits for an element to appear.
     pub async fn element(&self, selector: &str) -> Element {
         until(selector, PATIENCE, async || {
             let client = self.session.at(&self.window).await?;

@@ -106,7 +106,7 @@ fn check_complete(manifest: &Manifest, file: &str) -> Result<(), Failure> {
     match missing(&manifest.missing) {
         Some(missing) => Err(Failure::failed(format!("the backup is incomplete. No member has {missing}"))
             .hint(format!(
-                "{file} has the rest, and can be restored. Start members that are away, and take another"
+                "{file} has the rest, and can be restored. Start the offline members, then back up again"
             ))),
         None => Ok(()),
     }
@@ -231,7 +231,7 @@ fn temporary_file(path: &Path) -> io::Result<NamedTempFile> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // The final rename would replace any special file, even /dev/null.
     if fs::metadata(path).is_ok_and(|there| !there.is_file()) {
-        return Err(io::Error::other("it is no file"));
+        return Err(io::Error::other("it is not a regular file"));
     }
     tempfile::Builder::new().prefix(".wordraft-").tempfile_in(folder)
 }

@@ -92,7 +92,7 @@ pub async fn warn_if_alone(node: NodeHandle) {
         if let Some(view) = view.filter(|view| view.leader.is_some()) {
             if view.members.len() == 1 {
                 let room = node.room();
-                tracing::warn!(%room, "nobody was in this room, and this node has founded a new cluster. If others should be here, check the room and the relay in the link");
+                tracing::warn!(%room, "the room was empty, so this node has founded a new cluster. If others should be here, check the room and the relay in the link");
             }
             return;
         }

@@ -118,7 +118,7 @@ async fn list(client: &Client, output: &mut Output) -> Result<(), Failure> {
             time::ago(submitted_at),
         ]);
     }
-    table.write("Nothing has been counted yet. `wordraft count FILE` does.", output)
+    table.write("There are no counts yet. `wordraft count FILE` starts one.", output)
 }
 
 fn state_name(state: StateView) -> &'static str {
@@ -193,7 +193,7 @@ async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) 
     for word in found.words {
         table.row([word.word, thousands(word.count)]);
     }
-    table.write("No word begins so.", output)
+    table.write("No word has this prefix.", output)
 }
 
 /// Fetches the first `limit` words of a result, page by page.

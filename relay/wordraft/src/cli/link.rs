@@ -20,7 +20,7 @@ pub struct Link {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("\"{text}\" is no link to a room: {reason}; expected http://HOST:PORT/r/ROOM#SECRET")]
+#[error("\"{text}\" is not a link to a room: {reason}; expected http://HOST:PORT/r/ROOM#SECRET")]
 pub struct ParseLinkError {
     text: String,
     reason: String,
@@ -104,7 +104,7 @@ impl FromStr for Link {
         let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '[' | ']');
         if authority.is_empty() || !authority.chars().all(plain) {
-            return Err(wrong("the host is missing or contains characters that no host has"));
+            return Err(wrong("the host is missing or contains invalid characters"));
         }
         let room = match path.trim_end_matches('/') {
             "" => RoomName::default(),

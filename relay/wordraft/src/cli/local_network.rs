@@ -9,7 +9,7 @@ use node::wire::fragment::Pass;
 use server::host::RunningRelay;
 use std::path::{Path, PathBuf};
 
-/// How to find a relay, and get in, without a whole link. `wordraft relay` has options of its own by these names.
+/// Options that replace a complete link. `wordraft relay` defines its own with the same names.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Search {
     /// Find the relay in the local network, if no link is given
@@ -61,7 +61,7 @@ fn choose<'a>(found: &'a [FoundRelay], room: Option<&RoomName>) -> Result<&'a Fo
         }
         ([], _) => Err(Failure::new(Kind::Unavailable, "no relay was found in the local network").hint(
             "check that one runs there with `wordraft relay --mdns --listen 0.0.0.0:3000`, and that no firewall \
-             keeps UDP port 5353 from it or from here; or name it with --relay LINK",
+             blocks UDP port 5353; or name it with --relay LINK",
         )),
         (several, _) => {
             let message = format!("{} relays are in the local network:\n{}", several.len(), list(several.iter().copied()));
@@ -84,7 +84,7 @@ fn list<'a>(relays: impl IntoIterator<Item = &'a FoundRelay>) -> String {
 fn secret_needed(relay: &FoundRelay, link: &Link) -> Failure {
     let message = format!("{} requires a secret", printable(&relay.name));
     Failure::not_allowed(message).hint(format!(
-        "whoever runs the relay has it: give the whole link with --relay '{}' or WORDRAFT_RELAY, or the secret alone with \
+        "ask the relay's operator for it, then give the whole link with --relay '{}' or WORDRAFT_RELAY, or the secret alone with \
          --secret-file FILE",
         link.with_any_secret()
     ))

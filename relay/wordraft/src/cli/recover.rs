@@ -44,7 +44,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let (former, last) = (remains.survivor.cluster, remains.survivor.known.last);
     let cluster = remains.go_on(global.relay.room()).map_err(refused)?;
     print_message!(
-        "Done. Start it as before: wordraft {program} --data {} …\nThe others join anew, with new data folders; tabs do so by themselves.",
+        "Done. Start it as before: wordraft {program} --data {} …\nOther servers must join with new data folders. Tabs rejoin automatically.",
         data.display()
     );
     if output.is_json() {
@@ -85,19 +85,19 @@ fn findings(survivor: &IdleNode, missing: &Missing) -> String {
         amounts(keys, texts, results),
     );
     text.push_str(
-        "It is going to found a new cluster with this, as its first member. What is lost for good:\n\
+        "It will found a new cluster with this data. You will permanently lose:\n\
          - changes that were acknowledged after that entry, if there were any\n",
     );
     let Missing { texts, results } = missing;
     if !texts.is_empty() {
         let names = few(texts.iter().map(|name| printable(name)));
-        let _ = writeln!(text, "- parts of these texts, unless a member that has them joins anew: {names}");
+        let _ = writeln!(text, "- parts of these texts, unless a member that has them rejoins: {names}");
     }
     if !results.is_empty() {
         let jobs = few(results.iter().map(JobId::to_string));
         let _ = writeln!(text, "- parts of the results of these jobs: {jobs}");
     }
-    text.push_str("Should the lost voters be only away, start them instead: then nothing is lost.");
+    text.push_str("If the other voters are only offline, start them instead, and nothing is lost.");
     text
 }
 
@@ -112,7 +112,7 @@ fn confirm() -> Result<(), Failure> {
     if !io::stdin().is_terminal() {
         return Err(unanswered());
     }
-    output::prompt("Type yes to go on: ");
+    output::prompt("Type yes to continue: ");
     let mut answer = String::new();
     io::stdin().read_line(&mut answer).map_err(|error| Failure::input("the answer", &error))?;
     if answer.trim() == "yes" { Ok(()) } else { Err(unanswered()) }

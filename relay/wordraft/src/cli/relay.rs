@@ -108,7 +108,7 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
     let running = host::start(options).await.map_err(not_started)?;
     if new_secret {
         tracing::warn!(
-            "the room has a new secret: no link that was made before lets in any more. Tabs and machines that had one \
+            "the room has a new secret: all earlier links are revoked. Tabs and machines that had one \
              keep their data, and come back with the new link"
         );
     }
@@ -149,7 +149,7 @@ impl Memcached {
         let address = self.memcached?;
         if !address.ip().is_loopback() {
             // The memcached protocol has no authentication.
-            tracing::warn!(%address, "whoever reaches this address can read and change the keys of memcached's clients");
+            tracing::warn!(%address, "memcached has no authentication: any client that reaches this address can read and change its keys");
         }
         Some(address)
     }
@@ -195,7 +195,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
             print_message!("open {}", link.unwrap_or_default());
             let authority = authority.map(|authority| format!(", then {authority}")).unwrap_or_default();
             secret_file.inspect(|file| {
-                print_message!("behind the link belong a # and the secret in {file}{authority}");
+                print_message!("to complete the link, append # and the secret in {file}{authority}");
             });
         }
         LogFormat::Json => {

@@ -71,9 +71,7 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
                 let number = replay.inputs();
                 let Ok((output, seen)) = handled else {
                     transcript.show(number, at, told)?;
-                    return Err(Failure::failed(format!(
-                        "the node fails at input {number}, with a defect of its own"
-                    )));
+                    return Err(Failure::failed(format!("the node panicked at input {number}")));
                 };
                 told.extend(output);
                 told.extend(transcript.teller.standing(&seen));
@@ -105,7 +103,7 @@ impl Ending {
                 "the recording ends here: the node was killed, or still runs".to_owned()
             }
             Ending::Cut(Rest::Cut(bytes)) => format!(
-                "the recording ends here, with {bytes} bytes of an input that is not whole: the node was killed, or still runs"
+                "the recording ends here, with {bytes} bytes of an incomplete input: the node was killed, or still runs"
             ),
             Ending::Enough => "the recording continues".to_owned(),
         }

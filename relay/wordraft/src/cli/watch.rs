@@ -95,7 +95,7 @@ fn parse_job_event(event: &Event) -> Result<Option<JobEvent>, Failure> {
 
 pub fn parse<T: DeserializeOwned>(json: &str) -> Result<T, Failure> {
     serde_json::from_str(json).map_err(|error| {
-        Failure::failed(format!("an event of the relay is not understood: {error}"))
+        Failure::failed(format!("the relay sent an invalid event: {error}"))
             .hint("check that the relay is of the same version")
     })
 }

@@ -67,7 +67,7 @@ impl RateLimit {
         loop {
             tokio::time::sleep(PERIOD).await;
             for Logged { left_out, like, .. } in self.reset() {
-                tracing::warn!(left_out, like, "messages of one kind were too many to write");
+                tracing::warn!(left_out, like, "repeated log messages were suppressed");
             }
         }
     }
