@@ -114,23 +114,7 @@ async fn run_on_cluster(
         sequence,
     };
     let id = submit(client, &Submission { documents, options }).await?;
-    cleanup.note(|created| created.job = Some(id));
-    let bar = progress::job();
-    let mut absent = Vec::new();
-    let ended = watch::until_ended(client, id, |update| {
-        progress::show_job(&bar, update);
-        if let JobEvent::Job(view) = update
-            && view.waiting_for != absent
-        {
-            absent.clone_from(&view.waiting_for);
-            bar.suspend(|| report_offline(&absent));
-        }
-        Ok(())
-    })
-    .await;
-    bar.finish_and_clear();
-    watch::check_done(ended?)?;
-    cleanup.note(|created| created.job = None);
+    wait_for_job(client, id, cleanup).await?;
     // CSV output and lists with hidden words are fetched separately, not as part of the report.
     let in_report = if arguments.csv || !hidden.is_empty() { 0 } else { top };
     let path = format!("jobs/{id}?top={in_report}");
@@ -148,12 +132,11 @@ async fn run_on_cluster(
             .hint("update it, or count with --local"));
     }
     let min = (arguments.min > 1).then_some(("min", arguments.min));
+    let csv = client.request(Method::GET, &format!("jobs/{id}/words"));
+    let csv = csv.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
     if arguments.csv {
         let limit = arguments.top.map(|top| ("limit", top));
-        let request = client.request(Method::GET, &format!("jobs/{id}/words"));
-        let request = request.query(&[("format", "csv")]).query(limit.as_slice()).query(min.as_slice());
-        let request = request.query(&hiding);
-        client.copy(client.send(request).await.map_err(later)?, output).await?;
+        client.copy(client.send(csv.query(limit.as_slice())).await.map_err(later)?, output).await?;
     } else {
         let mut report = view.result.ok_or_else(|| Failure::failed(format!("job {id} has no result")))?;
         if !hidden.is_empty() {
@@ -161,9 +144,7 @@ async fn run_on_cluster(
         }
         report.top.retain(|word| word.count >= arguments.min);
         if let Some(file) = file {
-            let request = client.request(Method::GET, &format!("jobs/{id}/words"));
-            let request = request.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
-            let response = client.send(request).await.map_err(later)?;
+            let response = client.send(csv).await.map_err(later)?;
             let table = response.bytes().await.map_err(|error| later(client.unreadable(&error)))?;
             let rows = tables::rows_of_csv(&table)
                 .ok_or_else(|| Failure::failed("the table is incomplete").hint("try again"))?;
@@ -179,6 +160,28 @@ async fn run_on_cluster(
         );
     }
     reading::check_refused(&refused)
+}
+
+/// Shows the job's progress until it ends. Meanwhile, a signal cancels it.
+async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(), Failure> {
+    cleanup.note(|created| created.job = Some(id));
+    let bar = progress::job();
+    let mut absent = Vec::new();
+    let ended = watch::until_ended(client, id, |update| {
+        progress::show_job(&bar, update);
+        if let JobEvent::Job(view) = update
+            && view.waiting_for != absent
+        {
+            absent.clone_from(&view.waiting_for);
+            bar.suspend(|| report_offline(&absent));
+        }
+        Ok(())
+    })
+    .await;
+    bar.finish_and_clear();
+    watch::check_done(ended?)?;
+    cleanup.note(|created| created.job = None);
+    Ok(())
 }
 
 /// Printed even without a progress bar, since nothing else explains the delay.

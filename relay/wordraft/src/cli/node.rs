@@ -57,20 +57,7 @@ pub struct Arguments {
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     relay::allow_open_files();
-    let Arguments {
-        data,
-        name,
-        http,
-        public_url,
-        threads,
-        voter,
-        store_max,
-        memcached,
-        machine,
-        level,
-        record,
-        record_limit,
-    } = arguments;
+    let Arguments { data, name, http, public_url, threads, voter, record, record_limit, .. } = arguments;
     if matches!(global.relay.pass(), Some(Pass::Invitation(invitation)) if invitation.permission() == Permission::View)
     {
         // The relay would refuse too, but only after a data folder had been created.
@@ -84,19 +71,19 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     };
     let threads = threads.map(NonZeroUsize::get);
     let record = record.map(|path| RecordingOptions { path, bytes_max: record_limit });
-    let config = super::relay::config(store_max, &level);
+    let config = super::relay::config(arguments.store_max, &arguments.level);
     let mut options = NodeOptions {
         relay,
         data,
         name,
         http: None,
-        domain: Some(machine.domain()),
+        domain: Some(arguments.machine.domain()),
         threads,
         record,
         voter,
         config,
     };
-    let memcached = memcached.address();
+    let memcached = arguments.memcached.address();
     let has_explicit_folder = options.data.is_some();
     options.data.iter().for_each(|folder| folder::check(folder));
     loop {
