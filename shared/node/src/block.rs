@@ -1,4 +1,4 @@
-//! Blocks of bytes: how they are named, and why one is not to be had.
+//! Names and errors of content-addressed blocks, shared by the store, the wire protocol and the tasks.
 
 use base::ids::Hash;
 use serde::{Deserialize, Serialize};
@@ -10,15 +10,15 @@ pub struct BlockRef {
     pub bytes: u32,
 }
 
-/// What a block is found by.
+/// The key of a block in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum BlockName {
     /// A part of a text or of a table, named by the hash of its bytes.
     Content(Hash),
-    /// The partial of a counting task, named by the hash of its bytes: whoever knows the name gets no other.
+    /// The partial result of a counting task, named by the hash of its bytes so that any copy can be verified.
     Partial(Hash),
-    /// What this member came to when it did a counting task itself (`compute::Receipt`), named by the hash of the
-    /// task's inputs and options ([`crate::compute::task_key`]). Never given to others, never taken from them.
+    /// The record that this member ran a counting task itself (`compute::Receipt`), named by the hash of the task's
+    /// inputs and options ([`crate::compute::task_key`]). Never exchanged between members.
     Receipt(Hash),
 }
 
@@ -27,7 +27,7 @@ impl BlockName {
         BlockName::Content(block.hash)
     }
 
-    /// Whether bytes with this hash can be the block.
+    /// Whether content with this hash is valid for the name.
     pub fn is_of(self, bytes: Hash) -> bool {
         match self {
             BlockName::Content(hash) | BlockName::Partial(hash) => hash == bytes,

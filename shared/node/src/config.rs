@@ -1,4 +1,4 @@
-//! Settings of a node. They may differ between members; none of them touches safety.
+//! A node's settings. They may differ between members, and none affects safety.
 
 use super::membership::autopilot::AutopilotConfig;
 use crate::program::Level;
@@ -10,80 +10,78 @@ use serde::{Deserialize, Serialize};
 pub struct NodeConfig {
     pub raft: raft::Config,
     pub autopilot: AutopilotConfig,
-    /// Copies of every block, or as many as there are members.
+    /// The replication factor of blocks, capped by the number of members.
     pub copies: usize,
-    /// Input of one counting task.
+    /// The maximum input size of a counting task.
     pub task_bytes: u64,
-    /// Partials that one reducer puts together. More are put together by several, each a range of words.
+    /// The bytes of partials per reduce task. Larger jobs are split into several ranges of words.
     pub range_bytes: u64,
-    /// A request that cannot be answered for so long ends in an error.
+    /// The time after which an unanswered request fails.
     pub request_timeout: Duration,
-    /// A question to the leader that is not answered for so long is asked again.
+    /// The time after which an unanswered request to the leader is sent again.
     pub ask_again_after: Duration,
-    /// The least time between two status messages of a node, and between two that its leader sends round.
+    /// The minimum interval between status messages, both to and from the leader.
     pub gossip_interval: Duration,
-    /// The longest time between them when nothing changes.
+    /// The interval between status messages when nothing changes.
     pub gossip_idle_interval: Duration,
-    /// The least time between two pictures of the cluster.
+    /// The minimum interval between cluster view events.
     pub view_interval: Duration,
-    /// How often the leader looks for documents whose time is over.
+    /// How often the leader checks for expired documents.
     pub expiry_interval: Duration,
-    /// Bytes of blocks beyond which the node takes no more texts and results. Partials may go beyond it for a while.
+    /// The storage quota for texts and results. Partials may exceed it temporarily.
     pub store_bytes_max: u64,
-    /// A block that no manifest refers to is kept for so long: its upload may still be under way, for
-    /// [`limits::UPLOAD_AGE_MAX`].
+    /// How long an unreferenced block is kept. Its upload may take up to [`limits::UPLOAD_AGE_MAX`].
     pub orphan_age: Duration,
-    /// So long a node takes to read everything that it stores, to see that it is whole; longer where there is much.
+    /// The target duration of one scrub of all blocks. Large stores take longer.
     pub scrub_period: Duration,
-    /// The name and kind of a member that was removed are kept for so long.
+    /// How long the name and kind of a removed member are kept.
     pub forget_after: Duration,
-    /// What the driver says that this program speaks: a cluster with such a member goes no further.
+    /// The highest protocol level that the driver advertises, which caps the cluster's level.
     pub level_max: Level,
-    /// A rule that is switched off on purpose, to see whether the tests notice.
+    /// A deliberate bug, for mutation testing.
     #[cfg(feature = "mutations")]
     #[serde(skip)]
     pub mutation: Option<Mutation>,
 }
 
-/// Rules of a node that can be switched off, named after what happens then, to see whether tests and simulator notice.
+/// Deliberate bugs that the tests and the simulator must detect, named after their effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mutation {
-    /// Tasks stay with a worker that went away or does not answer.
+    /// Tasks stay with a disconnected or unresponsive worker.
     NoReassignment,
-    /// A change of a key that is brought to a leader again is not known again.
+    /// A retried key change is not deduplicated.
     RetryIsAnotherCall,
-    /// Keys are over by the clock of whoever is asked.
+    /// Keys expire by the local clock of the node that serves the read.
     OwnClockExpiresKeys,
-    /// Nobody reads what is stored until it is wanted.
+    /// Stored blocks are never scrubbed.
     NoScrub,
-    /// What the first of several members says is believed, and nobody is named.
+    /// Verified counting accepts the first result and quarantines no member.
     FirstOpinionIsBelieved,
-    /// The number of voters follows every loss.
+    /// The number of voters has no lower bound.
     VotersShrinkToOne,
-    /// A voter that is away for a moment loses its vote.
+    /// A briefly disconnected voter is demoted.
     AbsentVotersArePruned,
     /// So many voters are pruned at once that a minority is left.
     MajoritiesArePruned,
     /// Commands are written before every member can read them.
     AheadOfLevel,
-    /// Members without a disk vote beside those with one.
+    /// Diskless members vote alongside members with a disk.
     MemoryVotes,
-    /// Who joined by invitation gets a vote like everybody else.
+    /// Invited members can become voters.
     GuestsVote,
-    /// What a member without a disk holds counts as a copy.
+    /// Blocks on diskless members count as replicas.
     MemoryKeeps,
     /// A cluster stores something while its room may still be given to another.
     StoresUnreserved,
 }
 
 impl NodeConfig {
-    /// Whether this rule is switched off on purpose. Never outside of tests.
+    /// Whether this deliberate bug is enabled.
     #[cfg(feature = "mutations")]
     pub(super) fn broken(&self, rule: Mutation) -> bool {
         self.mutation == Some(rule)
     }
 
-    /// Whether this rule is switched off on purpose. Never outside of tests.
     #[cfg(not(feature = "mutations"))]
     pub(super) const fn broken(&self, _rule: Mutation) -> bool {
         false

@@ -1,4 +1,4 @@
-//! What the parts of a node share while one input is handled.
+//! The state shared by a node's components. The node owns an [`Env`] and lends it out as a mostly read-only [`Context`].
 
 use super::api::{Event, Reply, RequestError, Trouble};
 use super::config::NodeConfig;
@@ -19,36 +19,36 @@ use raft::{Index, Membership, Term};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Everybody else who is connected to the room right now.
+/// The other nodes that are currently connected to the room.
 pub(super) type Peers = BTreeMap<NodeId, Profile>;
 
-/// Handed from part to part: what they may know, and where they leave what has to be done.
+/// A component's read access to the node, and the buffers for its output.
 pub(super) struct Context<'a> {
     pub now: Time,
     pub me: NodeId,
     pub rng: &'a mut Rng,
     pub profile: &'a Profile,
     pub peers: &'a Peers,
-    /// The replicated state as applied here, up to this entry.
+    /// The replicated state as of `applied`.
     pub state: &'a State,
     pub applied: Index,
     pub clock: &'a ClusterClock,
     pub leader: Option<NodeId>,
     pub term: Term,
-    /// The configuration in force here.
+    /// The active configuration.
     pub membership: &'a Membership,
-    /// Members that said to have no room.
+    /// Members that reported a full store.
     pub full: &'a BTreeSet<NodeId>,
-    /// As the leader: members that are connected and say nothing.
+    /// Leader only: members that are connected but do not respond.
     pub unresponsive: &'a BTreeSet<NodeId>,
     pub config: &'a NodeConfig,
     pub tickets: &'a mut Tickets,
     pub ready: &'a mut Ready,
-    /// Commands on their way into the log; the node proposes or forwards them when the input has been handled.
+    /// Commands that the node proposes or forwards once the input has been handled.
     pub submissions: &'a mut Vec<Submission>,
 }
 
-/// The node's side of a [`Context`]: what it lends out while one part is at work.
+/// The owned state behind a [`Context`].
 #[derive(Debug)]
 pub(super) struct Env {
     pub now: Time,
@@ -56,35 +56,35 @@ pub(super) struct Env {
     pub rng: Rng,
     pub profile: Profile,
     pub peers: Peers,
-    /// Since when they are connected, as far as this node has seen.
+    /// When this node saw each peer connect.
     pub present_since: BTreeMap<NodeId, Time>,
     pub machine: StateMachine,
     pub logged: LoggedMembers,
-    /// The last entry that `machine` has taken in.
+    /// The last entry applied to `machine`.
     pub applied: Index,
     pub clock: ClusterClock,
     pub leader: Option<NodeId>,
     pub term: Term,
-    /// The newest in the log, which is the one in force.
+    /// The active configuration: the latest in the log.
     pub membership: Arc<Membership>,
-    /// The newest that is known to be committed: until `membership` is too, decisions may need its voters.
+    /// The latest committed configuration. Its voters may be needed until `membership` is committed too.
     pub settled: Arc<Membership>,
-    /// This node may be gone any moment.
+    /// This node may stop at any moment.
     pub leaving: bool,
-    /// And it does not come back soon, so the others should do without its vote.
+    /// It will not return soon, so the cluster should stop relying on its vote.
     pub leaving_for_good: bool,
     pub config: NodeConfig,
     pub tickets: Tickets,
-    /// Members that said to have no room.
+    /// Members that reported a full store.
     pub full: BTreeSet<NodeId>,
-    /// As the leader: members that are connected and say nothing.
+    /// Leader only: members that are connected but do not respond.
     pub unresponsive: BTreeSet<NodeId>,
-    /// Members that have lost entries of their logs lately.
+    /// Members that recently lost log entries.
     pub lost_entries: BTreeMap<NodeId, LostEntries>,
-    /// What was wrong at the latest look.
+    /// The latest diagnosis.
     pub trouble: Option<Trouble>,
     pub submissions: Vec<Submission>,
-    /// Who has sent open requests, where it is a client of this node's HTTP interface.
+    /// The authors of pending requests from HTTP clients.
     pub clients: BTreeMap<RequestId, Author>,
     pub forwarding: Forwarding,
     pub reservation: Reservation,
@@ -100,18 +100,18 @@ impl Env {
         self.clock.stamp(self.now)
     }
 
-    /// The state has moved on, and with it the cluster's time.
+    /// Advances the cluster clock after entries were applied.
     pub fn time_applied(&mut self) {
         let leads = self.leader == Some(self.me);
         self.clock.applied(self.machine.state().now, self.now, leads);
     }
 
-    /// Of whoever is connected, this node included.
+    /// The profile of a connected node, including this one.
     pub fn profile_of(&self, node: NodeId) -> Option<&Profile> {
         if node == self.me { Some(&self.profile) } else { self.peers.get(&node) }
     }
 
-    /// As the node says itself, or as the cluster remembers.
+    /// A node's machine, from its profile or else from its member record.
     pub fn machine_of(&self, node: NodeId) -> Machine {
         let said = self.profile_of(node).map(|profile| (profile.kind, profile.domain));
         let remembered =
@@ -143,20 +143,20 @@ impl Env {
     }
 }
 
-/// A command that a part wants in the log.
+/// A command to be proposed.
 #[derive(Debug)]
 pub(super) struct Submission {
     pub command: Command,
-    /// Who is answered when it has been applied: with the document or job that the command names, or `Done`.
+    /// The request to answer once it is applied: with the command's document or job, or with `Done`.
     pub request: Option<RequestId>,
 }
 
-/// One source of tickets for all parts of a node, so that an answer finds its one owner.
+/// Issues correlation ids that are unique across a node's components, so that each response has one owner.
 #[derive(Debug)]
 pub(super) struct Tickets(u64);
 
 impl Tickets {
-    /// Each run of a node begins somewhere else: an answer to the run before must find no owner.
+    /// Starts at a random number, so that responses from before a restart match nothing.
     pub fn new(rng: &mut Rng) -> Tickets {
         Tickets(rng.next_u64() >> 1)
     }
@@ -176,12 +176,12 @@ impl Context<'_> {
         node == self.me || self.peers.contains_key(&node)
     }
 
-    /// The cluster's time as it should be at the leader.
+    /// The cluster time: exact on the leader, estimated elsewhere.
     pub fn cluster_time(&self) -> Time {
         if self.is_leader() { self.clock.stamp(self.now) } else { self.clock.estimate(self.now) }
     }
 
-    /// Sends a message that promises nothing about this node's log.
+    /// Sends a message without waiting for the log to be persisted.
     pub fn send(&mut self, to: NodeId, message: &PeerMessage, class: Class, bulk: Bytes) {
         debug_assert_ne!(to, self.me, "a node does not talk to itself over the network");
         self.ready.send_now.push(Outgoing { to, class, frame: message.to_frame(bulk) });

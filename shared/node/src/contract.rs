@@ -20,22 +20,21 @@ pub use crate::block::{BlockError, BlockName};
 pub use crate::compute::ComputeError;
 pub use crate::wire::peer::Ticket;
 
-/// What happened to a node.
+/// An event that the driver passes to the node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Input {
     /// The relay admitted this node.
     Connected(Welcome),
-    /// The relay has recorded that the room is the cluster that this node has founded.
+    /// The relay has assigned the room to the cluster that this node founded.
     Founded,
-    /// The connection to the relay is gone; the driver is already trying again.
+    /// The connection to the relay was lost; the driver is already reconnecting.
     Disconnected,
     Presence(Presence),
-    /// From peers. Frames that were waiting come together: what they lead to shares a write, and a message to each peer. A
-    /// driver bounds their bytes.
+    /// Frames from peers, batched so that they share one write and one message per peer. The driver bounds the size.
     Frames(Vec<(NodeId, Frame)>),
-    /// Of local clients. The same.
+    /// Requests from local clients, batched in the same way.
     Requests(Vec<(RequestId, Request)>),
-    /// Whoever asked went away: no reply is wanted any more.
+    /// The client no longer waits for a reply.
     Abandoned {
         id: RequestId,
     },
@@ -49,26 +48,25 @@ pub enum Input {
         ticket: Ticket,
         result: Result<TaskOutput, ComputeError>,
     },
-    /// The profile this node shows has changed (renamed, hidden, shown).
+    /// This node's profile changed: it was renamed, hidden or shown.
     Profile(Profile),
-    /// This node may be gone any moment (closed, frozen, told to stop), or it is certain again that it stays. One that
-    /// leads hands leadership over at once.
+    /// Whether this node may stop at any moment (closing, freezing, shutting down). A leader hands over immediately.
     Leaving(bool),
-    /// The time of `Ready::deadline` has come. Early and repeated ones do no harm.
+    /// `Ready::deadline` has passed. Early or repeated calls are harmless.
     Deadline,
-    /// Nothing ran here for more than [`limits::STANDSTILL_MIN`], and others did not wait: the machine slept, the process was
-    /// stopped, the page frozen. Comes before whatever waited meanwhile.
+    /// The machine, process or page was suspended for more than [`limits::STANDSTILL_MIN`]. Must precede the inputs that
+    /// were queued in the meantime.
     Woke,
-    /// The relay has given the room to a new cluster, which `by` founds with what it knows of the former one.
+    /// The relay has given the room to a new cluster, which `by` founds from its copy of the state.
     Succeeded {
         cluster: ClusterId,
         by: NodeId,
     },
-    /// So many bytes are free on the disk: for people, who are shown it.
+    /// The free disk space in bytes, for display only.
     Disk {
         free: u64,
     },
-    /// The relay keeps the room for this node's cluster from now on: something may be stored.
+    /// The relay has reserved the room for this node's cluster, which may now store data.
     Reserved,
 }
 
@@ -82,7 +80,7 @@ impl Input {
     }
 }
 
-/// Names a request of a local client until its reply.
+/// Matches a local client's request with its reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RequestId(pub u64);
 
@@ -94,26 +92,26 @@ pub struct PersistSequence(pub u64);
 #[derive(Debug, Default, Serialize)]
 #[must_use]
 pub struct Ready {
-    /// Promises nothing that is not durable already.
+    /// Messages that depend on no pending write.
     pub send_now: Vec<Outgoing>,
     /// Make these writes durable, in order, then answer [`Input::Persisted`]. Several persists may share one sync.
     pub persist: Option<Persist>,
-    /// Only once `persist` of this same `Ready` is durable (at once when it is `None`).
+    /// Send these once `persist` of the same `Ready` is durable, or immediately if it is `None`.
     pub send_after_persist: Vec<Outgoing>,
     pub to_relay: Vec<RelayNotice>,
     pub blocks: Vec<BlockOp>,
-    /// Pure functions for the pool. Never on the thread that runs the node.
+    /// Tasks for the compute pool. Never run them on the node's thread.
     pub compute: Vec<ComputeTask>,
-    /// Tasks that nobody wants any more. The pool ends them when it can, and answers all the same.
+    /// Tasks to cancel. The pool stops them when it can, and still answers each.
     pub call_off: Vec<Ticket>,
     pub replies: Vec<(RequestId, Result<Reply, RequestError>)>,
     pub events: Vec<Event>,
-    /// When to come back with [`Input::Deadline`]; replaces the deadline before it.
+    /// When to send [`Input::Deadline`]. Replaces the previous deadline.
     pub deadline: Option<Deadline>,
 }
 
 impl Ready {
-    /// Empties it and keeps its memory.
+    /// Clears all fields, keeping their allocations.
     pub fn clear(&mut self) {
         let Ready {
             send_now,
@@ -164,31 +162,31 @@ pub enum PersistOp {
 pub enum RelayNotice {
     Founded,
     Profile(Profile),
-    /// Most of these voters are gone, with all that their cluster had: this node could found it anew under this id.
+    /// Most voters of an in-memory cluster are lost. This node offers to found a successor with the id `cluster`.
     Succeed {
         former: ClusterId,
         cluster: ClusterId,
         voters: BTreeSet<NodeId>,
-        /// Where its log ends: who knows most goes first.
+        /// The end of this node's log. The relay prefers the most up-to-date candidate.
         last: Position,
     },
     /// The cluster is about to store something for the first time: answered with [`Input::Reserved`].
     Reserve,
-    /// Nobody else is kept out.
+    /// The complete set of blocked nodes.
     Block(BTreeSet<NodeId>),
 }
 
-/// An operation on the store of blocks, which is apart from the log's: a megabyte on its way to the disk must not make
-/// a vote wait. What is put and deleted takes effect in order.
+/// An operation on the block store, which is separate from the log so that bulk writes never delay a vote. Puts and
+/// deletes take effect in order.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub enum BlockOp {
-    /// Answered when durable. Bytes that the name is not of are refused as [`BlockError::Damaged`].
+    /// Answered when durable. Content that does not match the name fails with [`BlockError::Damaged`].
     Put {
         ticket: Ticket,
         name: BlockName,
         bytes: Bytes,
     },
-    /// `bytes_max` bytes from `offset` on. A block that is named by its hash is verified before any of it is given out.
+    /// Reads up to `bytes_max` bytes at `offset`. A content-addressed block is verified in full first.
     Get {
         ticket: Ticket,
         name: BlockName,
@@ -206,7 +204,7 @@ pub enum BlockOutcome {
     Data { bytes: Bytes, total: u64 },
 }
 
-/// Runs [`Function`] over blocks of this node's own store. The pool stores what comes out before it answers.
+/// Runs a [`Function`] over local blocks. The pool stores the output before it answers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ComputeTask {
     pub ticket: Ticket,
@@ -230,7 +228,7 @@ pub enum DeadlineReason {
     Gossip,
 }
 
-/// What a driver found in its store when it started.
+/// The persistent state that a driver loads at startup.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Stored {
     pub cluster: Option<ClusterId>,

@@ -1,4 +1,4 @@
-//! What a client is told when a request fails: what happened, whether it may still happen, and what to do.
+//! Errors for clients. Each says what failed, whether the change may still happen, and what to do.
 
 use super::api::{ErrorCode, RequestError, Trouble, TroubleCode};
 use super::context::Env;
@@ -13,7 +13,7 @@ fn failure(code: ErrorCode, message: impl Into<String>, hint: impl Into<String>)
     RequestError { code, message: message.into(), hint: hint.into() }
 }
 
-/// A question to the cluster found no answer in time, for the reason that everybody is shown.
+/// A timeout, explained by the current diagnosis.
 fn out_of_time(env: &Env, fate: &str) -> RequestError {
     let is_in_the_way = |trouble: &&Trouble| !trouble.code().is_about_texts();
     if env.reservation.is_withheld(env.now) {
@@ -64,7 +64,7 @@ pub(super) fn no_majority(trouble: &Trouble) -> Option<RequestError> {
     Some(failure(code, format!("{trouble} Nothing was changed."), trouble.remedy()))
 }
 
-/// Of a change that was handed on it must not look as if it had failed.
+/// A write that was sent to a leader may still commit, so it must not be reported as failed.
 pub(super) fn write_out_of_time(env: &Env, handed_on: bool) -> RequestError {
     if !handed_on {
         return out_of_time(env, " Nothing was changed.");
@@ -138,7 +138,7 @@ pub(super) fn not_known_to_all() -> RequestError {
     )
 }
 
-/// Names the members that hold the cluster back, as far as this node knows what they run.
+/// Names the members that are not known to support `level`.
 pub(super) fn not_spoken_by_all(env: &Env, level: Level) -> RequestError {
     let state = env.machine.state();
     let speaks = |node: &NodeId| {

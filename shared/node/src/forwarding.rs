@@ -1,4 +1,4 @@
-//! Between a leader and those who ask it: what one input leads to goes to each member as one batch.
+//! Batches the requests forwarded to the leader, and its verdicts, into as few messages per input as possible.
 
 use super::context::Context;
 use super::contract::Ticket;
@@ -41,7 +41,7 @@ impl Forwarding {
     }
 }
 
-/// For each member, in order; each batch is a message.
+/// Each member's batches in order, one per message.
 #[derive(Debug)]
 struct Batches<T>(BTreeMap<NodeId, Vec<Batch<T>>>);
 
@@ -95,7 +95,7 @@ mod tests {
         Ask::Apply(Command::ChangeKey { call, change })
     }
 
-    /// To whom, and how many lines.
+    /// The recipient and size of each batch.
     fn sent(forwarding: Forwarding) -> Vec<(NodeId, usize)> {
         let mut desk = Desk::leader_of(3);
         forwarding.send(&mut desk.env.context(&mut desk.ready));

@@ -1,4 +1,4 @@
-//! A new cluster that goes on with the state of another: of a backup, or of what one survivor knows.
+//! Disaster recovery: founds a new cluster from a backup, or from the state of one surviving member.
 
 use super::consensus::apply::{self, ReplicaError};
 use super::contract::PersistOp;
@@ -7,16 +7,16 @@ use crate::state_machine::StateMachine;
 use base::ids::{ClusterId, NodeId};
 use raft::{HardState, Membership, Payload, Position, Snapshot, SnapshotMeta, StorageOp};
 
-/// What a node that does not run knows of its cluster.
+/// The cluster state reconstructed from a stopped node's log.
 #[derive(Clone, Debug, Default)]
 pub struct Knowledge {
-    /// With every entry of the log: which of the last ones were confirmed, only the leader knew.
+    /// Includes every log entry, since only the leader knew which of the last ones were committed.
     pub machine: StateMachine,
     pub last: Position,
     pub membership: Membership,
 }
 
-/// This program cannot follow the log.
+/// This version of the program cannot read the log.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub struct UnknownState(#[from] ReplicaError);
@@ -41,8 +41,8 @@ impl Knowledge {
     }
 }
 
-/// What the first member of the new cluster has on its disk: the state, and itself as the only voter. What the new cluster changes in
-/// the state stands after `last`, like an entry: at one index there is one state.
+/// The founder's initial writes: a snapshot of the state, with itself as the only voter. Founding modifies the state, so
+/// the snapshot takes the index after `last`: one index must never denote two states.
 pub fn founder(me: NodeId, cluster: ClusterId, mut machine: StateMachine, last: Position) -> [PersistOp; 3] {
     machine.begin_anew();
     let last = Position { index: last.index.next(), ..last };

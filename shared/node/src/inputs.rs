@@ -1,4 +1,4 @@
-//! Where each input goes.
+//! Dispatches each input to the component that handles it.
 
 use super::api::{Event, Reply, Request, RequestError};
 use super::contract::{Input, Ready, RelayNotice, RequestId};
@@ -17,7 +17,7 @@ use base::time::Duration;
 use raft::Priority;
 use std::collections::BTreeMap;
 
-/// Electing a leader takes far less.
+/// A normal election takes far less.
 const ELECTION_TIME_MAX: Duration = Duration::from_secs(1);
 
 impl Node {
@@ -69,7 +69,7 @@ impl Node {
         self.blocking.tell_again();
         self.refused = None;
         let before = self.before_the_cut.take();
-        // Whoever is there on the first day is no news.
+        // Peers found on the first connection are not reported as having joined.
         let is_first = before.is_none();
         self.env.peers.extend(before.into_iter().flatten());
         let present: BTreeMap<NodeId, Profile> = (welcome.present.into_iter())
@@ -88,7 +88,7 @@ impl Node {
         self.state_changed(ready);
     }
 
-    /// The relay should never have let this node in. It stays outside, and says why.
+    /// Stays out of a room to which the relay should not have admitted this node, and records why.
     fn refuse(&mut self, error: BootstrapError) {
         self.connected = false;
         self.env.peers.clear();
@@ -96,8 +96,7 @@ impl Node {
         self.refused = Some(error.to_string());
     }
 
-    /// Raft is not told that anybody is lost: it is this node that is cut off, and to stand for election would only
-    /// disturb the others.
+    /// Does not report the peers to Raft as lost: this node is the one cut off, and campaigning would be disruptive.
     fn disconnected(&mut self, ready: &mut Ready) {
         self.connected = false;
         self.display.touch();
@@ -155,7 +154,7 @@ impl Node {
         self.text.peer_left(&mut self.env.context(ready), node);
     }
 
-    /// What a peer sends is either understood or counted and forgotten.
+    /// Handles a peer's frame. Invalid frames are counted and dropped.
     fn frame(&mut self, from: NodeId, frame: Frame, ready: &mut Ready) {
         let is_outsider = from == self.env.me || !self.bootstrap.is_confirmed() || self.refused.is_some();
         let Ok(message) = PeerMessage::from_frame(&frame) else {
@@ -167,7 +166,7 @@ impl Node {
             return;
         }
         match message {
-            // Refused ones (stale, doubled, out of place) are everyday life in a network; raft counts on nothing from them.
+            // Stale, duplicate and reordered messages are normal, so Raft's rejections are ignored.
             PeerMessage::Raft(message) if leaving::refuses(&self.env, &message) => {}
             PeerMessage::Raft(message) if permissions::is_forged(&self.env, from, &message) => {
                 self.frames_ignored += 1;
@@ -220,7 +219,7 @@ impl Node {
 
     fn asked(&mut self, requester: Requester, ask: Ask) {
         let taken = match ask {
-            // Whoever has left asks again when it is back, and nobody can say before what it is permitted.
+            // A disconnected peer's permissions are unknown. It retries when it reconnects.
             Ask::Apply(command)
                 if !command.is_for_members() || self.env.profile_of(requester.node).is_none() =>
             {
@@ -327,7 +326,7 @@ impl Node {
         ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
     }
 
-    /// What others owe this node since before is not late: it was not there to take it.
+    /// Restarts timeouts after a suspension, during which this node could not receive responses.
     fn woke(&mut self) {
         self.display.touch();
         self.consensus.raft.woke(self.env.now);
@@ -366,7 +365,7 @@ impl Node {
         self.duties.run_soon(self.env.now);
     }
 
-    /// Who has no disk leads only where no voter has one.
+    /// A diskless node should lead only if no voter has a disk.
     pub(super) fn priority(&self) -> Priority {
         let env = &self.env;
         let has_disk = |voter: &NodeId| env.peers.get(voter).is_some_and(|peer| peer.durable);
@@ -378,7 +377,7 @@ impl Node {
     }
 }
 
-/// Servers lead before tabs, and tabs that are seen before tabs whose timers the browser slows down.
+/// Prefers servers to tabs, and visible tabs to hidden ones, whose timers the browser throttles.
 pub(super) fn priority_of(profile: &Profile) -> Priority {
     match (profile.kind, profile.hidden) {
         (Kind::Server, _) => Priority::Preferred,
@@ -387,7 +386,7 @@ pub(super) fn priority_of(profile: &Profile) -> Priority {
     }
 }
 
-/// Cuts what a node says about itself to the lengths that the replicated state takes.
+/// Truncates a profile to the limits of the replicated state.
 pub(super) fn within_limits(mut profile: Profile) -> Profile {
     cut(&mut profile.name, limits::MEMBER_NAME_BYTES_MAX);
     cut(&mut profile.program.version, limits::PROGRAM_VERSION_BYTES_MAX);

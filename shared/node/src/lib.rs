@@ -1,11 +1,10 @@
-//! A node: raft, the state machine, the autopilot, the scheduler and the replication of blocks behind one
-//! [`Node::handle`].
+//! A cluster node: Raft, the state machine, the autopilot, the scheduler and block replication behind [`Node::handle`].
 //!
-//! The same code runs in a browser tab, on a server and in the simulator. It opens no socket or file, reads no clock and
-//! asks for no randomness: drivers supply all four.
+//! The crate is sans-IO: a driver supplies the network, storage, time and randomness. The same deterministic code
+//! therefore runs in a browser tab, on a server and in the simulator.
 //!
-//! `handle` passes the input to the part that it concerns, then lets raft and its consequences settle, then says what
-//! there is to see. Parts never call each other: what one wants from another goes through the node.
+//! `handle` dispatches the input to a component, processes Raft's output until none is left, and then publishes events.
+//! The node routes the communication between its components.
 
 pub mod api;
 pub mod block;
@@ -76,16 +75,16 @@ use proposals::at_leader::LeaderRequests;
 use raft::Index;
 use requests::Requests;
 
-/// One member of a cluster, or one that is about to be.
+/// A cluster member, or a node that is joining.
 #[derive(Debug)]
 pub struct Node {
     env: Env,
     connected: bool,
-    /// Who was connected when this node lost its own connection; `None` before the first.
+    /// The peers at the time this node lost its connection; `None` before it first connects.
     before_the_cut: Option<Peers>,
-    /// Why this node is kept out of its room, in plain words.
+    /// The reason why this node cannot join its room.
     refused: Option<String>,
-    /// Its log cannot be followed: it takes no further part.
+    /// Set after a fatal error, such as an unreadable log entry. All further input is ignored.
     halted: bool,
     frames_ignored: u64,
     consensus: Consensus,
@@ -105,14 +104,14 @@ pub struct Node {
     text: TextPlane,
 }
 
-/// Why a node does not start from what its driver found.
+/// The reason why a node cannot start from its stored state.
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
     #[error(transparent)]
     Raft(#[from] raft::NewError),
 }
 
-/// A node seen from inside.
+/// A node's internal state, for invariant checkers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Inspection {
     pub raft: raft::Status,
@@ -122,8 +121,7 @@ pub struct Inspection {
 }
 
 impl Node {
-    /// A node as its stores left it. `seed` must differ from run to run: two runs that draw the same would meet in
-    /// ids and in election timeouts.
+    /// Restores a node from `stored`. `seed` must differ between runs, or ids and election timeouts would collide.
     pub fn new(
         me: NodeId,
         profile: Profile,
@@ -194,7 +192,7 @@ impl Node {
         })
     }
 
-    /// Takes one input in and fills `ready` with everything that has to be done about it.
+    /// Processes one input and fills `ready` with all resulting work for the driver.
     pub fn handle(&mut self, now: Time, input: Input, ready: &mut Ready) {
         ready.clear();
         if self.halted {
@@ -215,7 +213,7 @@ impl Node {
         self.env.me
     }
 
-    /// What stands inside, for checkers; a driver decides nothing by it.
+    /// Exposes internal state to checkers. A driver must not act on it.
     pub fn inspect(&self) -> Inspection {
         Inspection {
             raft: self.consensus.status().clone(),
@@ -229,22 +227,22 @@ impl Node {
         self.env.machine.state()
     }
 
-    /// The cluster that this node belongs to, once it has been let into one.
+    /// This node's cluster, once it has been admitted to one.
     pub fn cluster(&self) -> Option<ClusterId> {
         self.bootstrap.cluster()
     }
 
-    /// How this node introduces itself to its relay.
+    /// The profile that this node presents to its relay.
     pub fn introduction(&self) -> &Profile {
         &self.env.profile
     }
 
-    /// Frames that could not be read, or broke the rules, since the start.
+    /// The number of unreadable or invalid frames since startup.
     pub fn frames_ignored(&self) -> u64 {
         self.frames_ignored
     }
 
-    /// What is due by itself, whatever the input was.
+    /// Runs the timer-driven work, after any input.
     fn advance(&mut self, ready: &mut Ready) {
         self.consensus.raft.set_priority(self.priority());
         self.duties.advance(&mut self.env, &mut self.consensus);
@@ -275,7 +273,7 @@ impl Node {
         }
     }
 
-    /// The relay lets nobody in who does not speak the cluster's level, and remembers a cluster for whose voters' disks it waits.
+    /// Sends the level and voters to the relay, which rejects outdated programs and keeps the room for durable voters.
     fn announce_standing(&mut self, ready: &mut Ready) {
         let level = self.env.machine.state().programs.level().max(self.env.profile.level);
         let Env { membership, profile, me, .. } = &mut self.env;

@@ -1,4 +1,4 @@
-//! How a node is, in numbers, for programs that watch over many.
+//! A node's metrics, for monitoring systems.
 
 use super::Node;
 use super::api::{QuorumView, TroubleCode};
@@ -6,40 +6,40 @@ use super::observe::{gossip, problems, view};
 use crate::wire::peer::StoreStatus;
 use base::histogram::Histogram;
 
-/// A node at one moment. What is counted, is so since it started, and never falls.
+/// A sample of the metrics. Counters start at zero with the node and never decrease.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measures {
     pub has_leader: bool,
     pub is_leader: bool,
-    /// Leaders that it has heard of, one for each term.
+    /// The number of terms in which this node saw a leader.
     pub leader_changes: u64,
-    /// Entries of the log that were decided, and those of them that are in its state.
+    /// Log entries committed, and applied.
     pub committed: u64,
     pub applied: u64,
-    /// Changes that its clients wait for, and those that were given up before they were decided.
+    /// Client writes that are pending, and those that timed out or were abandoned.
     pub pending: u64,
     pub failed: u64,
-    /// As the leader: how long other voters take to answer.
+    /// Leader only: heartbeat round-trip times to the other voters.
     pub round_trips: Histogram,
     pub quorum: QuorumView,
-    /// Members that counted wrong and get no tasks.
+    /// Members in quarantine for wrong results.
     pub quarantined: u64,
-    /// Servers that do not vote and are away.
+    /// Non-voting servers that are offline.
     pub servers_offline: u64,
-    /// Members that have lost entries of their logs lately.
+    /// Members that recently lost log entries.
     pub lost_entries: u64,
     pub trouble: Option<TroubleCode>,
     /// The largest difference between a member's clock and most others, in seconds.
     pub clock_difference: u64,
     pub store_bytes: u64,
     pub store: StoreStatus,
-    /// Texts of which parts are lost, and those of which parts are only away.
+    /// Texts with lost parts, and texts with parts that are only offline.
     pub texts_lost: u64,
     pub texts_unavailable: u64,
 }
 
 impl Node {
-    /// As of the latest input. A driver passes this on and decides nothing by it.
+    /// The metrics as of the latest input. A driver exports them but must not act on them.
     pub fn measures(&self) -> Measures {
         let env = &self.env;
         let own = gossip::own_status(env, &self.consensus, &self.text);

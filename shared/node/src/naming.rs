@@ -1,4 +1,4 @@
-//! What members are called: a name that people can say, made from a node's id, unless they choose another. The id never changes.
+//! Display names of members. The default is a pronounceable name derived from the node's permanent id.
 
 use base::ids::NodeId;
 
@@ -23,14 +23,14 @@ const ANIMALS: [&str; 64] = [
     "Petrel", "Plover", "Puffin", "Quokka", "Raven", "Robin", "Seal", "Stork", "Tapir", "Vole", "Wren",
 ];
 
-/// "Amber Otter".
+/// A node's default name, such as "Amber Otter".
 pub fn friendly_name(node: NodeId) -> String {
-    // Ids are the start of a hash, so their bytes are as even as can be.
+    // Ids are hash prefixes, so their bytes are uniformly distributed.
     let [first, second, ..] = *node.as_bytes();
     format!("{} {}", ADJECTIVES[usize::from(first) % 64], ANIMALS[usize::from(second) % 64])
 }
 
-/// A name that no other member has. `is_shared`: another has chosen the same.
+/// Makes `name` unique by appending a part of the id if another member shares it.
 pub fn distinct(node: NodeId, name: String, is_shared: bool) -> String {
     if is_shared { format!("{name}-{}", &node.to_string()[..ID_CHARACTERS]) } else { name }
 }

@@ -1,5 +1,5 @@
-//! Contributors add texts, have them counted, and take back what they have added. The relay says by which permission it has let a
-//! member in, and every other member holds it to that.
+//! Authorization of peers. Contributors may add texts, count them, and change or delete only what they added. The relay
+//! attests each member's permission, and the other members enforce it.
 
 use super::context::Env;
 use crate::program::Level;
@@ -9,7 +9,7 @@ use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
 use raft::Message;
 
-/// Whether `from` may bring this into the log.
+/// Checks that `from` may propose this command.
 pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Rejection> {
     if manages(env, from) {
         return Ok(());
@@ -19,7 +19,7 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
         Some(by) if by.id == from => Ok(()),
         _ => Err(Rejection::NotPermitted),
     };
-    // What is not there yet may be somebody else's.
+    // Reject unknown ids: another member's document may be committed first.
     let document = |id: &DocumentId| {
         let document = state.documents.get(id).ok_or(Rejection::NoDocument(*id))?;
         is_own(document.by.as_ref())
@@ -42,7 +42,7 @@ pub(super) fn manages(env: &Env, node: NodeId) -> bool {
     env.profile_of(node).is_some_and(|profile| profile.permission == Permission::Manage)
 }
 
-/// Whoever joined by invitation never stands for election, leads nobody, and knows of no later term than others.
+/// Whether an invited member is campaigning, acting as leader or raising the term, which it never legitimately does.
 pub(super) fn is_forged(env: &Env, from: NodeId, message: &Message) -> bool {
     let is_of_candidates = matches!(
         message,
@@ -54,8 +54,8 @@ pub(super) fn is_forged(env: &Env, from: NodeId, message: &Message) -> bool {
             | Message::TimeoutNow { .. }
     );
     let is_invited = env.peers.get(&from).is_some_and(|profile| profile.eligibility == Eligibility::Never);
-    // One that has founded the room votes until somebody with the secret comes, and a new member knows of no voters. Leaders with earlier
-    // programs gave votes to everybody.
+    // Exceptions: a new member knows no voters yet, an invited founder votes until a member with the secret joins, and
+    // older versions promoted any member.
     let may_vote = env.membership.voters.is_empty()
         || env.membership.is_voter(from)
         || env.settled.is_voter(from)

@@ -1,4 +1,4 @@
-//! Lets raft and everything that follows from it come to rest.
+//! Processes Raft's output in a loop, since applying entries can lead to new proposals.
 
 use super::Node;
 use super::api::Event;
@@ -13,7 +13,7 @@ use crate::state_machine::Change;
 use crate::wire::peer::Verdict;
 use raft::Snapshot;
 
-/// Rounds of one input. What is left waits for the next: each round that does something leaves a deadline behind.
+/// Bounds the rounds per input. Any remaining work has a deadline, and continues with the next input.
 const ROUNDS_MAX: usize = 16;
 
 impl Node {
@@ -81,7 +81,7 @@ impl Node {
         }
         if committed.want_snapshot {
             let snapshot = self.env.machine.snapshot();
-            // One that raft does not want any more, it asks for again.
+            // Raft rejects a stale snapshot, and asks again when it needs one.
             let _stale = self.consensus.raft.compact(self.env.now, self.env.applied, snapshot.into());
         }
         Ok(())
@@ -135,7 +135,7 @@ impl Node {
         if requester.node == self.env.me {
             self.proposals.judged(requester.node, requester.ticket, verdict, self.env.now);
         } else {
-            // It is about to be woken anyway, and may be asked next for what it wrote.
+            // Send the commit index along: the requester is woken anyway, and may read its own write next.
             self.consensus.raft.announce_commit(requester.node);
             self.env.forwarding.answer(requester, verdict);
         }

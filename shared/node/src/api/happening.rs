@@ -1,4 +1,4 @@
-//! What the time line tells.
+//! Timeline events: the notable changes in a cluster, as shown to users.
 
 use crate::program::Level;
 use crate::state_machine::MemberPolicy;
@@ -38,7 +38,7 @@ pub enum What {
         node: NodeId,
         name: String,
     },
-    /// Others counted a part of this job as well, and most of them came to something else.
+    /// The member's result for a task of this job was outvoted by other members.
     MemberQuarantined {
         node: NodeId,
         name: String,
@@ -48,7 +48,7 @@ pub enum What {
         node: NodeId,
         name: String,
     },
-    /// A member's disk no longer had so many log entries that the member had acknowledged. It is sent them again.
+    /// A member's disk lost this many acknowledged log entries. The leader sends them again.
     EntriesLost {
         node: NodeId,
         name: String,
@@ -59,7 +59,7 @@ pub enum What {
         name: String,
         term: u64,
     },
-    /// `after_micros`: since the former leader was last heard of being lost; 0 for the first leader.
+    /// `after_micros`: the time since the previous leader was lost; 0 for the first leader.
     LeaderElected {
         node: NodeId,
         name: String,
@@ -72,13 +72,13 @@ pub enum What {
         document: DocumentId,
         name: String,
         bytes: u64,
-        /// The member that added it, or that a client added it by.
+        /// The member or client that added it.
         #[serde(default)]
         by: Option<String>,
     },
     DocumentRemoved {
         document: DocumentId,
-        /// `None`: its time was over.
+        /// `null` if the document expired.
         #[serde(default)]
         by: Option<String>,
     },
@@ -102,34 +102,34 @@ pub enum What {
         #[serde(default)]
         by: Option<String>,
     },
-    /// Tasks of a member that went away were given to others.
+    /// The tasks of a disconnected member were assigned to others.
     TasksReassigned {
         job: JobId,
         node: NodeId,
         tasks: u32,
     },
-    /// A member found so many more of its blocks damaged. It does without them until it has them again from others.
+    /// A member found this many newly damaged blocks. It dropped them and awaits copies from other members.
     BlocksDamaged {
         node: NodeId,
         name: String,
         blocks: u64,
     },
-    /// It has them again.
+    /// A member replaced this many damaged blocks.
     BlocksRepaired {
         node: NodeId,
         name: String,
         blocks: u64,
     },
-    /// Every member speaks this level now.
+    /// The cluster moved to this protocol level, which every member supports.
     LevelRaised {
         level: Level,
     },
-    /// Most voters were gone for good, and no disk had what they had: this member has founded the cluster anew, with what it knew.
+    /// An in-memory cluster lost most of its voters. This member founded a new one from its copy of the state.
     FoundedAnew {
         node: NodeId,
         name: String,
     },
-    /// A manager decided whether a member votes, or is kept out. `policy` is `null`: the leader decides again whether it votes.
+    /// A manager set whether a member votes or is blocked. If `policy` is `null`, the leader decides again.
     PolicyChanged {
         node: NodeId,
         name: String,

@@ -1,4 +1,4 @@
-//! What a local client (HTTP, the command line, the page) can ask of a node, and what a node tells on its own.
+//! A node's interface to local clients (HTTP, the command line, the page): requests, replies and events.
 
 mod happening;
 pub mod stream;
@@ -23,29 +23,29 @@ use raft::Index;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Answered once each, whatever happens; a request that cannot be answered in time ends in [`ErrorCode::Timeout`].
+/// A client request. Each gets exactly one reply, which is [`ErrorCode::Timeout`] if it takes too long.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Request {
-    /// Starts to take a text in. `document`: its id, chosen by a client that will choose the same for the same text again, and
-    /// then gets what was made the first time; another text under the same id is [`ErrorCode::Reused`].
+    /// Starts an upload. A client can choose the `document` id to make it idempotent: repeating the upload returns the
+    /// first result, and a different text under the same id fails with [`ErrorCode::Reused`].
     OpenUpload {
         name: String,
         retention: Retention,
         document: Option<DocumentId>,
     },
-    /// The next piece of the text, cut by `words::Chunker`; `position` counts from 0. Answered when enough members
-    /// hold it durably, so a client that keeps at most `limits::UPLOAD_WINDOW_CHUNKS` unanswered is slowed to the cluster's pace.
+    /// The next chunk, as cut by `words::Chunker`; `position` counts from 0. Answered once enough members have stored it
+    /// durably, which gives back-pressure to a client that keeps at most `limits::UPLOAD_WINDOW_CHUNKS` in flight.
     UploadChunk {
         upload: UploadId,
         position: u32,
         hash: Hash,
         bytes: Bytes,
     },
-    /// More of the text is on its way, though not a whole chunk yet: the upload is not idle.
+    /// Keep-alive for an upload whose next chunk is still arriving.
     KeepUpload {
         upload: UploadId,
     },
-    /// Commits the document. From the answer on it survives any minority of failures.
+    /// Commits the document. Once answered, it survives the failure of any minority.
     FinishUpload {
         upload: UploadId,
         origin: Option<Origin>,
@@ -60,11 +60,11 @@ pub enum Request {
     DeleteDocument {
         document: DocumentId,
     },
-    /// A block from this node's store or another member's, verified.
+    /// Reads and verifies a block, from the local store or from another member.
     ReadBlock {
         block: BlockRef,
     },
-    /// `job` is for this what `document` is for an upload.
+    /// Starts a job. A client can choose the `job` id to make this idempotent.
     SubmitJob {
         job: Option<JobId>,
         documents: Vec<DocumentId>,
@@ -75,7 +75,7 @@ pub enum Request {
     GetJob {
         job: JobId,
     },
-    /// Answered when the job has ended, in whatever way.
+    /// Answered when the job has finished, failed or been cancelled.
     AwaitJob {
         job: JobId,
     },
@@ -92,57 +92,56 @@ pub enum Request {
         query: KeyQuery,
         consistency: Consistency,
     },
-    /// Happens once, or is told to have an unknown outcome. A condition that does not hold is answered with
-    /// [`Reply::KeyConflict`].
+    /// Applied exactly once, unless the outcome is reported as unknown. A failed condition gives [`Reply::KeyConflict`].
     ChangeKey {
         change: KeyChange,
     },
-    /// Answered when something happened to keys that begin with `prefix`: after the change `after`, or from now on. A change that has
-    /// not happened is a [`ErrorCode::Conflict`]. To watch on, ask again after [`Reply::KeyEvents`]' `next`; who waits too long
-    /// before that has missed something, and is told so.
+    /// Waits for changes to keys with `prefix`, after version `after` or from now on. A future version is an
+    /// [`ErrorCode::Conflict`]. To continue, repeat the request with the `next` of [`Reply::KeyEvents`]; a client that
+    /// falls too far behind gets [`Reply::KeyEventsMissed`].
     WatchKeys {
         prefix: String,
         after: Option<Version>,
     },
     Cluster,
-    /// Answered when there is a new leader. `None`: the best other voter.
+    /// Transfers leadership, by default to the best other voter. Answered once that voter leads.
     Transfer {
         to: Option<NodeId>,
     },
     RemoveMember {
         node: NodeId,
     },
-    /// A member that counted wrong gets tasks again.
+    /// Releases a member from quarantine, so that it gets tasks again.
     Pardon {
         node: NodeId,
     },
-    /// What a client of this node's HTTP interface asks for. Texts, jobs and the time line name it.
+    /// A request on behalf of an HTTP client, which texts, jobs and the timeline record as the author.
     For {
         client: Author,
         request: Box<Request>,
     },
-    /// This node is about to stop. Answered when nobody waits for it: when another member leads, or none else could. Unless it
-    /// `returns` in a moment, the cluster can do without its vote then, too.
+    /// Prepares a graceful shutdown. Answered once another member leads, or if none can. Unless the node `returns`
+    /// shortly, this also waits until the cluster no longer needs its vote.
     Leave {
         returns: bool,
     },
     /// Answered with [`Reply::State`].
     TakeState,
-    /// What people have said about one text or all, answered with [`Reply::Fields`].
+    /// Lists the metadata of one text or of all. Answered with [`Reply::Fields`].
     ListFields {
         document: Option<DocumentId>,
     },
-    /// Changes these fields, and no others. An empty value takes one away.
+    /// Sets these fields and keeps all others. An empty value removes a field.
     SetFields {
         texts: BTreeMap<DocumentId, TextFields>,
     },
-    /// How each member that is connected sees the cluster, answered with [`Reply::Answers`].
+    /// Asks each connected member for its view of the cluster. Answered with [`Reply::Answers`].
     AskMembers,
     /// Deletes a job that has ended, with its result.
     ForgetJob {
         job: JobId,
     },
-    /// Whether a member votes, or is kept out. `None`: the leader decides again whether it votes.
+    /// Sets whether a member votes or is blocked. `None` lets the leader decide again.
     SetPolicy {
         node: NodeId,
         policy: Option<MemberPolicy>,
@@ -154,7 +153,7 @@ pub enum Request {
 }
 
 impl Request {
-    /// Whether the cluster is not what it was once this is done. Without an answer it may happen or not.
+    /// Whether the request modifies the cluster, so that its outcome is unknown without a reply.
     pub fn is_change(&self) -> bool {
         if let Request::For { request, .. } = self {
             return request.is_change();
@@ -177,15 +176,15 @@ impl Request {
     }
 }
 
-/// What a read has to see.
+/// The consistency level of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(default = Consistency::default))]
 pub enum Consistency {
-    /// Every change that was acknowledged before the read began.
+    /// Sees every change that was acknowledged before the read began.
     #[default]
     Linearizable,
-    /// What this node has, at once and without a quorum.
+    /// Reads this node's own copy immediately, even without a quorum.
     Stale,
 }
 
@@ -196,7 +195,7 @@ pub struct KeyQuery {
     pub after: Option<Key>,
     /// Up to [`base::limits::KEYS_PAGE_MAX`].
     pub limit: u32,
-    /// Whether their values are wanted.
+    /// Whether to include the values.
     pub values: bool,
 }
 
@@ -205,12 +204,12 @@ pub struct KeyView {
     pub key: Key,
     pub version: Version,
     pub bytes: u64,
-    /// How long it stays, by the latest stamp in the log and what has passed since; `None`: for good.
+    /// The remaining time to live, by the estimated cluster time. `None`: the key never expires.
     pub ttl: Option<Duration>,
     pub value: Option<Bytes>,
-    /// What a client of memcached has put beside it.
+    /// The opaque flags that a memcached client stored with the value.
     pub flags: u32,
-    /// Who put the value there.
+    /// The author of the value.
     pub by: Option<String>,
 }
 
@@ -227,7 +226,7 @@ pub enum Reply {
     Jobs(Vec<Job>),
     Cluster(Box<ClusterView>),
     Key(Box<KeyView>),
-    /// `next`: there are more, after this one. `version`: a watch after it misses nothing that is not in here.
+    /// `next`: the cursor for the next page, if any. `version`: watch from here to see every later change.
     Keys {
         keys: Vec<KeyView>,
         next: Option<Key>,
@@ -237,7 +236,7 @@ pub enum Reply {
         version: Version,
         created: bool,
     },
-    /// The condition did not hold, and nothing was changed: the version that the key has, if it is there.
+    /// The condition failed and nothing was changed. `current` is the key's version, if it exists.
     KeyConflict {
         current: Option<Version>,
     },
@@ -245,21 +244,21 @@ pub enum Reply {
         events: Vec<KeyEvent>,
         next: Version,
     },
-    /// What happened is not known any more: list the keys, and watch on from there.
+    /// The requested changes are no longer in the history: list the keys, and watch from that version.
     KeyEventsMissed {
         version: Version,
     },
-    /// The key has this number now.
+    /// The key's value after an increment or decrement.
     KeyCounted {
         number: u64,
     },
     Fields(BTreeMap<DocumentId, TextFields>),
-    /// The whole replicated state after the entry `applied`, as snapshots have it.
+    /// A snapshot of the replicated state at index `applied`.
     State {
         applied: Index,
         snapshot: Bytes,
     },
-    /// Of the members that answered in time.
+    /// The views of the members that answered in time.
     Answers(Vec<MemberAnswer>),
 }
 
@@ -276,12 +275,12 @@ pub struct MemberAnswer {
 pub struct RequestError {
     pub code: ErrorCode,
     pub message: String,
-    /// What to do about it.
+    /// A suggested remedy.
     pub hint: String,
 }
 
 impl RequestError {
-    /// For whoever waits for a node that answers no more. A change may be on its way to the leader, or in the log.
+    /// The error for a request that was pending when the node stopped. A change may still be committed.
     pub fn stopped(is_change: bool, message: impl Into<String>, hint: impl Into<String>) -> RequestError {
         let (code, fate) = match is_change {
             true => (ErrorCode::UnknownOutcome, "; the change may have happened"),
@@ -302,38 +301,38 @@ pub enum ErrorCode {
     Conflict,
     BadRequest,
     TooLarge,
-    /// A named limit of waiting work is reached.
+    /// A limit on pending work has been reached.
     Busy,
     StorageFull,
-    /// The id that the request chose belongs to something that another request made.
+    /// The client-chosen id was already used by a different request.
     Reused,
     /// Not answered in time. It may still happen.
     Timeout,
-    /// Leadership changed under way. It may still happen.
+    /// The request was interrupted, for example by a leader change. It may still take effect.
     UnknownOutcome,
     Internal,
     /// The link with which this node joined does not allow it.
     NotPermitted,
 }
 
-/// What happens, told to whoever watches this node.
+/// A notification for the clients that watch this node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
-    /// The whole picture, when something in it changed, at most a few times a second.
+    /// The cluster view changed. Sent at most a few times per second.
     Cluster(Box<ClusterView>),
-    /// Running jobs.
+    /// The progress of running jobs.
     Progress(Vec<JobProgress>),
     /// A job was submitted or has ended, or its result was deleted.
     Job(Box<Job>),
     DocumentAdded(Box<Document>),
     DocumentRemoved(DocumentId),
-    /// Something for the time line.
+    /// A timeline entry.
     Happened(Happening),
-    /// This node cannot go on (its disk failed): the driver stops it, loudly.
+    /// This node cannot continue, for example after a disk failure. The driver must report this and stop it.
     Fatal(String),
-    /// All that is said about these texts from now on.
+    /// The complete new metadata of these texts.
     Fields(BTreeMap<DocumentId, TextFields>),
-    /// It has ended, and nothing is known of it any more.
+    /// A finished job was deleted.
     JobForgotten(JobId),
 }
 
@@ -354,7 +353,7 @@ mod tests {
     }
     #[test]
     fn error_codes_keep_their_numbers() {
-        // As members of 603609b send and read them.
+        // The encoding that members built from commit 603609b use.
         for (code, number) in [(ErrorCode::Reused, 8), (ErrorCode::Timeout, 9), (ErrorCode::Internal, 11)] {
             assert_eq!(postcard::to_stdvec(&code), Ok(vec![number]), "{code:?}");
         }

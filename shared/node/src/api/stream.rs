@@ -1,29 +1,28 @@
-//! Events as a stream of bytes, for pages that show a cluster without being a member: each behind its length. Nothing is a sign
-//! of life.
+//! Length-prefixed events, for pages that watch a cluster without joining it. An empty frame is a keep-alive.
 
 use super::Event;
 use base::codec::{DecodeError, decode, encode};
 use base::limits;
 
-/// Page and relay come from one program, but for pages that stay open while it is replaced.
+/// Page and relay differ in version only if the page stays open across an upgrade.
 const VERSION: u8 = 1;
 const LENGTH_BYTES: usize = 4;
 
-/// `None`: nothing happened for a while.
+/// Encodes an event, or a keep-alive for `None`.
 pub fn write(event: Option<&Event>) -> Vec<u8> {
     let body = event.map(|event| encode(VERSION, event)).unwrap_or_default();
     let length = u32::try_from(body.len()).expect("an event is far below 4 GiB");
     [&length.to_le_bytes()[..], &body].concat()
 }
 
-/// Puts events together again.
+/// An incremental decoder of the stream.
 #[derive(Debug, Default)]
 pub struct Reader {
     unread: Vec<u8>,
 }
 
 impl Reader {
-    /// All that these bytes bring to an end.
+    /// Consumes `bytes` and returns the events that they complete.
     pub fn read(&mut self, bytes: &[u8]) -> Result<Vec<Event>, DecodeError> {
         self.unread.extend_from_slice(bytes);
         let mut events = Vec::new();

@@ -1,49 +1,49 @@
-//! Why there is no leader, or no progress: in plain words, with what restores it.
+//! The reasons why a cluster has no leader or makes no progress, each with a message and a remedy for users.
 
 use base::time::Duration;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// No trouble yet, and the end of everything when people go home.
+/// The warning for a cluster that exists only in memory.
 pub const NOTHING_SURVIVES: &str = "No voter has a disk: nothing here survives when all members are closed. Start `wordraft node` on a machine, or open the page at an https address.";
 
-/// Two servers are one too few.
+/// The warning for a cluster of two servers, which is not fault-tolerant.
 pub const ONE_SERVER_VOTES: &str = "Only one of the two servers votes: while it is offline, nothing can be written. Start `wordraft node` on a third machine, and any one of them can fail.";
 
-/// What keeps this node, or its whole cluster, from going on. Members are named as people call them.
+/// A condition that blocks this node or its whole cluster. Members are identified by display name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trouble {
     /// This node may not take part.
     Refused { reason: String },
     /// This node has no connection to its relay.
     NotConnected,
-    /// Two members applied the same log and came to different states: a defect, or a damaged memory.
+    /// Two members applied the same log and reached different states: a bug, or memory corruption.
     StatesDiffer { members: [String; 2], applied: u64 },
-    /// This node's disk owes an acknowledgement.
+    /// A write to this node's disk is overdue.
     DiskStalled { lasting: Duration },
-    /// No leader is there that could make this node a member.
+    /// This node is waiting for a leader to admit it.
     NotLetIn { lasting: Duration },
-    /// The replicated state is on its way to this node.
+    /// This node is receiving a snapshot.
     Installing { percent: u8 },
-    /// This node has applied less than the leader has committed; `None` while it cannot know how much less.
+    /// This node lags behind the leader's commit index, by `behind` entries if known.
     CatchingUp { behind: Option<u64> },
     /// Too few voters are connected.
     NoMajority(NoMajority),
-    /// Enough voters are connected, and too few of them answer.
+    /// Enough voters are connected, but too few respond.
     Mute { silent: Vec<String>, answering: u32, voters: u32, needed: u32, lasting: Duration },
-    /// There is no term left to elect a leader in.
+    /// The term has reached its maximum, so no election is possible.
     NoTermLeft,
-    /// Nobody leads yet.
+    /// An election is in progress.
     Electing { lasting: Duration, rounds: u32, refusals: Vec<(String, Reason)> },
-    /// Leadership is on its way to another member.
+    /// A leadership transfer is in progress.
     HandingOver { to: String },
-    /// A leader is there, and what it was given is not confirmed by a majority.
+    /// The leader's entries are not being acknowledged by a majority.
     NotCommitting { lasting: Duration, lagging: Vec<String> },
-    /// The leader has not taken what this node asks of it.
+    /// The leader keeps rejecting this node's requests as busy.
     TurnedAway { lasting: Duration },
-    /// No member has all of these texts any more.
+    /// Parts of these texts no longer exist on any member.
     TextsLost { texts: Vec<String> },
-    /// Parts of these texts are on members that are away.
+    /// Parts of these texts exist only on offline members.
     TextsUnavailable { texts: Vec<String>, members: Vec<String> },
 }
 
@@ -54,15 +54,15 @@ pub struct NoMajority {
     pub voters: u32,
     pub needed: u32,
     pub missing: Vec<String>,
-    /// A server is among those that are online: the cluster can be founded anew with its data.
+    /// A server is online, so the cluster can be recovered from its data.
     pub has_server: bool,
-    /// Nobody who is online has a disk.
+    /// No online member has a disk.
     pub in_memory: bool,
-    /// As long as this node has been without a leader.
+    /// How long this node has been without a leader.
     pub lasting: Duration,
 }
 
-/// While voters are being changed, a majority of the old ones and one of the new ones have to agree.
+/// A set of voters. Joint consensus needs a majority of both the old and the new set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Half {
     All,
@@ -70,17 +70,17 @@ pub enum Half {
     New,
 }
 
-/// Why a voter does not help this node to lead.
+/// The reason why a voter denied its vote to this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// It knows changes that this node does not.
+    /// Its log is more up to date.
     KnowsMore,
     HearsLeader,
-    /// It helps another, or stands itself.
+    /// It voted for another candidate, or is a candidate itself.
     HelpsAnother,
 }
 
-/// The same for programs.
+/// A machine-readable reason why the cluster has no leader or makes no progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
@@ -104,12 +104,12 @@ pub enum TroubleCode {
 }
 
 impl TroubleCode {
-    /// The cluster works, and some of its texts cannot be read.
+    /// Whether the cluster works, but some of its texts cannot be read.
     pub fn is_about_texts(self) -> bool {
         matches!(self, TroubleCode::TextsLost | TroubleCode::TextsUnavailable)
     }
 
-    /// Nobody should be sent to this node as long as it lasts. The others pass, or leave it able to serve.
+    /// Whether clients should avoid this node. The other troubles are transient or leave it able to serve.
     pub fn is_unready(self) -> bool {
         !matches!(
             self,
@@ -145,7 +145,7 @@ impl Trouble {
         }
     }
 
-    /// What restores it: what comes by itself, and what a person can do.
+    /// Explains how the trouble ends, and what the user can do.
     pub fn remedy(&self) -> String {
         match self {
             Trouble::Refused { .. } => {
@@ -205,10 +205,10 @@ impl Trouble {
     }
 }
 
-/// `wordraft documents ls` shows all.
+/// A message names this many texts; `wordraft documents ls` shows all.
 const TEXTS_NAMED_MAX: usize = 3;
 
-/// An election that takes longer is worth a word of who does not help.
+/// Messages give more detail about trouble that lasts this long.
 const LONG: Duration = Duration::from_secs(1);
 
 impl fmt::Display for Trouble {
@@ -366,7 +366,7 @@ fn any_of(names: &[String]) -> String {
     }
 }
 
-/// Coarse, so that what is shown changes once a second at most.
+/// Formats a duration coarsely, so that the message changes at most once per second.
 fn long(duration: Duration) -> String {
     match duration.as_secs() {
         0 => "less than a second".to_owned(),

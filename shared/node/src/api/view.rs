@@ -23,33 +23,32 @@ pub struct ClusterView {
     pub members: Vec<MemberView>,
     /// Why there is no leader or no progress, in plain words; `None` while all is well.
     pub trouble: Option<String>,
-    /// What restores it, in plain words.
+    /// The remedy for `trouble`.
     pub remedy: Option<String>,
     pub trouble_code: Option<TroubleCode>,
-    /// What people should know though nothing is wrong, in plain words.
+    /// A risk that users should know about although the cluster works.
     #[serde(default)]
     pub warning: Option<String>,
     /// Everything that is wrong or may go wrong, the worst first.
     #[serde(default)]
     pub problems: Vec<Problem>,
-    /// What every member speaks.
+    /// The protocol level that every member supports.
     #[serde(default)]
     pub level: Level,
     /// Texts with parts that no connected member has.
     #[serde(default)]
     pub incomplete: Vec<IncompleteView>,
-    /// Who is kept out.
     #[serde(default)]
     pub blocked: Vec<BlockedView>,
 }
 
-/// A member that a manager has removed and keeps out.
+/// A member that a manager has removed and blocked from rejoining.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct BlockedView {
     pub node: NodeId,
     pub name: String,
-    /// Who decided it.
+    /// The manager who blocked it.
     pub by: String,
     pub since: Time,
 }
@@ -61,14 +60,14 @@ pub struct IncompleteView {
     pub document: DocumentId,
     /// Chunks that no connected member has.
     pub missing: u32,
-    /// Of these, those that are lost.
+    /// The missing chunks that are permanently lost.
     pub lost: u32,
-    /// Some members that are away and have the others, by name.
+    /// The names of some offline members that hold the other missing chunks.
     pub members: Vec<String>,
 }
 
 impl ClusterView {
-    /// Members that are away and have parts of texts that this job still has to count.
+    /// The offline members that hold input which this job still needs.
     pub fn waiting_for(&self, job: &Job) -> Vec<String> {
         let is_of_job = |text: &&IncompleteView| {
             job.state == JobState::Running && text.lost == 0 && job.documents.contains(&text.document)
@@ -83,15 +82,15 @@ impl ClusterView {
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Problem {
     pub code: ProblemCode,
-    /// The member that has it; `null`: the whole cluster, or the node that was asked.
+    /// The affected member; `null` for the whole cluster, or the node that was asked.
     pub member: Option<NodeId>,
-    /// In plain words.
+    /// A description for users.
     pub message: String,
-    /// What to do about it, where the message does not say so.
+    /// A suggested remedy, unless the message includes one.
     pub remedy: Option<String>,
 }
 
-/// Those of `trouble_code`, then those that leave the cluster working.
+/// The values of `trouble_code`, followed by problems that leave the cluster working.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
@@ -116,14 +115,14 @@ pub enum ProblemCode {
     InMemory,
     OneServerVotes,
     VoterOffline,
-    /// One that does not vote.
+    /// A non-voting server is offline.
     ServerOffline,
     EntriesLost,
     ClockDiffers,
     StoreFull,
     BlocksDamaged,
     MemberQuarantined,
-    /// A node of the relay that was asked.
+    /// One of the relay's own nodes has stopped.
     NodeStopped,
     /// Servers of an earlier cluster wait for the room, and nothing can be stored there yet.
     RoomClaimed,
@@ -157,9 +156,9 @@ pub struct QuorumView {
     pub voters: u32,
     pub online: u32,
     pub needed: u32,
-    /// Voters that may still go away without harm.
+    /// The number of further voters that can fail without losing the quorum.
     pub can_lose: u32,
-    /// Machines with voters that are online, and how many of these may be lost without harm, whichever they are.
+    /// The number of machines with online voters, and how many of them can fail in the worst case.
     #[serde(default)]
     pub machines: u32,
     #[serde(default)]
@@ -175,14 +174,14 @@ pub struct MemberView {
     pub kind: Kind,
     pub role: RoleView,
     pub online: bool,
-    /// Servers on one machine have the same, 16 hexadecimal digits. `None`: a tab, or a server that does not say.
+    /// Identifies a server's machine, as 16 hexadecimal digits. `None` for a tab, or if not reported.
     #[serde(default)]
     pub machine: Option<String>,
     pub hidden: bool,
-    /// It has a disk. `None`: it is away.
+    /// Whether it has a disk. `None` while it is offline.
     #[serde(default)]
     pub durable: Option<bool>,
-    /// Whether it may get a vote. `None`: it is away.
+    /// Whether it may become a voter. `None` while it is offline.
     #[serde(default)]
     pub eligibility: Option<Eligibility>,
     pub http: Option<String>,
@@ -198,13 +197,13 @@ pub struct MemberView {
     /// Blocks held, and their bytes.
     pub chunks: u64,
     pub bytes: u64,
-    /// Bytes per second that one of its threads counts; 0 before its first task.
+    /// Counting speed per thread, in bytes per second; 0 before its first task.
     pub speed: u64,
     pub threads: u16,
     pub busy: u16,
     #[serde(default)]
     pub store: StoreStatus,
-    /// How far its clock is ahead of most others; negative: behind. 0: by less than a second, or not known.
+    /// Its clock skew against the majority, negative if behind. 0 if below a second or unknown.
     #[serde(default)]
     pub clock_ahead_seconds: i64,
     /// Free space on its disk in bytes, rounded down. `None`: not known.
@@ -212,15 +211,15 @@ pub struct MemberView {
     pub disk_free: Option<u64>,
     /// Digest of the replicated state at `applied`, 16 hexadecimal digits.
     pub digest: String,
-    /// Its disk had lost entries that it had acknowledged, not long ago.
+    /// Set if its disk recently lost acknowledged entries.
     #[serde(default)]
     pub lost_entries: Option<LostEntries>,
-    /// It counted wrong, and gets no more tasks.
+    /// Set if it returned a wrong result and no longer gets tasks.
     pub quarantine: Option<Quarantine>,
-    /// What a manager has decided about it. `None`: nothing.
+    /// The policy that a manager has set for it, if any.
     #[serde(default)]
     pub policy: Option<MemberPolicy>,
-    /// `None`: it is away, and the cluster does not remember.
+    /// `None` if it is offline and its version was not recorded.
     #[serde(default)]
     pub program: Option<Program>,
 }
@@ -240,7 +239,7 @@ pub enum RoleView {
     Candidate,
     Follower,
     Learner,
-    /// Connected, and not a member yet.
+    /// Connected, but not yet a member.
     Joining,
 }
 

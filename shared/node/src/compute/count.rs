@@ -29,7 +29,7 @@ pub(super) fn count(
             }
             micros += clock().since(started).as_micros() as u64;
         })?;
-        // That it cannot be counted is believed of what was whole.
+        // Report a counting error only after the block has been verified.
         counted.map_err(impossible)?;
     }
     let started = clock();

@@ -1,17 +1,17 @@
-//! A member that counts wrong on purpose, for tests: it reads a slightly different text, so all that it says is about the
-//! right bytes, fits together, and is stored under the right names.
+//! Fault injection for verified counting. The faulty member counts a slightly altered text, so its results are wrong but
+//! self-consistent: only a comparison with other members can expose them.
 
 use super::{Blocks, ComputeError, Function, TaskOutput, run};
 use crate::block::BlockName;
 use base::time::Time;
 use bytes::{Bytes, BytesMut};
 
-/// Which lie: members that tell the same agree with each other.
+/// Members with the same number produce the same wrong results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FaultyCounter(pub u8);
 
 impl FaultyCounter {
-    /// Does a task as [`run`] does, and has the letter wrong that it looks for; a table has a word too many.
+    /// Like [`run`], but alters one letter of each text block and inflates the totals of a table.
     pub fn run(
         self,
         function: &Function,

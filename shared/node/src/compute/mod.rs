@@ -1,4 +1,5 @@
-//! Tasks as pure functions: the same inputs and options give the same bytes, on whatever member they run.
+//! The map and reduce tasks of a job. They are pure functions: the same inputs and options give the same bytes on every
+//! member, so results can be cached, recomputed and compared.
 
 mod count;
 #[cfg(any(test, feature = "mutations"))]
@@ -27,9 +28,9 @@ pub enum Function {
     /// Inputs: the partials of all tasks, document by document in text order; `documents[i]` says how many belong to
     /// document `i`. Output: the words of this range as a part of the table in blocks, and their summary.
     Reduce { options: JobOptions, documents: Vec<u32>, range: WordRange },
-    /// `Count` for a job that counts something else than words.
+    /// `Count` for other job kinds, such as n-grams.
     CountOf { kind: JobKind, mode: Mode, key: Hash },
-    /// `Reduce` for such a job.
+    /// `Reduce` for other job kinds.
     ReduceOf { kind: JobKind, options: JobOptions, documents: Vec<u32>, range: WordRange },
 }
 
@@ -48,7 +49,7 @@ impl Function {
         }
     }
 
-    /// Names what is counted. `None`: it puts partials together.
+    /// The task key of a counting task; `None` for a reduce task.
     pub fn key(&self) -> Option<Hash> {
         match self {
             Function::Count { key, .. } | Function::CountOf { key, .. } => Some(*key),
@@ -72,26 +73,26 @@ pub enum TaskOutput {
         partial_bytes: u64,
         input_bytes: u64,
         micros: u64,
-        /// Some words in front of which all partials could be cut, evenly spaced over this one.
+        /// Candidate split points for the reduce ranges, evenly spaced over this partial.
         landmarks: Vec<Landmark>,
     },
     Reduced(Box<Reduced>),
 }
 
-/// A range of a table. The text's bytes and lines are told with the first one.
+/// One reduced range of a table. Only the first range reports the text's bytes and lines.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Reduced {
     pub summary: Summary,
-    /// What of it is in each document of the job.
+    /// The range's totals for each document of the job.
     pub documents: Vec<Totals>,
     pub table: Vec<BlockRef>,
 }
 
-/// A word of a partial from which its table can be read on.
+/// A restart point: a word at which a reader can start decoding a partial's table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Landmark {
     pub word: Vec<u8>,
-    /// Where its entry begins in the table.
+    /// The offset of its entry in the table.
     pub offset: u64,
 }
 
@@ -100,12 +101,12 @@ pub enum ComputeError {
     /// An input is not in the store, or was damaged and dropped.
     #[error("an input of the task is missing: {0:?}")]
     InputMissing(BlockName),
-    /// The same everywhere: no other member could do it either.
+    /// A deterministic failure: retrying on another member would not help.
     #[error("{0}")]
     Impossible(String),
     #[error("{0}")]
     Unable(String),
-    /// There is no room for the output.
+    /// There is no disk space for the output.
     #[error("{}", BlockError::Full)]
     Full,
 }
@@ -119,31 +120,31 @@ impl From<BlockError> for ComputeError {
     }
 }
 
-/// Where a pool reads and writes blocks while a task runs.
+/// The block store as seen by a running task.
 pub trait Blocks {
-    /// What is named by its hash is verified, or missing.
+    /// Reads and verifies a block. A damaged block counts as missing.
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError>;
-    /// Gives a whole block to `take`, in pieces. They are verified at the end: on an error, whatever came of them has to be forgotten.
+    /// Streams a block to `take`. It is verified only at the end: on an error, discard everything derived from it.
     fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
         self.read(name).map(|bytes| take(&bytes))
     }
-    /// So many bytes from `offset` on, or fewer at the end. Nobody has verified them.
+    /// Reads up to `bytes_max` bytes at `offset`, without verifying them.
     fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError>;
     fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError>;
-    /// What a task ends with, in this order. They may become durable together, while the next task begins.
+    /// Writes a task's final blocks, in order. They may share one sync, which may overlap with the next task.
     fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
         blocks.into_iter().try_for_each(|(name, bytes)| self.write(name, bytes))
     }
 }
 
-/// Names the count of consecutive blocks: whoever has counted the same text by the same rules finds its partial again.
+/// The cache key of a counting task: a hash of its input blocks and counting rules.
 pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = &'a Hash>) -> Hash {
     let mut hasher = blake3::Hasher::new_derive_key("wordraft 2025 counting task");
     hasher.update(&[ENCODING_VERSION]);
     hasher.update(mode.as_str().as_bytes());
     hasher.update(&UNICODE_VERSION.to_bytes());
     if mode.is_words() {
-        // Its dictionaries have a version of their own.
+        // The dictionaries are versioned separately.
         hasher.update(mode.recipe().as_bytes());
     }
     hasher.update(&plan(kind).mark());
@@ -153,10 +154,10 @@ pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = 
     Hash::from_bytes(*hasher.finalize().as_bytes())
 }
 
-/// Runs a task to its end: a blocking call for a thread or worker of the pool, never for the one that runs the node.
+/// Runs a task to completion. This blocks, so call it from the pool, never from the node's thread.
 ///
-/// A partial that this member has counted already is the answer, with 0 `micros`. `clock` measures the `micros` of
-/// [`TaskOutput::Counted`] and nothing else; a driver without one gives a constant.
+/// A cached partial is returned with 0 `micros`. `clock` only measures the `micros` of [`TaskOutput::Counted`]; a driver
+/// without a clock can pass a constant.
 pub fn run(
     function: &Function,
     inputs: &[BlockName],
@@ -182,7 +183,7 @@ pub fn run(
     }
 }
 
-/// What is stored under a key is taken for the count of its blocks from then on, whoever asked for it.
+/// Rejects a key that does not match the inputs: it would poison the cache.
 fn check_key(kind: JobKind, mode: Mode, key: Hash, inputs: &[BlockName]) -> Result<(), ComputeError> {
     let content = |name: &BlockName| match name {
         BlockName::Content(hash) => Some(*hash),
@@ -201,13 +202,12 @@ fn counted_before(key: Hash, blocks: &mut dyn Blocks) -> Option<TaskOutput> {
     Some(receipt.output(0, partials::landmarks(&partial)?))
 }
 
-/// What a member keeps of a counting task that it did itself. A partial that came from elsewhere has none: it may be used
-/// where somebody vouches for it by name, and is nobody's own count.
+/// Records that this member computed a partial itself. A partial fetched from a peer has no receipt: it can be the named
+/// input of a reduce task, but is never reported as this member's own result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Receipt {
     partial: Hash,
     partial_bytes: u64,
-    /// The text behind it.
     input_bytes: u64,
 }
 
@@ -215,7 +215,7 @@ struct Receipt {
 pub const RECEIPT_BYTES: usize = 32 + 32 + 8 + 8;
 
 impl Receipt {
-    /// Its name says nothing about its bytes, so it has to prove itself that they are whole.
+    /// Encodes the receipt with a checksum, since its name is not a hash of its content.
     fn seal(&self) -> Bytes {
         let mut sealed = BytesMut::with_capacity(RECEIPT_BYTES);
         sealed.put_bytes(0, 32);

@@ -1,9 +1,8 @@
-//! Partials as they are stored: for who needs the words of one range only, and has to see that these are whole without
-//! reading the rest.
+//! The storage format of partials. It lets a reducer read and verify one range of words without reading the rest.
 //!
 //! ```text
-//! stored = digest front-bytes front table            digest = hash of the front; front-bytes is 4 bytes
-//! front  = totals, open edges, landmarks, segments   a hash for each `PARTIAL_SEGMENT_BYTES` of the table
+//! stored = digest header-bytes header table           digest = hash of the header; header-bytes is 4 bytes
+//! header = totals, open edges, landmarks, segments    a hash for each `PARTIAL_SEGMENT_BYTES` of the table
 //! ```
 
 use super::ComputeError;
@@ -25,9 +24,8 @@ const HEAD_BYTES: usize = DIGEST_BYTES + 4;
 
 #[derive(Serialize, Deserialize)]
 struct Front {
-    /// Of the table.
     totals: Totals,
-    /// As the [plan](super::plan::Plan) of the job writes them.
+    /// Encoded by the job's [plan](super::plan::Plan).
     edges: Vec<u8>,
     landmarks: Vec<Landmark>,
     segments: Vec<Segment>,
@@ -36,19 +34,19 @@ struct Front {
 #[derive(Clone, Serialize, Deserialize)]
 struct Segment {
     hash: Hash,
-    /// The first to begin here.
+    /// The first landmark in this segment.
     landmark: Option<Landmark>,
 }
 
-/// With places where the table may be cut.
+/// Encodes a partial, and returns it with its candidate split points.
 pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
     let bytes = table.as_bytes();
     let hashes = bytes.chunks(limits::PARTIAL_SEGMENT_BYTES).map(Hash::of);
     let mut segments: Vec<Segment> = hashes.map(|hash| Segment { hash, landmark: None }).collect();
     let spacing = (bytes.len() as u64 / (limits::PARTIAL_LANDMARKS_MAX as u64 + 1)).max(1);
-    // Texts have most words in common: at the same places, all their partials would be cut in front of the same few.
+    // Texts share most words, so without a pseudo-random offset all partials would propose the same few split points.
     let chance = segments.last().and_then(|last| last.hash.as_bytes().first_chunk().copied());
-    // A table is cut in front of these: a word that may turn out to be a part of another might not be there in the end.
+    // Fragments of hyphenated words may vanish from the final table, so they cannot be split points.
     let cut = hyphenated_words(table);
     let parts = cut.parts();
     let (mut landmarks, mut next_at) = (Vec::new(), chance.map_or(0, u64::from_le_bytes) % spacing);
@@ -72,13 +70,13 @@ pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
     (stored.freeze(), landmarks)
 }
 
-/// Of a partial that has been verified.
+/// The landmarks of a verified partial.
 pub(super) fn landmarks(stored: &[u8]) -> Option<Vec<Landmark>> {
     let (digest, end) = head(stored)?;
     Some(front(digest, stored.get(HEAD_BYTES..end)?)?.landmarks)
 }
 
-/// The digest, and where the front ends.
+/// Returns the header's digest and end offset.
 fn head(stored: &[u8]) -> Option<(Hash, usize)> {
     let (digest, rest) = stored.split_first_chunk::<DIGEST_BYTES>()?;
     let front_bytes = u32::from_le_bytes(*rest.first_chunk()?) as usize;
@@ -93,7 +91,7 @@ fn front(digest: Hash, bytes: &[u8]) -> Option<Front> {
     codec::decode(ENCODING_VERSION, bytes, limits::PARTIAL_BYTES_MAX).ok()
 }
 
-/// A partial of which the table has not been read yet.
+/// A partial whose header has been read.
 #[derive(Clone)]
 pub(super) struct Opened {
     name: BlockName,
@@ -102,7 +100,7 @@ pub(super) struct Opened {
 }
 
 impl Opened {
-    /// With the totals of its table, and what awaits the neighbours.
+    /// Reads the header. Also returns the table's totals and the open edges.
     pub fn open(name: BlockName, blocks: &mut dyn Blocks) -> Result<(Opened, Totals, Vec<u8>), ComputeError> {
         let missing = || ComputeError::InputMissing(name);
         let mut stored = blocks.read_part(name, 0, limits::PARTIAL_SEGMENT_BYTES)?;
@@ -115,7 +113,7 @@ impl Opened {
         Ok((Opened { name, segments, table_at: end as u64 }, totals, edges))
     }
 
-    /// Adds its pairs of parts to those of the text.
+    /// Adds this partial's hyphenated words to `cut`.
     pub fn add_cut_words(
         &self,
         cut: &mut HyphenatedWords,
@@ -127,7 +125,7 @@ impl Opened {
         Ok(())
     }
 
-    /// Adds those of the `wanted` words, which ascend, that are in the table.
+    /// Adds to `found` the `wanted` words that occur in the table. `wanted` must be sorted.
     pub fn find<'a>(
         &self,
         wanted: impl Iterator<Item = &'a [u8]>,
@@ -158,7 +156,7 @@ impl Opened {
         Ok(())
     }
 
-    /// Where the table can be read from to come to this word soon.
+    /// The offset of the last landmark at or before `word`.
     fn start_of(&self, word: &[u8]) -> u64 {
         let landmarks = self.segments.iter().filter_map(|segment| segment.landmark.as_ref());
         landmarks
@@ -167,7 +165,7 @@ impl Opened {
             .map_or(0, |landmark| landmark.offset)
     }
 
-    /// Its words within `range`, of this document.
+    /// A cursor over the words in `range`, tagged with `document`.
     pub fn words(self, document: u32, range: &WordRange) -> Words {
         let Opened { name, segments, table_at } = self;
         let landmarks = || segments.iter().filter_map(|segment| segment.landmark.as_ref());
@@ -179,7 +177,7 @@ impl Opened {
         let last = segments.iter().position(is_behind).unwrap_or(segments.len());
         let (start, segment_bytes) = (start.unwrap_or(0), limits::PARTIAL_SEGMENT_BYTES as u64);
         let first = start / segment_bytes;
-        // The first word behind the range may end in the segment after the one that it begins in.
+        // The first word after the range may extend into the next segment.
         let wanted = segments.into_iter().map(|segment| segment.hash).take(last.saturating_add(2));
         let hashes: Vec<Hash> = wanted.skip(usize::try_from(first).unwrap_or(usize::MAX)).collect();
         let rest = Some(Rest {
@@ -192,7 +190,7 @@ impl Opened {
     }
 }
 
-/// The words of a table within a range, a segment in memory at a time.
+/// A cursor over a range of a table, with one segment in memory at a time.
 pub(super) struct Words {
     pub document: u32,
     reader: TableReader,
@@ -204,12 +202,12 @@ struct Rest {
     name: BlockName,
     hashes: std::vec::IntoIter<Hash>,
     at: u64,
-    /// Bytes of the next one that come before the range.
+    /// Bytes of the next segment that precede the range.
     skipped: usize,
 }
 
 impl Words {
-    /// Of a table in memory.
+    /// A cursor over an in-memory table.
     pub fn of(document: u32, table: &Table) -> Words {
         let mut reader = TableReader::new();
         reader.push(table.as_bytes());

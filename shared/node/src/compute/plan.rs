@@ -1,7 +1,7 @@
-//! What differs from one kind of job to another.
+//! The parts of a job that depend on its kind: words or n-grams.
 //!
-//! A text is **cut** into tasks. Each is **run** by a member and comes to a partial, which is a table with something open at both its
-//! ends. When partials are **joined**, what lies between them is counted, and all that is behind a table is the same for every kind.
+//! A text is split into tasks. **Running** a task gives a partial: a table, plus the unfinished input at both edges.
+//! **Joining** partials counts the items that span their boundaries. Merging the tables is the same for every kind.
 
 use super::sequences::SequencePlan;
 use super::words::WordPlan;
@@ -11,10 +11,10 @@ use crate::state_machine::JobKind;
 use words::{CountError, Mode, Table};
 
 pub(crate) trait Plan {
-    /// Text of the largest task.
+    /// The maximum input size of a task.
     fn task_bytes_max(&self) -> u64;
 
-    /// Stands in the keys of its tasks, and so never changes. What words have in theirs is nothing.
+    /// Distinguishes this kind in task keys, so it must never change. Empty for words.
     fn mark(&self) -> Vec<u8>;
 
     fn run(&self, mode: Mode) -> Box<dyn Run>;
@@ -22,7 +22,7 @@ pub(crate) trait Plan {
     fn join(&self, mode: Mode) -> Box<dyn Join>;
 }
 
-/// A task that is being done.
+/// A counting task in progress.
 pub(crate) trait Run {
     /// Takes the next piece of the text, cut anywhere.
     fn count(&mut self, piece: &[u8]) -> Result<(), CountError>;
@@ -33,21 +33,21 @@ pub(crate) trait Run {
 /// A partial before it is stored.
 pub(crate) struct Counted {
     pub table: Table,
-    /// What is open at both ends, as [`Join::add`] reads it.
+    /// The unfinished input at both ends, encoded for [`Join::add`].
     pub edges: Vec<u8>,
 }
 
-/// The partials of a text that are being put together.
+/// Counts the items that span the boundaries between a text's partials.
 pub(crate) trait Join {
-    /// Takes the edges of the next partial. `None`: they are none of this kind.
+    /// Adds the edges of the next partial. Returns `None` if they are invalid for this kind.
     fn add(&mut self, edges: &[u8]) -> Option<Result<(), CountError>>;
 
-    /// What lies between the partials, when all have been given.
+    /// Returns the counts of all boundary items.
     fn finish(self: Box<Self>) -> Result<Table, CountError>;
 }
 
 impl dyn Join {
-    /// Of the partial that has this name.
+    /// Like `add`, but reports invalid edges as the missing input `name`.
     pub(super) fn add_of(&mut self, name: BlockName, edges: &[u8]) -> Result<(), ComputeError> {
         self.add(edges).ok_or(ComputeError::InputMissing(name))?.map_err(impossible)
     }

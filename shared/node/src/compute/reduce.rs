@@ -1,4 +1,4 @@
-//! Partials become a range of the table, as a stream: of each partial there is one segment in memory.
+//! The reduce step: a streaming k-way merge of partials into one range of the table, with one segment of each in memory.
 
 use super::ComputeError;
 use super::partials::{Opened, Words};
@@ -88,18 +88,18 @@ pub(super) fn reduce(
     Ok(TaskOutput::Reduced(Box::new(reduced)))
 }
 
-/// What words that a hyphen cut at the end of a line change about those that were counted.
+/// Corrections to the counts for words that were hyphenated at a line end.
 #[derive(Default)]
 struct Changes {
     have_pairs: bool,
-    /// By document.
+    /// For each word, the change of its count per document.
     of_words: BTreeMap<Vec<u8>, Vec<(u32, i64)>>,
-    /// How often the word that is being merged is in which document.
+    /// The current word's count per document.
     visited: Vec<(u32, u64)>,
 }
 
 impl Changes {
-    /// Every reducer finds out by itself, and looks at all partials for that: few texts have such words, and few of those.
+    /// Finds a document's corrections. Each reducer repeats this over all partials, as such words are rare.
     fn add(
         &mut self,
         document: u32,
@@ -129,7 +129,7 @@ impl Changes {
         Ok(())
     }
 
-    /// The streams of a document come one after the other.
+    /// Relies on the streams of a document being consecutive.
     fn visit(&mut self, document: u32, count: u64) {
         match self.visited.last_mut().filter(|(last, _)| *last == document) {
             Some((_, sum)) => *sum = sum.saturating_add(count),
@@ -137,7 +137,7 @@ impl Changes {
         }
     }
 
-    /// How often the word that was merged is there, and adds that to the documents' totals.
+    /// Returns the current word's corrected count, and adds it to the documents' totals.
     fn count(&mut self, word: &[u8], totals: &mut [Totals]) -> u64 {
         let changes = self.of_words.get(word).map_or(&[][..], Vec::as_slice);
         let mut all = 0u64;
@@ -154,8 +154,8 @@ impl Changes {
     }
 }
 
-/// Puts the streams of a document among the others, and one of the words that lie between its partials. Returns the
-/// document's bytes and lines if they are for this range to tell.
+/// Adds a stream for each of a document's partials, and one for the words that span their boundaries. Returns the
+/// document's bytes and lines for the first range, and zero for the others.
 fn add_document(
     streams: &mut Vec<Words>,
     changes: &mut Changes,

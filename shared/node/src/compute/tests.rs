@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 #[derive(Default)]
 pub(super) struct Store(BTreeMap<BlockName, Bytes>);
 
-/// Words that look like none of the others, so that some are landmarks, on lines.
+/// Lines of dissimilar words, so that some become landmarks.
 pub(super) fn numbered(words: u32) -> String {
     let word = |n: u32| {
         format!("{:x}{}", n.wrapping_mul(0x9e37_79b9) >> 14, [" ", "\n"][usize::from(n.is_multiple_of(9))])
@@ -15,7 +15,7 @@ pub(super) fn numbered(words: u32) -> String {
     (0..words).map(word).collect()
 }
 
-/// With every fifth word once more, cut by a hyphen at the end of a line.
+/// Repeats every fifth word, hyphenated at a line end.
 pub(super) fn with_cut_words(text: &str) -> String {
     let again = |(at, word): (usize, &str)| {
         let (before, after) = word.split_at(word.len() / 2);
@@ -252,7 +252,7 @@ fn a_range_is_read_in_parts_and_damage_in_it_is_noticed() {
     assert_eq!(run(&function, &[partial], &mut parts, &|| Time::ZERO), Ok(reduced), "it is not looked at");
 }
 
-/// A store whose disk flips a bit, and that does not look.
+/// A store that flips a bit and does not verify reads.
 struct Parts {
     store: Store,
     read_bytes: usize,

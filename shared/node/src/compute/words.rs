@@ -24,8 +24,8 @@ impl Plan for WordPlan {
     }
 }
 
-/// A stretch of text whose words are in memory together. They leave for a sorted table, which takes a fraction of that, when they are
-/// too many. The partial is the same however often that is: it only costs time.
+/// Counts words in bounded memory: above `bytes_max`, the counter spills into a much smaller sorted table. Spilling
+/// costs time but does not change the partial.
 pub(super) struct Stretch {
     mode: Mode,
     bytes_max: usize,

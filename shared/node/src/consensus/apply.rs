@@ -1,4 +1,4 @@
-//! The replicated state on this node: takes in what consensus has decided, and says what changed.
+//! Applies committed entries and snapshots to the state machine, and reports the resulting changes.
 
 use crate::program::{Level, Program};
 use crate::state_machine::{Change, JobState, Outcome, Stamped, State, StateMachine};
@@ -8,20 +8,20 @@ use base::time::Time;
 use raft::{Entry, Index, Payload, Position, Snapshot};
 use std::collections::BTreeSet;
 
-/// One decided entry, applied.
+/// The result of applying one committed entry.
 #[derive(Debug)]
 pub(crate) struct Applied {
     pub position: Position,
     /// When its leader proposed it.
     pub at: Time,
-    /// The name of the member that brought it; `None` for what the leader does by itself.
+    /// The author's name; `None` for the leader's own housekeeping.
     pub by: Option<String>,
-    /// `None` for entries that are no commands.
+    /// `None` if the entry is not a command.
     pub outcome: Option<Outcome>,
     pub changes: Vec<Change>,
 }
 
-/// This node cannot follow the log any further without leaving the common state.
+/// A fatal error: continuing would make this replica diverge.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ReplicaError {
     #[error("entry {index} of the log cannot be read: {source}")]
@@ -51,7 +51,7 @@ impl From<DecodeError> for Unreadable {
     }
 }
 
-/// An entry that is not understood is never passed over: this node stops at it.
+/// Applies one entry. An unreadable entry is never skipped: the node must halt.
 pub(crate) fn apply(
     machine: &mut StateMachine,
     program: &Program,
@@ -72,7 +72,7 @@ pub(crate) fn apply(
     Ok(applied)
 }
 
-/// Replaces the state by a snapshot's and says how the two differ.
+/// Replaces the state with a snapshot and returns the differences.
 pub(crate) fn install(
     machine: &mut StateMachine,
     program: &Program,

@@ -1,20 +1,20 @@
-//! The cluster's time: what stamps in the log tell, and how it goes on between them.
+//! Cluster time: defined by the timestamps in the log, and extrapolated between them.
 
 use base::time::{Duration, Time};
 
-/// The cluster's time never goes back, whoever leads. A leader whose clock is behind it goes on from it, at its own clock's
-/// rate; one whose clock is ahead brings it forward.
+/// A clock that is monotonic across leader changes. A leader whose own clock is behind continues from the last timestamp
+/// at its own rate; a leader whose clock is ahead moves cluster time forward.
 #[derive(Debug, Default)]
 pub(crate) struct ClusterClock {
-    /// The latest stamp that was applied here, and when that was.
+    /// The latest applied timestamp, and the local time at which it was applied.
     stamp: Time,
     applied_at: Time,
-    /// How far the cluster's time is ahead of this node's clock.
+    /// The offset of cluster time from the local clock.
     ahead: Duration,
 }
 
 impl ClusterClock {
-    /// A leader's own stamps come back to it some time later: they must not slow it down.
+    /// Observes an applied timestamp. A leader sees its own after a delay, which must not set its clock back.
     pub fn applied(&mut self, stamp: Time, now: Time, leads: bool) {
         if stamp <= self.stamp {
             return;
@@ -24,17 +24,17 @@ impl ClusterClock {
         (self.stamp, self.applied_at) = (stamp, now);
     }
 
-    /// What a leader stamps a command with.
+    /// The timestamp for a command that this node proposes as leader.
     pub fn stamp(&self, now: Time) -> Time {
         now + self.ahead
     }
 
-    /// When, by this node's clock, this leader's stamps get to `time`.
+    /// Converts cluster time to this leader's local time.
     pub fn own(&self, time: Time, now: Time) -> Time {
         now + time.since(self.stamp(now))
     }
 
-    /// What time it should be at the leader, whatever this node's clock says.
+    /// Estimates the leader's time, regardless of local clock skew.
     pub fn estimate(&self, now: Time) -> Time {
         self.stamp + now.since(self.applied_at)
     }

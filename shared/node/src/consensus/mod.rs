@@ -1,4 +1,4 @@
-//! Raft and the driver: what raft puts out goes into the [`Ready`], what it commits comes out as [`Committed`].
+//! The adapter between Raft and the driver: messages and writes go into [`Ready`], decisions into [`Committed`].
 
 pub(super) mod apply;
 pub(super) mod clock;
@@ -21,13 +21,13 @@ pub(super) struct Consensus {
     status: Status,
     output: Output,
     sequence: PersistSequence,
-    /// Writes that the driver has not acknowledged yet, and what raft calls them.
+    /// Writes that the driver has not acknowledged yet, with Raft's sequence number for each.
     in_flight: VecDeque<(PersistSequence, Option<raft::PersistSequence>)>,
     durable: PersistSequence,
     tally: Tally,
 }
 
-/// What one look at raft brought, in the order in which it is to be taken in.
+/// The part of Raft's output that the node processes itself, in field order.
 #[derive(Debug, Default)]
 pub(super) struct Committed {
     pub install: Option<raft::Snapshot>,
@@ -77,7 +77,7 @@ impl Consensus {
         Ok(())
     }
 
-    /// Another log takes the place of the one that was here. `writes` do the same on the disk.
+    /// Replaces the Raft instance and its log. `writes` must make the same change on disk.
     pub fn begin(&mut self, raft: Raft, writes: impl IntoIterator<Item = PersistOp>, ready: &mut Ready) {
         self.raft = raft;
         self.status = self.raft.status();
@@ -111,7 +111,7 @@ impl Consensus {
         self.raft.peer_back(now, peer);
     }
 
-    /// The persist that carries whatever this `Ready` writes; all that was asked for so far is durable once it is.
+    /// The latest persist. Once it is durable, so are all writes requested so far.
     pub fn last_persist(&self) -> PersistSequence {
         self.sequence
     }
@@ -134,14 +134,14 @@ impl Consensus {
         }
     }
 
-    /// Moves what raft wants done into `ready` and hands out what it has decided; `None` when it is quiet.
+    /// Moves Raft's messages and writes into `ready` and returns the rest; `None` if Raft has no output.
     pub fn collect(&mut self, now: Time, ready: &mut Ready) -> Option<Committed> {
         let mut output = std::mem::take(&mut self.output);
         self.raft.fill_output(&mut output);
         let quiet = output.is_empty();
         self.tally.round_trips.ask(&self.status.membership, &output.send_now, now);
         envelop(&mut output.send_now, &mut ready.send_now);
-        // Raft takes the empty list back with the next output.
+        // Drained in place, so that Raft can reuse the allocation.
         if let Some((sequence, operations)) = &mut output.persist {
             self.persist(operations.drain(..).map(PersistOp::Raft), Some(*sequence), ready);
         }
@@ -165,7 +165,7 @@ impl Consensus {
         Some(committed)
     }
 
-    /// One `Ready` has one persist: what is asked for later in the same input joins it.
+    /// Adds writes to the single persist of this `Ready`.
     fn persist(
         &mut self,
         operations: impl IntoIterator<Item = PersistOp>,
@@ -189,11 +189,11 @@ impl Consensus {
     }
 }
 
-/// Messages do not name their receiver: what goes to several peers in a row is encoded once.
+/// Wraps messages in frames. Consecutive identical messages are encoded only once.
 fn envelop(messages: &mut Vec<(NodeId, raft::Message)>, outgoing: &mut Vec<Outgoing>) {
     for same in messages.chunk_by(|(_, one), (_, next)| one == next) {
         let frame = PeerMessage::Raft(same[0].1.clone()).to_frame(Bytes::new());
-        // Heartbeats pass pieces of snapshots, which are repeated if they get lost.
+        // Heartbeats may overtake snapshot chunks, which are resent if lost.
         let class = match same[0].1 {
             raft::Message::Snapshot { .. } => Class::Bulk,
             _ => Class::Control,

@@ -1,4 +1,4 @@
-//! What has passed through raft since the node started, for whoever watches over it. Nothing is decided by it.
+//! Raft metrics since the node started. They are for monitoring only and affect no decision.
 
 use base::histogram::Histogram;
 use base::ids::NodeId;
@@ -16,15 +16,15 @@ pub(crate) struct Tally {
     pub round_trips: RoundTrips,
 }
 
-/// Entries that have come by a point. Those that the disk held at the start, or that came in a snapshot, did so before.
+/// Counts entries as an index advances, except those loaded at startup or covered by a snapshot.
 #[derive(Debug, Default)]
 pub(crate) struct Passed {
     last: Index,
     pub entries: u64,
 }
 
-/// How long voters take to answer the leader's heartbeats. Each is timed with one question at a time. Any later answer ends
-/// it too: what gets lost on the way counts as a long wait.
+/// Heartbeat round-trip times, with one sample in flight per voter. A response to a later round also ends the sample, so
+/// a lost message counts as a long wait.
 #[derive(Debug, Default)]
 pub(crate) struct RoundTrips {
     asked: BTreeMap<NodeId, (Term, Round, Time)>,
@@ -32,7 +32,6 @@ pub(crate) struct RoundTrips {
 }
 
 impl Tally {
-    /// For a log that begins like this.
     pub fn new(status: &Status) -> Tally {
         let mut tally = Tally::default();
         tally.skip(status.last.index);
@@ -65,7 +64,7 @@ impl Passed {
 impl RoundTrips {
     pub fn ask(&mut self, voters: &Membership, messages: &[(NodeId, Message)], now: Time) {
         for (to, message) in messages {
-            // Round 0 wants no answer.
+            // Round 0 gets no response.
             if let Message::Heartbeat { term, round, .. } = message
                 && *round != Round::default()
                 && voters.is_voter(*to)
@@ -89,7 +88,7 @@ impl RoundTrips {
         }
     }
 
-    /// It was away: what it was asked got lost.
+    /// Discards the pending sample of a peer that has reconnected.
     pub fn forget(&mut self, peer: NodeId) {
         self.asked.remove(&peer);
     }

@@ -1,7 +1,7 @@
-//! Texts with parts that no connected member has: the leader finds out which are lost, and which are only away.
+//! Loss detection: the leader finds blocks that no connected member holds, and decides whether they are lost.
 //!
-//! A block without a known holder is lost only when every connected member has said, since that was noticed, that it does not have
-//! it, and no absent member is expected to bring it back: a server that the cluster remembers, or a tab that left a moment ago.
+//! Such a block is lost only if every connected member has since confirmed that it lacks the block, and no offline
+//! member may bring it back: a server that is still on record, or a tab that has just left.
 
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement;
@@ -11,32 +11,31 @@ use base::ids::{DocumentId, Kind, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What changes together is looked at together.
+/// Batches changes into one scan.
 const LOOK_DELAY: Duration = Duration::from_millis(500);
 
-/// Members that are away are forgotten after a while, without a word.
+/// Offline members are eventually forgotten without an event, so suspects are rescanned.
 const LOOK_AGAIN: Duration = Duration::from_secs(5);
 
-/// A member that leaves sooner after a text was added may hold parts of it that it has not reported.
+/// A member that leaves within this time after a text was added may hold unannounced parts of it.
 const REPORTED_WITHIN: Duration = Duration::from_secs(10);
 
-/// Texts that are listed.
 const TEXTS_MAX: usize = 1_000;
 
-/// Members that are named for one text.
+/// Per text.
 const MEMBERS_NAMED_MAX: usize = 8;
 
 #[derive(Debug, Default)]
 pub(super) struct Search {
     due: Option<Time>,
     everywhere: bool,
-    /// Else only these.
+    /// The texts to scan, unless `everywhere` is set.
     changed: BTreeSet<DocumentId>,
-    /// Texts with blocks that no connected member is known to hold, and who has said since what it holds of them.
+    /// Texts with missing blocks, and the members that have announced their holdings since.
     suspects: BTreeMap<DocumentId, BTreeSet<NodeId>>,
-    /// Members that this leader has heard of what they hold.
+    /// Members that have announced holdings to this leader.
     heard: BTreeSet<NodeId>,
-    /// When members left that were heard.
+    /// When members disconnected.
     left: BTreeMap<NodeId, Time>,
     found: BTreeMap<DocumentId, Found>,
 }
@@ -48,7 +47,7 @@ struct Found {
 }
 
 impl Search {
-    /// Goes on from what the leader before has found, until all members have told what they hold.
+    /// Starts from the previous leader's findings, which stand until all members have announced their holdings.
     pub fn begin(known: &[IncompleteText], now: Time) -> Search {
         let found = known.iter().cloned().map(|text| (text.document, Found { text, lost: BTreeSet::new() }));
         let mut search = Search { found: found.collect(), ..Search::default() };
@@ -66,7 +65,7 @@ impl Search {
         self.due.get_or_insert(now + LOOK_DELAY);
     }
 
-    /// A member has said what it holds of a text. `is_news`: it said something else before.
+    /// Records a member's announcement. `is_news`: it differs from the previous one.
     pub fn hear(&mut self, from: NodeId, manifest: Manifest, is_news: bool, now: Time) {
         self.heard.insert(from);
         let Manifest::Document(document) = manifest else { return };
@@ -76,7 +75,7 @@ impl Search {
         }
     }
 
-    /// What it held it may not have when it comes back.
+    /// Discards the member's confirmations: its holdings may differ when it returns.
     pub fn peer_left(&mut self, node: NodeId, now: Time) {
         for answered in self.suspects.values_mut() {
             answered.remove(&node);
@@ -85,7 +84,7 @@ impl Search {
         self.look_everywhere(now);
     }
 
-    /// What is known now, if it was time to look.
+    /// Scans if due, and returns the incomplete texts.
     pub fn tick(&mut self, context: &Context<'_>, map: &HolderMap) -> Option<Vec<IncompleteText>> {
         self.due.take_if(|due| *due <= context.now)?;
         let changed = std::mem::take(&mut self.changed);
@@ -150,7 +149,7 @@ impl Search {
         self.found.insert(id, Found { text, lost });
     }
 
-    /// Whether one of so many blocks, from `first` on, is lost.
+    /// Whether any block in `first..first + blocks` is lost.
     pub fn is_lost(&self, document: DocumentId, first: u32, blocks: usize) -> bool {
         let lost = self.found.get(&document).map(|found| &found.lost);
         lost.is_some_and(|lost| lost.range(first..first + blocks as u32).next().is_some())
@@ -165,7 +164,7 @@ impl Search {
     }
 }
 
-/// Who is away and may come back with what it held.
+/// The offline members that may return with their blocks.
 fn expected(context: &Context<'_>) -> BTreeSet<NodeId> {
     let servers = context.state.members.iter().filter(|(_, member)| member.kind == Kind::Server);
     let known = servers.map(|(node, _)| *node).chain(context.membership.members());

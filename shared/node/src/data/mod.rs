@@ -1,7 +1,7 @@
-//! The way of texts through a node: uploads, blocks, the worker and, on the leader, the scheduler and the repair.
+//! The data plane: uploads, blocks, the worker and, on the leader, scheduling and repair. Text bypasses the Raft log.
 //!
-//! These parts never call each other's insides: what one has for another goes through here, and what a leader orders
-//! from itself takes the same way as orders to others, without the network.
+//! This module routes all events between these components. A leader's orders to itself take the same path as orders to
+//! other members, minus the network.
 
 pub(super) mod blocks;
 mod incomplete;
@@ -35,7 +35,7 @@ use std::collections::BTreeMap;
 use uploads::Uploads;
 use worker::Worker;
 
-/// Rounds of messages that a node sends itself within one input: an order and its answer, and what follows from it.
+/// Bounds the rounds of messages that a node sends to itself within one input.
 const ROUNDS_MAX: usize = 64;
 
 #[derive(Debug)]
@@ -48,11 +48,10 @@ pub(super) struct TextPlane {
     threads: u16,
     /// Texts with parts that no connected member has, as the leader knows.
     incomplete: Vec<IncompleteText>,
-    /// That list is another one since the last tick.
+    /// Whether `incomplete` changed since the last tick.
     is_news: bool,
 }
 
-/// What only the leader has.
 #[derive(Debug, Default)]
 struct Leading {
     scheduler: Scheduler,
@@ -64,7 +63,7 @@ struct Leading {
     has_told: bool,
 }
 
-/// What the members hear about this node's part in the work.
+/// This node's storage and compute load, for gossip.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Load {
     pub blocks: u64,
@@ -88,7 +87,7 @@ impl TextPlane {
         }
     }
 
-    /// One of `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload`, `AbortUpload` and `ReadBlock`.
+    /// Handles `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload`, `AbortUpload` and `ReadBlock`.
     pub fn request(&mut self, context: &mut Context<'_>, id: RequestId, request: Request) {
         match request {
             Request::ReadBlock { block } => {
@@ -140,7 +139,7 @@ impl TextPlane {
         }
     }
 
-    /// Tickets are unique within a node, so at most one of these asked.
+    /// Offers the response to each component. Tickets are unique, so at most one accepts it.
     fn copy_answered(
         &mut self,
         context: &mut Context<'_>,
@@ -295,7 +294,7 @@ impl TextPlane {
         }
     }
 
-    /// `context.leader` or `context.term` is not what it was. Called before [`TextPlane::applied`] in the same input.
+    /// Handles a change of leader or term. Called before [`TextPlane::applied`] in the same input.
     pub fn leader_changed(&mut self, context: &mut Context<'_>) {
         self.blocks.leader_changed(context);
         self.worker.leader_changed(context, &mut self.blocks);
@@ -307,7 +306,7 @@ impl TextPlane {
         }
     }
 
-    /// Does everything that is due. Called after every input. Returns whether there is something new to show.
+    /// Runs all due work, after every input. Returns whether the cluster view needs an update.
     pub fn tick(&mut self, context: &mut Context<'_>) -> bool {
         self.threads = context.profile.threads.max(1);
         self.blocks.tick(context);
@@ -326,7 +325,7 @@ impl TextPlane {
         std::mem::take(&mut self.is_news)
     }
 
-    /// Carries what the parts have for each other, and for the network, until there is nothing more.
+    /// Delivers events and messages between the components, and to the network, until none are left.
     fn settle(&mut self, context: &mut Context<'_>) {
         for _ in 0..ROUNDS_MAX {
             let mut is_quiet = true;
@@ -412,13 +411,13 @@ impl TextPlane {
         }
     }
 
-    /// As the leader: how many ranges of a job's table are put together, of how many.
+    /// Leader only: a job's reduced ranges and total ranges.
     #[cfg(test)]
     pub fn ranges_done(&self, job: base::ids::JobId) -> Option<(usize, usize)> {
         self.leading.as_ref()?.scheduler.ranges_done(job)
     }
 
-    /// As the leader: the running jobs, for gossip and for this node's own watchers.
+    /// Leader only: the progress of running jobs, for gossip and local clients.
     pub fn progress(&self) -> Vec<JobProgress> {
         self.leading.as_ref().map(|leading| leading.scheduler.progress()).unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-//! Results make way: when members have no space for something new, the leader has the oldest results deleted.
+//! Result eviction: when members run out of space, the leader deletes the oldest results.
 //!
 //! Each member reports how much space it lacks, and which results its clients are reading. Recently read or finished results are
 //! deleted last, and never within seconds: the client that asked for the count has not fetched its result yet.
@@ -23,14 +23,14 @@ const READ_ON_WITHIN: Duration = Duration::from_secs(15);
 /// For this time after its last use, a result is deleted only if no other can be.
 const IN_USE_FOR: Duration = Duration::from_secs(10 * 60);
 
-/// The least time between two reports of a member to its leader, and the time after which an unchanged report is repeated.
+/// The minimum interval between reports, and the interval at which an unchanged report is repeated.
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
 
-/// From a decision to delete results until members have freed the space and reported what they lack now.
+/// The time for members to carry out a deletion and report their remaining shortfall.
 const DELETION_TIME: Duration = Duration::from_secs(2);
 
-/// Whether a member that has no space may have some soon, because results are being deleted, or can be.
+/// Whether evicting results may soon free space on a full member.
 pub(super) fn can_make_way(context: &Context<'_>) -> bool {
     let state = context.state;
     let frees_space = |job: &JobState| match job {
@@ -48,10 +48,10 @@ pub(super) struct Report {
     pub reading: Vec<JobId>,
 }
 
-/// This member's part.
+/// Reports this member's shortfall and reads to the leader.
 #[derive(Debug, Default)]
 pub(super) struct Reporter {
-    /// Results that clients of this node read, and when they did last.
+    /// When local clients last read each result.
     read_at: BTreeMap<JobId, Time>,
     told: Report,
     told_to: Option<NodeId>,
@@ -59,7 +59,7 @@ pub(super) struct Reporter {
 }
 
 impl Reporter {
-    /// A client reads this block, which may be one of a result.
+    /// Marks the results that contain this block as being read.
     pub fn read(&mut self, context: &Context<'_>, block: Hash) {
         let names_it = |state: &JobState| match state {
             JobState::Done(result) => result.table.iter().any(|part| part.hash == block),
@@ -94,10 +94,10 @@ impl Report {
     }
 }
 
-/// The leader's part.
+/// The leader's eviction policy.
 #[derive(Debug, Default)]
 pub(super) struct Retention {
-    /// Bytes that members lack, as reported since results were deleted last.
+    /// The shortfalls reported since the last eviction.
     lacking: BTreeMap<NodeId, u64>,
     read_at: BTreeMap<JobId, Time>,
     not_before: Time,
@@ -138,7 +138,7 @@ impl Retention {
         is_idle.then(|| since_read.map_or(since_end, |since| since.min(since_end)))
     }
 
-    /// The oldest that free what these members lack, and no others: a block that several results name goes with the last.
+    /// Chooses the oldest results that cover the shortfall. A shared block is freed only with its last result.
     fn choose(
         &self,
         context: &Context<'_>,
@@ -185,12 +185,12 @@ impl Retention {
     }
 }
 
-/// Each with a place in the table, and its bytes.
+/// Maps each block of a result to its index and size.
 fn blocks_of(result: &JobResult) -> BTreeMap<Hash, (u32, u64)> {
     (0..).zip(&result.table).map(|(index, block)| (block.hash, (index, u64::from(block.bytes)))).collect()
 }
 
-/// Whether something new would have fewer copies than it should, because these members lack space.
+/// Whether new blocks would be under-replicated because these members lack space.
 fn is_space_needed(context: &Context<'_>, lacking: &BTreeMap<NodeId, u64>) -> bool {
     let (keepers, copies) = placement::keepers(context);
     let has_space = |place: &&Place| !place.is_full && !lacking.contains_key(&place.node);
@@ -220,7 +220,7 @@ mod tests {
             Story { desk, holders: HolderMap::default(), retention: Retention::default() }
         }
 
-        /// A count ends now, with a megabyte for each of these blocks, which are on these members.
+        /// Finishes a job whose table has these one-megabyte blocks, held by these members.
         fn finish(&mut self, n: u8, blocks: &[u8], on: &[u8]) -> JobId {
             let (_, id) = self.desk.job(n, 1);
             let table = blocks.iter().map(|n| BlockRef { hash: Hash::of(&[*n]), bytes: MEGABYTE as u32 });
@@ -238,7 +238,7 @@ mod tests {
             self.retention.hear(&self.desk.context(), node(member), report);
         }
 
-        /// What the leader has deleted for members that lack so much, after the effect of earlier deletions.
+        /// The results that the leader evicts for these shortfalls, once earlier evictions have taken effect.
         fn deleted(&mut self, lacking: &[(u8, u64)]) -> Vec<JobId> {
             self.desk.pass(DELETION_TIME);
             self.deleted_now(lacking)

@@ -1,4 +1,4 @@
-//! How a job falls into tasks: the same on every member, so that a partial is found again whoever leads.
+//! Splits a job into tasks. The split is deterministic, so cached partials remain usable under a new leader.
 
 use crate::compute::{plan, task_key};
 use crate::contract::BlockName;
@@ -6,11 +6,11 @@ use crate::state_machine::{BlockRef, Document, Job, State};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 
-/// A text is cut into about so many tasks, so that a small one occupies all members. More would cost more: each has a table of its
-/// own, with most of the words of all others, that is sorted, stored and merged.
+/// Enough tasks for a small text to occupy all members. More would add overhead: each task sorts, stores and merges a
+/// table of mostly the same words.
 const TASKS_OF_A_DOCUMENT: u64 = 16;
 
-/// A larger text takes everybody a while in any case: of what it has beyond this, a task gets three times as much.
+/// Bytes beyond this size count triple towards the task size, since large texts keep all members busy anyway.
 const SMALL_BYTES: u64 = 128 << 20;
 
 /// Consecutive blocks of one document.
@@ -20,7 +20,7 @@ pub(crate) struct Slice {
     pub first: u32,
     pub blocks: Vec<BlockRef>,
     pub bytes: u64,
-    /// Names the receipt of whoever has counted it.
+    /// The task key, which names its receipt.
     pub key: Hash,
 }
 
@@ -61,7 +61,7 @@ fn slice(document: &Document, job: &Job, task_bytes_max: u64, slices: &mut Vec<S
     let beyond = document.bytes.saturating_sub(SMALL_BYTES);
     let wanted = (document.bytes + 2 * beyond).div_ceil(TASKS_OF_A_DOCUMENT).clamp(smallest, task_bytes_max);
     let tasks = document.bytes.div_ceil(wanted).max(1);
-    // All alike, as near as whole chunks come: who has the last one should not be done before the others.
+    // Make the tasks as equal as whole chunks allow, so that they finish together.
     let mut bytes_before = 0;
     let task_of = |block: &BlockRef| {
         let middle = bytes_before + u128::from(block.bytes) / 2;

@@ -1,13 +1,14 @@
-//! Who should vote: a pure decision that the leader takes from what it knows about everybody.
+//! The autopilot: a pure function with which the leader chooses voters and learners.
 //!
-//! Joiners start as learners and are promoted once they have caught up and stayed. Voters that are gone are swapped for
-//! live ones or demoted. The number of voters is odd and at most [`limits::VOTERS_MAX`]; a cluster that once had three
-//! voters never has fewer. Servers come before tabs, and from three servers on the quorum is *anchored*: the tabs among
-//! the voters are too few to be needed, so closing every tab at once loses nothing. Once servers run on three machines, none of these
-//! has a majority. Members that joined by invitation never get a vote, and others that no operator has named get one only after a trial: a class that
-//! leaves together must not take the majority along. Managers can choose members that vote, and exclude others. Members without a disk vote only where
-//! none has one: a majority of them would promise what ends with their processes. What is decided here may be wrong or
-//! forgotten without harm: joint consensus makes every change safe.
+//! - Nodes join as learners and are promoted once caught up and stable. Offline voters are replaced or demoted.
+//! - The number of voters is odd and at most [`limits::VOTERS_MAX`]. Once it reaches three, it never falls below.
+//! - Servers rank above tabs. Three or more *anchor* the quorum: they form a majority, so all tabs can close at once.
+//! - Once servers run on three machines, no machine has a majority.
+//! - Invited members never vote, and others that no operator has named vote only after a trial period: a class that
+//!   leaves together must not take the majority with it. Managers can choose or exclude voters.
+//! - Diskless members vote only if no member has a disk, since their acknowledgements are not durable.
+//!
+//! A wrong or lost decision cannot break safety, because every change uses joint consensus.
 
 use super::machines::{self, Machine};
 use crate::config::{Mutation, NodeConfig};
@@ -25,26 +26,25 @@ const ANCHORING_SERVERS: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AutopilotConfig {
-    /// A learner is promoted after it has been connected and caught up for so long.
+    /// How long a learner must be connected and caught up before promotion.
     pub stable_after: Duration,
-    /// A member with the room's secret that no operator has named votes after it has been connected for so long.
+    /// The trial period for a member that has the room's secret but was not named by an operator.
     pub trial: Duration,
-    /// The same as long as fewer vote than [`AutopilotConfig::voters_floor`].
+    /// The trial period while there are fewer voters than [`AutopilotConfig::voters_floor`].
     pub first_trial: Duration,
-    /// A cluster that reached this many voters does not shrink below it: two of three survive a loss, one of one does not.
+    /// A cluster that has reached this many voters does not shrink below it, so that it stays fault-tolerant.
     pub voters_floor: usize,
-    /// A voter that is gone for so long gives its vote to somebody else.
+    /// How long a voter can be offline before it is replaced.
     pub dead_voter_after: Duration,
-    /// A learner that is gone for so long is removed.
+    /// How long a learner can be offline before it is removed.
     pub dead_learner_after: Duration,
-    /// A tab that nobody looks at for so long counts less than one that is seen.
+    /// How long a tab can be hidden before it ranks below visible ones.
     pub hidden_after: Duration,
-    /// Entries that a learner may lack and still count as caught up: a busy log never stands still.
+    /// The lag, in entries, at which a learner still counts as caught up with a busy log.
     pub lag_max: u64,
-    /// The cluster goes on to a level after every member has spoken it for so long. Until then, members can go back to the
-    /// program before.
+    /// How long all members must support a level before the cluster moves to it. Until then they can be downgraded.
     pub raise_after: Duration,
-    /// How often the leader thinks about it.
+    /// How often the leader runs the autopilot.
     pub interval: Duration,
 }
 
@@ -65,27 +65,25 @@ impl Default for AutopilotConfig {
     }
 }
 
-/// What the leader knows about one node, be it a member or only connected.
+/// The leader's view of a member or a connected node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Candidate {
     pub kind: Kind,
     pub machine: Machine,
     /// It has a disk.
     pub durable: bool,
-    /// Its disk has outlived a tab.
+    /// Its storage has survived closing a tab.
     pub returned: bool,
     pub observer: bool,
     pub eligibility: Eligibility,
-    /// What a manager has decided.
     pub policy: Option<MemberPolicy>,
     /// Since when the leader has seen it connected, also before it led.
     pub present_since: Option<Time>,
     /// It has lost entries of its log, and has not been sent all of them again.
     pub incomplete: bool,
     pub link: Link,
-    /// Since when it has everything, as far as the leader knows.
+    /// Since when it has been caught up.
     pub caught_up_since: Option<Time>,
-    /// Since when nobody looks at it.
     pub hidden_since: Option<Time>,
 }
 
@@ -101,20 +99,20 @@ pub(crate) struct Facts<'a> {
     pub leader: NodeId,
     pub membership: &'a Membership,
     pub candidates: &'a BTreeMap<NodeId, Candidate>,
-    /// Members that somebody asked to remove.
+    /// Members whose removal was requested.
     pub unwanted: &'a BTreeSet<NodeId>,
-    /// Voters that are about to stop, and whose votes the others need.
+    /// Voters that are about to stop and must be replaced.
     pub leaving: &'a BTreeSet<NodeId>,
 }
 
-/// The better, the smaller. Incumbents come before others of their class, so that nothing moves without a reason.
+/// Voter preference, lowest first. Incumbents win within their class, which avoids needless changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     class: Class,
     /// No manager has chosen it as a voter.
     is_automatic: bool,
     incumbency: Incumbency,
-    /// Its disk may be that of a private window.
+    /// Its storage may be the temporary storage of a private window.
     is_unproven: bool,
     node: NodeId,
     machine: Machine,
@@ -134,7 +132,7 @@ enum Incumbency {
     Learner,
 }
 
-/// The configuration to go to, or `None` when the present one is right.
+/// Returns the next configuration, or `None` to keep the current one.
 pub(crate) fn decide(facts: &Facts<'_>, config: &NodeConfig) -> Option<MembershipChange> {
     if facts.membership.is_joint() || !facts.membership.voters.contains(&facts.leader) {
         return None;
@@ -169,7 +167,7 @@ impl Facts<'_> {
         }
     }
 
-    /// `None` when so many are gone that pruning them would leave the decision to a minority.
+    /// Chooses the voters. `None` if pruning the unfit ones would leave only a minority.
     fn voters(&self, config: &NodeConfig) -> Option<BTreeSet<NodeId>> {
         let staying = self.membership.voters.iter().filter(|voter| !self.leaving.contains(voter));
         let incumbents = staying.map(|voter| self.rank(*voter, config));
@@ -182,13 +180,13 @@ impl Facts<'_> {
         gone.sort_unstable();
         eligible.sort_unstable();
         let mut reserve: Vec<Rank> = eligible.iter().chain(&gone).copied().collect();
-        // Better fewer voters than one that helps a candidate without committed entries to win.
+        // A voter that lost entries could help elect a leader that lacks committed ones.
         reserve.retain(|rank| !self.is_incomplete(rank.node));
         let promotable =
             self.membership.learners.iter().filter(|learner| self.is_promotable(**learner, config));
         eligible.extend(promotable.map(|learner| self.rank(*learner, config)));
         let has_disk = |rank: &Rank| self.candidates.get(&rank.node).is_some_and(|seen| seen.durable);
-        // Only the founder can have a vote by invitation, or those that an earlier program gave one.
+        // An invited member can be a voter only if it is the founder, or if an older version promoted it.
         let is_regular = |rank: &Rank| self.is_regular(rank.node);
         let needs_disk = eligible.iter().any(has_disk);
         let outranks_invited = |rank: &Rank| is_regular(rank) && (has_disk(rank) || !needs_disk);
@@ -204,7 +202,7 @@ impl Facts<'_> {
                 eligible.retain(has_disk);
                 reserve.retain(has_disk);
             } else if gone.iter().any(|rank| has_disk(rank) && !self.unwanted.contains(&rank.node)) {
-                // It keeps its vote until it is back, and then all that the others have.
+                // Keep the voter with a disk until it returns and takes over from the diskless ones.
                 return Some(self.membership.voters.clone());
             }
         }
@@ -266,12 +264,11 @@ impl Facts<'_> {
             .collect();
         let equals = others.iter().filter(|other| **other <= class).count();
         let is_here_since = |since| self.now.since(since) >= trial(equals, &config.autopilot);
-        // If nobody else could vote, anybody is better.
+        // Skip the trial if no other member could vote.
         others.is_empty() || candidate.present_since.is_some_and(is_here_since)
     }
 
-    /// Fills up with voters of now, the live ones first. A single voter stays who it is, if it may: nothing is won by a
-    /// change.
+    /// Fills up to the floor with current voters, live ones first. A sole voter is kept if possible.
     fn not_below_the_floor(
         &self,
         chosen: BTreeSet<NodeId>,
@@ -301,7 +298,7 @@ impl Facts<'_> {
         let (here, away): (Vec<NodeId>, Vec<NodeId>) =
             staying.copied().partition(|node| self.is_online(*node));
         let connected = self.candidates.keys().copied().filter(|node| self.is_online(*node));
-        // More than there is room for would be no configuration. Each once, or doubles would take the room of others.
+        // Stay within the member limit. The set keeps duplicates from counting towards it.
         let mut learners = BTreeSet::new();
         for node in here.into_iter().chain(connected).chain(away) {
             let is_wanted = !voters.contains(&node) && !self.unwanted.contains(&node);
@@ -335,7 +332,7 @@ impl Facts<'_> {
     }
 }
 
-/// How long a member that no operator has named is connected before it votes, where so many vote that are as good.
+/// The trial period for a member, given the number of voters of its class or better.
 pub(crate) fn trial(equals: usize, config: &AutopilotConfig) -> Duration {
     if equals < config.voters_floor { config.first_trial } else { config.trial }
 }
@@ -344,7 +341,7 @@ pub(crate) fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// As many of the best as the rules allow.
+/// Takes as many of the best-ranked members as the rules allow.
 fn anchored_and_odd(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
     let is_server = |rank: &Rank| rank.class == Class::Server;
     let share = machines::votes_max(&machines::count(
@@ -361,7 +358,7 @@ fn anchored_and_odd(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
     ranked.into_iter().take(seats).map(|rank| rank.node).collect()
 }
 
-/// How many vote where `able` may, `servers` among them.
+/// The number of voters for `able` eligible members, of which `servers` are servers.
 pub(crate) fn seats(servers: usize, able: usize) -> usize {
     let servers = servers.min(limits::VOTERS_MAX);
     let tabs_max = if servers >= ANCHORING_SERVERS { servers - 1 } else { limits::VOTERS_MAX };

@@ -5,12 +5,12 @@ use crate::contract::{Ready, RelayNotice};
 use base::ids::NodeId;
 use std::collections::BTreeSet;
 
-/// What this node has told its relay as the leader.
+/// The block list that this leader last sent to the relay, which disconnects and rejects the nodes on it.
 #[derive(Debug, Default)]
 pub(crate) struct Blocking(Option<BTreeSet<NodeId>>);
 
 impl Blocking {
-    /// A relay that was restarted has forgotten it.
+    /// Sends the list again, in case the relay was restarted.
     pub fn tell_again(&mut self) {
         self.0 = None;
     }
@@ -20,7 +20,7 @@ impl Blocking {
             self.0 = None;
             return;
         }
-        // Others may need its vote until they have changed who votes.
+        // A voter is blocked only once its demotion is committed, which may need its vote.
         let is_needed = |node: &NodeId| env.membership.is_voter(*node) || env.settled.is_voter(*node);
         let blocked = || {
             let blocked = env.machine.state().policies.blocked().map(|(node, _)| node);

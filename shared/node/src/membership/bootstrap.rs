@@ -1,4 +1,4 @@
-//! The cluster that a node belongs to: given by the relay on the first admission, kept for ever.
+//! Cluster bootstrap: on first admission the relay gives a node its cluster id, and tells it whether it is the founder.
 
 use crate::consensus::Consensus;
 use crate::context::Env;
@@ -9,8 +9,8 @@ use base::ids::ClusterId;
 #[derive(Debug)]
 pub(crate) struct Bootstrap {
     cluster: Option<ClusterId>,
-    /// The relay has said so since this node started: the room is this cluster's. A founder that is cut off before may find
-    /// the room founded by another, so no change is acknowledged before: what people were told was done would be lost.
+    /// Whether the relay has confirmed since startup that the room belongs to this cluster. No write is acknowledged
+    /// before that: a disconnected founder may lose the room to another.
     confirmed: bool,
     /// Tell the relay that the room is founded, once this is durable.
     announce_after: Option<PersistSequence>,
@@ -74,7 +74,7 @@ impl Bootstrap {
         Ok(())
     }
 
-    /// The relay has recorded what [`Bootstrap::announce`] told it.
+    /// The relay has acknowledged [`Bootstrap::announce`].
     pub fn recorded(&mut self) {
         self.confirmed = true;
     }
@@ -84,7 +84,7 @@ impl Bootstrap {
         self.cluster = Some(cluster);
     }
 
-    /// A room that is founded before its cluster is durable could be lost by a crash, with everybody who joined it.
+    /// Announces the founding only once it is durable, or a crash could strand the nodes that joined.
     pub fn announce(&mut self, consensus: &Consensus, ready: &mut Ready) {
         if self.announce_after.is_some_and(|sequence| consensus.is_durable(sequence)) {
             self.announce_after = None;

@@ -1,4 +1,4 @@
-//! The leader's standing duties: who is a member and who votes, what the cluster remembers of them, what has expired.
+//! The leader's periodic duties: the autopilot, member records, protocol upgrades, the block list and expiry.
 
 use super::autopilot::{Candidate, Facts, Link, decide};
 use super::leaving::Leavers;
@@ -17,35 +17,35 @@ use base::time::{Duration, Time};
 use raft::{Index, PeerState, PeerStatus, Status, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A record that was submitted and is not to be seen yet is submitted again after this.
+/// A record that has not been applied is proposed again after this time.
 const SUBMIT_AGAIN_AFTER: Duration = Duration::from_secs(3);
 
-/// A removal that nobody asks for any more is forgotten after this.
+/// A removal request expires after this time unless it is repeated.
 const UNWANTED_FOR: Duration = Duration::from_secs(5);
 
-/// Keys and sessions are taken out at their time, and not in more steps than this.
+/// The minimum interval between commands that expire keys and sessions.
 const KEY_EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Default)]
 pub(crate) struct LeaderDuties {
-    /// In office since the start of this term.
+    /// The term in which this node leads.
     term: Option<Term>,
     candidates: BTreeMap<NodeId, Candidate>,
     unwanted: BTreeMap<NodeId, Time>,
     pub leavers: Leavers,
-    /// Commands about members on their way into the log, and since when.
+    /// Pending commands about members, and when they were proposed.
     submitted: Vec<(Command, Time)>,
-    /// Since when a record belongs to nobody.
+    /// Since when each record has had no matching member.
     orphaned: BTreeMap<NodeId, Time>,
     ripening: Ripening,
     second_disk: SecondDisk,
-    /// What the cluster is at, or about to be.
+    /// The cluster's level, including a proposed upgrade.
     level: Level,
     due: Option<Time>,
-    /// No change of who votes was under way at the last look.
+    /// No membership change was in progress at the last run.
     was_settled: bool,
     expiry_due: Time,
-    /// The next key or session whose time is over, though not too soon after those before.
+    /// When to expire keys and sessions next.
     keys_due: Option<Time>,
     keys_not_before: Time,
 }
@@ -62,7 +62,7 @@ impl LeaderDuties {
         self.due = Some(now);
     }
 
-    /// Somebody came or went: thinks about it at once.
+    /// Schedules an immediate run, for example after a node joined or left.
     pub fn run_soon(&mut self, now: Time) {
         if self.term.is_some() {
             self.due = Some(now);
@@ -79,13 +79,13 @@ impl LeaderDuties {
             return;
         }
         if self.term != Some(env.term) {
-            // What the leader before knew is gone; those who are dead are found dead again.
+            // Observations are not replicated, so a new leader detects failures from scratch.
             *self = LeaderDuties { term: Some(env.term), due: Some(env.now), ..LeaderDuties::default() };
         }
         self.expire_keys(env);
         let is_settled = consensus.status().is_settled();
         if !std::mem::replace(&mut self.was_settled, is_settled) && is_settled {
-            // Whatever had to wait for the change: the next one, or to hand over.
+            // The next change or a handover may have been waiting for this one.
             self.due = Some(env.now);
         }
         if self.due.is_none_or(|due| due > env.now) {
@@ -96,7 +96,7 @@ impl LeaderDuties {
             return;
         }
         self.unwanted.retain(|_, until| *until > env.now);
-        // First, so that nobody is let in who does not speak the level that is about to be reached.
+        // This runs first, so that no node is admitted that lacks a level about to be reached.
         self.keep_records(env);
         self.observe(env, consensus.status());
         let second_disk = self.second_disk.look(env, consensus.status(), &self.candidates);
@@ -107,7 +107,7 @@ impl LeaderDuties {
 
     fn observe(&mut self, env: &Env, status: &Status) {
         let connected = env.peers.keys().copied().chain([env.me]);
-        // Who does not speak the cluster's level could not read its log.
+        // A node that does not support the cluster's level could not read the log.
         self.level = self.level.max(env.machine.state().programs.level());
         let speaks =
             |node: &NodeId| env.profile_of(*node).is_some_and(|profile| profile.program.speaks(self.level));
@@ -148,12 +148,12 @@ impl LeaderDuties {
             return;
         }
         if let Some(change) = decide(&facts, &env.config) {
-            // Whatever stands in the way now may be gone at the next look.
+            // On failure, the next run tries again.
             let _not_now = consensus.raft.change_membership(env.now, change);
         }
     }
 
-    /// A browser slows down the timers of a tab that nobody looks at: it should not lead if somebody else can.
+    /// Finds a successor if the leader is a hidden tab, whose timers the browser throttles.
     fn better_leader(&self, env: &Env, status: &Status) -> Option<NodeId> {
         let settings = &env.config.autopilot;
         let is_hidden = |node: NodeId| {
@@ -178,7 +178,7 @@ impl LeaderDuties {
             .min_by_key(|node| (standing(env.profile_of(*node)), *node))
     }
 
-    /// Writes down what has changed about members: once, and again if it does not show.
+    /// Proposes updates to the member records, and retries them until they are applied.
     fn keep_records(&mut self, env: &mut Env) {
         let state = env.machine.state();
         let profiles = || env.peers.iter().map(|(node, profile)| (*node, profile));
@@ -220,7 +220,7 @@ impl LeaderDuties {
         }
         (self.orphaned.iter())
             .filter(|(node, since)| {
-                // Who is in quarantine does not get out by staying away.
+                // A member cannot escape quarantine by staying offline.
                 let is_over = env.now.since(**since) >= env.config.forget_after;
                 let is_quarantined = env.machine.state().quarantined.contains(**node);
                 self.unwanted.contains_key(*node) || (is_over && !is_quarantined)
@@ -258,13 +258,13 @@ impl LeaderDuties {
     }
 }
 
-/// What the leader sees of a node now, with the times that it remembers.
+/// Builds the leader's view of a node, keeping the timestamps from `before`.
 fn look_at(node: NodeId, before: Option<&Candidate>, env: &Env, status: &Status) -> Candidate {
     let now = env.now;
     let profile = env.profile_of(node);
     let peer = status.peers.get(&node);
     let hears = node == env.me || peer.is_some_and(|peer| peer.active);
-    // A voter that is connected and says nothing (a frozen tab) is as good as gone.
+    // An unresponsive voter, such as a frozen tab, counts as offline.
     let is_mute = status.membership.is_voter(node) && !hears;
     let link = match (before.map(|before| before.link), profile.is_some() && !is_mute) {
         (Some(link @ Link::Online { .. }), true) | (Some(link @ Link::Gone { .. }), false) => link,
@@ -280,7 +280,7 @@ fn look_at(node: NodeId, before: Option<&Candidate>, env: &Env, status: &Status)
         durable: match (profile, before) {
             (Some(profile), _) => profile.durable,
             (None, Some(before)) => before.durable,
-            // Gone before this leader came: a server, or a voter, which has a disk if the leader has one.
+            // Never seen by this leader. Servers have a disk, and so do all voters if the leader has one.
             (None, None) => kind == Kind::Server || env.profile.durable,
         },
         returned: profile.is_some_and(|profile| profile.returned),

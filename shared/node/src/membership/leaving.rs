@@ -1,5 +1,5 @@
-//! A node that may be gone any moment (its tab is closed or frozen, its process is told to stop) gives away what the others need:
-//! leadership, which costs the cluster one election and no wait; and its vote, where too many others go as well.
+//! Graceful shutdown. A node that is about to stop transfers leadership, which avoids an election timeout. It also gives
+//! up its vote if too many voters are leaving to keep a quorum.
 
 use super::autopilot::majority;
 use super::standing;
@@ -12,10 +12,10 @@ use raft::{Message, PeerState, Status};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Votes are not moved before: if all members are stopped together, they had better vote together when they are back.
+/// The delay before votes are moved, so that a cluster that is stopped as a whole keeps its voters.
 const GRACE: Duration = Duration::from_secs(1);
 
-/// Whoever said so and is still here after this stays.
+/// A member that is still connected this long after announcing its departure is assumed to stay.
 const LEAVING_FOR: Duration = Duration::from_secs(10);
 
 /// Members that are about to stop, as their leader knows them.
@@ -26,7 +26,7 @@ pub(crate) struct Leavers(BTreeMap<NodeId, Leaver>);
 struct Leaver {
     since: Time,
     until: Time,
-    /// It stops when it hears that it may.
+    /// It is waiting for permission to stop.
     waits: bool,
 }
 
@@ -41,7 +41,7 @@ impl Leavers {
         self.0.contains_key(&node)
     }
 
-    /// Lets go whoever is not needed. The answer are those that have to lose their votes first.
+    /// Releases the leavers that the quorum does not need. Returns those that must be demoted first.
     pub fn look(&mut self, env: &mut Env, status: &Status) -> BTreeSet<NodeId> {
         let is_back = |node: &NodeId, leaver: &Leaver| {
             env.present_since.get(node).is_some_and(|since| *since > leaver.since)
@@ -74,7 +74,7 @@ impl Leavers {
         if needs_votes && !leaving.iter().all(is_new) { leaving } else { BTreeSet::new() }
     }
 
-    /// Whether there is a member that could vote when all who leave have gone.
+    /// Whether a member that could vote remains after all leavers have stopped.
     pub fn somebody_stays(&self, env: &Env) -> bool {
         let has_disk = |voter: &NodeId| env.profile_of(*voter).is_some_and(|profile| profile.durable);
         let needs_disk = env.membership.voters.iter().any(has_disk);
@@ -85,7 +85,7 @@ impl Leavers {
             || env.peers.iter().any(|(node, profile)| may_vote(profile) && !self.contains(*node))
     }
 
-    /// The voters that answer and have all that is committed, the best first, and among equals the one that has most.
+    /// The responsive voters that have all committed entries, by rank and then by log length.
     pub fn successors(&self, env: &Env, status: &Status) -> Vec<NodeId> {
         let (voters, policies) = (status.membership.voters.iter(), &env.machine.state().policies);
         let fit = voters
@@ -100,9 +100,8 @@ impl Leavers {
         ranked.into_iter().map(|(_, _, voter)| voter).collect()
     }
 
-    /// Tells the best successor that can win to stand for election at once, behind the entries that are on their way to it.
-    /// False if nobody can take over: then it is tried again as long as this node is there. While it changes who votes, the
-    /// others may need this node's vote for their own: the change is finished first.
+    /// Tells the best viable successor to campaign immediately, after the entries in flight to it. Returns false if
+    /// there is none, or during a membership change, which may still need this node's vote. The caller then retries.
     pub fn hand_over(&self, env: &Env, consensus: &mut Consensus) -> bool {
         let status = consensus.raft.status();
         if !status.is_settled() {
@@ -114,7 +113,7 @@ impl Leavers {
     }
 }
 
-/// Leadership that comes to a node that is about to go would only move on, or back.
+/// A leaving node ignores `TimeoutNow`: it would only have to transfer leadership again.
 pub(crate) fn refuses(env: &Env, message: &Message) -> bool {
     env.leaving && matches!(message, Message::TimeoutNow { .. })
 }

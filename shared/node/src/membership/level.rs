@@ -9,14 +9,14 @@ use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(crate) struct Ripening {
-    /// What this leader has seen members run, those that are away now included.
+    /// The versions that this leader has seen, including those of members now offline.
     seen: BTreeMap<NodeId, Program>,
-    /// Since when all speak the next level.
+    /// Since when all members have supported the next level.
     since: Option<Time>,
 }
 
 impl Ripening {
-    /// The level to go to, if it is time.
+    /// Returns the next level once all members have supported it for a while; without delay if nothing is stored yet.
     pub fn look(&mut self, env: &Env) -> Option<Level> {
         let state = env.machine.state();
         let online = env.peers.iter().chain([(&env.me, &env.profile)]);

@@ -1,10 +1,10 @@
-//! What is lost together: all members on one machine. Votes are spread over machines, and people learn how many may be lost.
+//! Machines as failure domains: spreads votes across them, and computes how many can fail.
 
 use base::ids::{Kind, NodeId};
 use base::limits;
 use std::collections::BTreeMap;
 
-/// From so many machines on, none of them needs a majority of the votes.
+/// With this many machines, votes can be spread so that none has a majority.
 const SHARING_MACHINES: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,8 +32,7 @@ pub(crate) fn count(machines: impl IntoIterator<Item = Machine>) -> BTreeMap<Mac
     counts
 }
 
-/// How many servers of one machine may vote, so that none has a majority of the servers' votes. With fewer than three machines
-/// there is no such number, and any may.
+/// The voters allowed per machine so that none has a majority of the servers' votes. No cap below three machines.
 pub(crate) fn votes_max(servers: &BTreeMap<Machine, usize>) -> usize {
     if servers.len() < SHARING_MACHINES {
         return limits::VOTERS_MAX;
@@ -45,7 +44,7 @@ pub(crate) fn votes_max(servers: &BTreeMap<Machine, usize>) -> usize {
     (1..=limits::VOTERS_MAX).rev().find(is_shared).unwrap_or(1)
 }
 
-/// How many machines may be lost, whichever they are, so that `needed` voters are left of those that are online.
+/// The number of machines that can fail in the worst case while `needed` voters stay online.
 pub(crate) fn spare(online: &BTreeMap<Machine, usize>, needed: usize) -> usize {
     let mut left: usize = online.values().sum();
     let mut counts: Vec<usize> = online.values().copied().collect();

@@ -1,4 +1,4 @@
-//! Who belongs to the cluster and who votes: founding it, letting members in, moving leadership, leaving.
+//! Cluster membership: bootstrap, choosing voters, leadership transfer, shutdown and takeover.
 
 pub(super) mod autopilot;
 pub(super) mod blocking;
@@ -15,8 +15,7 @@ pub(super) mod transfer;
 use crate::wire::session::Profile;
 use base::ids::Kind;
 
-/// How good a leader a voter would be: the smaller, the better. One with a disk comes before one without, a server before a tab
-/// that is seen, and that before a hidden one.
+/// Leader preference, lowest first: members with a disk, then servers before visible tabs before hidden tabs.
 fn standing(profile: Option<&Profile>) -> (bool, bool, bool) {
     profile
         .map_or((true, true, false), |profile| (!profile.durable, profile.kind == Kind::Tab, profile.hidden))

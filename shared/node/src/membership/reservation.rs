@@ -1,15 +1,14 @@
-//! Whose the room is for good.
+//! Reserves the room at the relay before the cluster stores any data.
 //!
-//! As long as a cluster has stored nothing, its relay gives the room to members that bring another cluster, and to the next who comes
-//! when everybody has left. So before a leader takes the first command that stores something, it has the room reserved: what is
-//! acknowledged is never in a cluster that has lost its room.
+//! While a cluster is empty, the relay may give its room to another cluster's members, or to a newcomer once all have
+//! left. Reserving first ensures that an acknowledged write never ends up in a cluster that has lost its room.
 
 use crate::config::{Mutation, NodeConfig};
 use crate::contract::{Ready, RelayNotice};
 use crate::state_machine::Command;
 use base::time::{Duration, Time};
 
-/// A relay that has just started may wait for members of a cluster that it does not know yet: it is asked again.
+/// The retry interval. A relay that has just started may still be waiting for an earlier cluster's members.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(200);
 
 /// A relay that does not know of another cluster has answered by then.
@@ -26,7 +25,7 @@ pub(crate) struct Reservation {
 }
 
 impl Reservation {
-    /// What the relay says on admission.
+    /// Resets to the state that the relay reports on admission.
     pub fn welcome(&mut self, is_reserved: bool) {
         *self = Reservation { is_reserved, ..Reservation::default() };
     }
@@ -40,7 +39,7 @@ impl Reservation {
         !self.is_reserved && self.waiting_since.is_some_and(|since| now.since(since) >= WITHHELD_AFTER)
     }
 
-    /// Whether this leader may take the command. Otherwise the relay is asked, and whoever brings it tries again.
+    /// Whether the leader may propose the command. If not, a reservation is requested and the sender must retry.
     pub fn admits(&mut self, command: &Command, config: &NodeConfig) -> bool {
         let admits = self.is_reserved || !command.stores() || config.broken(Mutation::StoresUnreserved);
         self.is_wanted |= !admits;

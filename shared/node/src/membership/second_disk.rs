@@ -1,5 +1,6 @@
-//! What a leader that votes alone acknowledges is on a second disk, too, as long as one keeps up: then no lost disk loses it.
-//! Two voters would promise the same, and stop whenever either of them is away. Where nobody has a disk, another memory does.
+//! Semi-synchronous replication for a sole voter: commits also wait for one learner while it keeps up, and so survive a
+//! lost disk. Two voters would do the same, but stall if either is offline. A diskless leader accepts a diskless
+//! learner.
 
 use super::autopilot::{Candidate, Link};
 use super::standing;
@@ -9,7 +10,7 @@ use base::time::{Duration, Time};
 use raft::{Index, Status};
 use std::collections::BTreeMap;
 
-/// A disk that did not keep up is not waited for again before this.
+/// How long the leader commits alone after the learner fell behind.
 const PAUSE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
@@ -21,7 +22,7 @@ pub(super) struct SecondDisk {
 #[derive(Clone, Copy, Debug)]
 struct Debtor {
     node: NodeId,
-    /// The end of the log at some look, which it has to reach before the next but one.
+    /// The end of the log at `since`, which the learner must reach within one autopilot interval.
     owes: Index,
     since: Time,
 }
@@ -39,7 +40,7 @@ impl SecondDisk {
         let is_fit =
             |node: &NodeId| candidates.get(node).is_some_and(|seen| keeps(seen) && is_dependable(seen, env));
         let holds = |node: NodeId| status.peers.get(&node).map_or(Index::ZERO, |peer| peer.matched);
-        // While much is written nobody has everything: whoever was chosen is judged by its debt.
+        // Under load no learner is fully caught up, so the chosen one is judged by its target instead.
         let is_there = |node: &NodeId| candidates.get(node).is_some_and(|seen| keeps(seen) && is_awake(seen));
         let mut chosen = self.chosen.take().filter(|debtor| is_there(&debtor.node));
         if let Some(debtor) = &mut chosen {
@@ -61,7 +62,7 @@ impl SecondDisk {
     }
 }
 
-/// It has been there for a while with all that the leader has, and its browser does not slow it down.
+/// Whether the learner has been online and caught up for a while, and is not throttled.
 fn is_dependable(seen: &Candidate, env: &Env) -> bool {
     let (Link::Online { since }, Some(caught_up)) = (seen.link, seen.caught_up_since) else { return false };
     let is_stable = env.now.since(since.max(caught_up)) >= env.config.autopilot.stable_after;

@@ -1,4 +1,4 @@
-//! Leadership transfers and removals that a client asked for: told to the leader until they are to be seen here.
+//! Client requests to transfer leadership, remove a member or leave. Each is resent until its effect is visible locally.
 
 use super::autopilot::majority;
 use super::leader::LeaderDuties;
@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 #[derive(Debug, Default)]
 pub(crate) struct MembershipRequests {
     open: BTreeMap<RequestId, Move>,
-    /// The leader that does without this node.
+    /// The leader that has allowed this node to stop.
     released_by: Option<NodeId>,
 }
 
@@ -36,7 +36,7 @@ struct Move {
 enum Goal {
     Leader(NodeId),
     Without(NodeId),
-    /// Nobody waits for this node: another one leads, and if it does not `return` soon, they can do without its vote.
+    /// Another node leads and, unless this one `returns` soon, the quorum no longer needs its vote.
     Freedom {
         returns: bool,
     },
@@ -82,7 +82,7 @@ impl MembershipRequests {
         }
     }
 
-    /// A tab that is closed has no time to wait for an answer.
+    /// Notifies the leader once: a closing tab cannot wait for an answer.
     pub fn tell_leaving(&self, env: &mut Env, ready: &mut Ready) {
         let leader = env.leader.filter(|leader| knows_leavers(env, *leader));
         if let Some(leader) = leader.filter(|_| env.leaving && env.membership.is_voter(env.me)) {
@@ -103,7 +103,7 @@ impl MembershipRequests {
         self.open.remove(&id);
     }
 
-    /// Answers what is reached or out of time, and reminds the leader of the rest.
+    /// Answers the requests that succeeded or timed out, and resends the rest.
     pub fn advance(
         &mut self,
         env: &mut Env,
@@ -151,7 +151,7 @@ impl MembershipRequests {
         }
     }
 
-    /// Without a leader there is nobody to remind; one that appears does so by an input of its own.
+    /// Without a leader only the timeouts matter, since a new leader arrives through an input.
     pub fn deadline(&self, leader: Option<NodeId>) -> Option<Time> {
         let next = |open: &Move| leader.map_or(open.expires_at, |_| open.again_at.min(open.expires_at));
         self.open.values().map(next).min()
@@ -168,7 +168,7 @@ fn report_transfer(env: &mut Env, to: NodeId, client: Option<Author>) {
     }
 }
 
-/// The leader's side. What cannot be done now is asked for again by whoever wants it.
+/// Executes a request on the leader. Failures are ignored, because the requester retries.
 pub(crate) fn carry_out(
     proposal: Proposal,
     from: NodeId,
@@ -193,7 +193,7 @@ fn is_known(env: &Env, node: NodeId) -> bool {
     env.membership.contains(node) || env.machine.state().members.contains_key(&node)
 }
 
-/// The leader hands over first. If nobody can follow, it may go at once.
+/// Whether this node may stop. A leader must hand over first, unless it has no possible successor.
 fn is_free(
     env: &Env,
     status: &Status,
@@ -217,7 +217,7 @@ fn knows_leavers(env: &Env, leader: NodeId) -> bool {
 }
 
 impl Goal {
-    /// `None`: this node sees to it by itself.
+    /// `None` if the leader need not be asked.
     fn as_proposal(self) -> Option<Proposal> {
         match self {
             Goal::Leader(to) => Some(Proposal::Transfer { to }),

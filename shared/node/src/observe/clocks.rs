@@ -1,12 +1,11 @@
-//! Finds members whose clocks differ from those of the others. Keys expire by the leader's clock, so a wrong one does harm as
-//! soon as its member leads.
+//! Detects clock skew. Keys expire by the leader's clock, so a wrong clock does harm as soon as its member leads.
 
 use crate::context::Env;
 use base::ids::NodeId;
 use base::time::Time;
 use std::collections::{BTreeMap, VecDeque};
 
-/// Readings of one clock that are kept. A message that was late makes a clock look slow, so the fastest counts.
+/// Samples kept per clock. Network delay makes a clock look slow, so the maximum is used.
 const READINGS: usize = 5;
 
 const SECOND_MILLIS: i64 = 1000;
@@ -16,7 +15,7 @@ const SECOND_MILLIS: i64 = 1000;
 pub(crate) struct Clocks(BTreeMap<NodeId, VecDeque<i64>>);
 
 impl Clocks {
-    /// This member has just told its time.
+    /// Records the time that a member has just reported.
     pub fn read(&mut self, env: &Env, node: NodeId, time: Time) {
         let millis = |time: Time| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
         let readings = self.0.entry(node).or_default();
@@ -24,7 +23,7 @@ impl Clocks {
         readings.push_front(millis(time) - millis(env.now));
     }
 
-    /// By how many seconds clocks are ahead of most others, or behind; without those that differ by less than one.
+    /// The skew in seconds of each clock that differs from the majority by a second or more.
     pub fn differing(&mut self, env: &Env) -> BTreeMap<NodeId, i64> {
         self.0.retain(|node, _| env.peers.contains_key(node));
         let others = self.0.iter().filter_map(|(node, readings)| Some((*node, *readings.iter().max()?)));
@@ -32,7 +31,7 @@ impl Clocks {
     }
 }
 
-/// The right time is what most clocks show; where no two agree, it is the last one's, which is the leader's.
+/// The reference is the time that most clocks agree on. Ties go to the last clock, the leader's.
 fn differing(clocks: &[(NodeId, i64)]) -> BTreeMap<NodeId, i64> {
     let agreeing =
         |right: i64| clocks.iter().filter(|(_, ahead)| (ahead - right).abs() < SECOND_MILLIS).count();

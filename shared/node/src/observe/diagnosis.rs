@@ -1,4 +1,4 @@
-//! Finds out what the trouble is, from what this node sees. What explains the rest comes first.
+//! Diagnoses why the cluster is unavailable, from this node's view. Root causes are checked before their symptoms.
 
 use super::names::{kind_of, name_of};
 use super::view::ViewInputs;
@@ -13,10 +13,10 @@ use base::time::{Duration, Time};
 use raft::{Campaign, Index, Refusal, Status, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a healthy cluster does in far less. Before, silence is no trouble.
+/// Shorter delays are not reported. A healthy cluster needs far less.
 const REPORT_AFTER: Duration = Duration::from_secs(1);
 
-/// Since when a log is longer than what is committed of it, without any of it being committed.
+/// Tracks how long entries have been pending without the commit index advancing.
 #[derive(Debug, Default)]
 pub(crate) struct CommitWatchdog {
     commit: Index,
@@ -66,7 +66,7 @@ fn incomplete(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
         .then(|| Trouble::TextsUnavailable { texts: named(&away), members: names(env, members) })
 }
 
-/// What people had better know while all is well.
+/// A warning about a cluster that works but is at risk.
 pub(crate) fn warning(env: &Env) -> Option<(ProblemCode, &'static str)> {
     let is_server =
         |node: &NodeId| env.profile_of(*node).is_some_and(|seen| seen.kind == Kind::Server && !seen.observer);
@@ -80,8 +80,8 @@ pub(crate) fn warning(env: &Env) -> Option<(ProblemCode, &'static str)> {
     }
 }
 
-/// Whether all that the cluster has ends with its processes. One that votes with a disk takes the votes of those without, so
-/// the leader speaks for those that are away.
+/// Whether the cluster exists only in memory. Voters with a disk displace diskless ones, so offline voters are assumed
+/// to be like the leader.
 fn is_in_memory(env: &Env) -> bool {
     let is_in_memory = |node: NodeId| env.profile_of(node).is_some_and(|profile| !profile.durable);
     let voters = env.membership.voters.iter().copied();
@@ -95,12 +95,12 @@ fn cut_off(view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     }
 }
 
-/// Members that applied the same log hold the same state, whenever they say so.
+/// Compares the digests of members that report the same applied index.
 fn states_differ(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     let mut seen: BTreeMap<u64, (NodeId, u64)> = BTreeMap::new();
     let own = (env.me, view_inputs.own);
     let others = view_inputs.statuses.iter().map(|(node, status)| (*node, *status));
-    // Who has applied nothing yet may still show the state of the cluster before.
+    // A node that has applied nothing may still show its previous cluster's state.
     let told = others.filter(|(node, _)| *node != env.me).chain([own]).filter(|(_, told)| told.applied > 0);
     for (node, status) in told {
         let (first, digest) = *seen.entry(status.applied).or_insert((node, status.digest));
@@ -117,7 +117,7 @@ fn disk_stalled(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     (lasting >= REPORT_AFTER).then_some(Trouble::DiskStalled { lasting })
 }
 
-/// A node that is not a member yet, or whose state is on its way.
+/// Diagnoses a node that is not a member yet, or is receiving a snapshot.
 fn outside(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     let is_member = env.membership.contains(env.me);
     match (&view_inputs.raft.arriving, &view_inputs.raft.campaign) {
@@ -133,7 +133,7 @@ fn outside(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     }
 }
 
-/// Of two halves of a change, the one that lacks more.
+/// During joint consensus, reports the half that lacks more voters.
 fn no_majority(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     let membership = &env.membership;
     let lasting =
@@ -189,7 +189,7 @@ fn reason(refusal: Refusal) -> Reason {
     }
 }
 
-/// Voters that are connected and let questions go unanswered, if the others are too few without them.
+/// Reports connected voters that ignore vote requests, if the rest are not a majority.
 fn unresponsive(env: &Env, campaign: &Campaign) -> Option<Trouble> {
     if campaign.rounds == 0 {
         return None;
@@ -216,7 +216,7 @@ fn unresponsive(env: &Env, campaign: &Campaign) -> Option<Trouble> {
     })
 }
 
-/// There is a leader, and still nothing moves.
+/// Diagnoses a stall under a known leader.
 fn no_progress(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     if let Some(to) = view_inputs.raft.transferring {
         return Some(Trouble::HandingOver { to: name_of(env, to) });
@@ -229,7 +229,7 @@ fn no_progress(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     lasting(view_inputs.turned_away_since).map(|lasting| Trouble::TurnedAway { lasting })
 }
 
-/// Voters that have not confirmed the first of the entries that wait; only a leader knows.
+/// The voters that have not acknowledged the first uncommitted entry. Only the leader knows them.
 fn lagging(env: &Env, raft: &Status) -> Vec<String> {
     let voters = env.membership.all_voters().into_iter();
     let late = voters.filter(|voter| raft.peers.get(voter).is_some_and(|peer| peer.matched <= raft.commit));

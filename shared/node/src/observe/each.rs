@@ -1,4 +1,4 @@
-//! Asks every member how it sees the cluster: one that is cut off from the leader, or follows another one, shows only so.
+//! Asks every member directly for its view. Unlike gossip, this finds members that are cut off from the leader.
 
 use crate::api::{MemberAnswer, Reply};
 use crate::context::Env;
@@ -30,7 +30,7 @@ impl Inquiries {
         self.open.len()
     }
 
-    /// Earlier programs do not know the question.
+    /// Skips members whose version does not support the request.
     pub fn ask(&mut self, env: &mut Env, request: RequestId, own: OwnView, ready: &mut Ready) {
         let ticket = env.tickets.next();
         let members =

@@ -1,4 +1,4 @@
-//! How everybody is doing: each member tells the leader, the leader tells everybody.
+//! Status dissemination: members report to the leader, which broadcasts to all, so messages grow linearly with members.
 
 use super::clocks::Clocks;
 use super::{lost_entries, timeline};
@@ -21,9 +21,8 @@ pub(crate) struct Gossip {
     statuses: BTreeMap<NodeId, NodeStatus>,
     machines: BTreeMap<NodeId, MachineView>,
     clocks: Clocks,
-    /// On this node's own disk.
     pub disk_free: Option<u64>,
-    /// What was told last, and when.
+    /// The last update, and when it was sent.
     told: Option<(Told, Time)>,
     progress_told: Vec<JobProgress>,
     lost_told: Option<(Vec<(NodeId, LostEntries)>, Time)>,
@@ -70,24 +69,24 @@ impl Gossip {
             Message::Machines(machines) if is_from_leader => {
                 self.machines = machines.into_iter().take(limits::ROOM_MEMBERS_MAX).collect();
             }
-            // Word of a leader that is none any more.
+            // From a former leader.
             Message::Statuses(_) | Message::Progress(_) | Message::Machines(_) | Message::LostEntries(_) => {}
             // The node answers these itself.
             Message::Ask(_) | Message::Answer(..) => {}
         }
     }
 
-    /// This node knows best about itself, and nothing is kept of strangers.
+    /// Stores a peer's status. Ignores reports about this node and about unknown nodes.
     fn remember(&mut self, env: &mut Env, node: NodeId, status: NodeStatus, ready: &mut Ready) {
         if node != env.me && (env.is_online(node) || env.membership.contains(node)) {
-            // What somebody had found before this node knew it is no news.
+            // The first status is the baseline: earlier damage is not reported.
             let before = self.statuses.insert(node, status).unwrap_or(status);
             timeline::look_at_store(env, node, before.store, status.store, ready);
             note_room(env, node, &status);
         }
     }
 
-    /// Tells what is new, but not too often, and what is not new now and then.
+    /// Sends changes at a limited rate, and repeats an unchanged status periodically.
     pub fn advance(&mut self, env: &mut Env, consensus: &Consensus, text: &TextPlane, ready: &mut Ready) {
         if self.due.is_some_and(|due| due > env.now) {
             return;
@@ -139,7 +138,7 @@ impl Gossip {
         self.statuses.get(&env.me).map(|status| Told::ToLeader(leader, *status))
     }
 
-    /// The leader compares all clocks; others have it from the leader, and know their own disk best.
+    /// Updates the local free disk space and, on the leader, all clock skews.
     fn look_at_machines(&mut self, env: &Env) {
         if env.leader == Some(env.me) {
             let differing = self.clocks.differing(env);
@@ -155,7 +154,7 @@ impl Gossip {
     }
 
     fn own_disk_free(&self) -> Option<u64> {
-        // In steps of some percent: else it would be news all the time.
+        // Round down by up to a few percent, or every write would trigger an update.
         self.disk_free.map(|free| free & !((free >> 6).next_power_of_two() - 1))
     }
 
@@ -171,7 +170,7 @@ impl Gossip {
         self.progress_told = progress;
     }
 
-    /// When it is news, and now and then for those who came later.
+    /// Broadcasts losses when they change, and periodically for members that join later.
     fn tell_lost_entries(&mut self, env: &mut Env, ready: &mut Ready) {
         lost_entries::forget(env);
         if env.leader != Some(env.me) {

@@ -30,7 +30,7 @@ pub(crate) fn look(env: &mut Env, status: &Status, ready: &mut Ready) -> bool {
     is_news
 }
 
-/// From the leader.
+/// Records the losses that the leader has broadcast.
 pub(crate) fn heard(env: &mut Env, lost: Vec<(NodeId, LostEntries)>, ready: &mut Ready) {
     for (node, lost) in lost.into_iter().take(limits::ROOM_MEMBERS_MAX) {
         let is_member = env.membership.contains(node) || env.is_online(node);

@@ -1,4 +1,4 @@
-//! What there is to see of a cluster: members' status and clocks, the view for people, the time line, and what is wrong.
+//! Observability: member status, clock skew, the cluster view, the timeline and diagnostics.
 
 pub(super) mod clocks;
 pub(super) mod diagnosis;

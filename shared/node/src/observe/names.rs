@@ -1,4 +1,4 @@
-//! What members are called: as they say themselves, as the cluster remembers, or as this node's own log has it.
+//! Resolves a member's name from its profile, else from the replicated state, else from the unapplied log.
 
 use crate::context::Env;
 use crate::naming::{distinct, friendly_name};
@@ -7,11 +7,11 @@ use base::ids::{Kind, NodeId};
 use raft::{Index, Payload};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a node's log says about members. Until there is a leader, none of it is known to be committed, and nothing else is known
-/// about members that are offline.
+/// Member records from the log at startup. They may be uncommitted, but until there is a leader they are the only source
+/// of information about offline members.
 #[derive(Debug, Default)]
 pub(crate) struct LoggedMembers {
-    /// The replicated state has all of this once it has applied this entry.
+    /// The replicated state supersedes the records once this entry is applied.
     last: Index,
     records: BTreeMap<NodeId, MemberRecord>,
 }
@@ -31,7 +31,6 @@ impl LoggedMembers {
     }
 }
 
-/// What is known about a member that is offline.
 pub(crate) fn record_of(env: &Env, node: NodeId) -> Option<&MemberRecord> {
     let logged = || env.logged.records.get(&node).filter(|_| env.applied < env.logged.last);
     env.machine.state().members.get(&node).or_else(logged)
@@ -42,7 +41,7 @@ pub(crate) fn kind_of(env: &Env, node: NodeId) -> Kind {
     said.or_else(|| record_of(env, node).map(|record| record.kind)).unwrap_or(Kind::Tab)
 }
 
-/// A member's name, which no other member has.
+/// A member's unique display name.
 pub(crate) fn name_of(env: &Env, node: NodeId) -> String {
     let name = own_name(env, node);
     let membership = [&env.membership.voters, &env.membership.learners].into_iter().flatten();
@@ -51,7 +50,7 @@ pub(crate) fn name_of(env: &Env, node: NodeId) -> String {
     distinct(node, name, is_shared)
 }
 
-/// The names of many members.
+/// Like [`name_of`], for many members at once.
 pub(crate) fn names_of(env: &Env, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, String> {
     let mut members_called: BTreeMap<String, u32> = BTreeMap::new();
     for node in nodes {
@@ -65,7 +64,7 @@ pub(crate) fn names_of(env: &Env, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, 
     nodes.iter().map(name).collect()
 }
 
-/// Of a member that nothing is known about, the id.
+/// Falls back to the id for an unknown member.
 fn own_name(env: &Env, node: NodeId) -> String {
     match chosen_name(env, node) {
         Some("") => friendly_name(node),

@@ -1,4 +1,4 @@
-//! All problems of the cluster in one list, the worst first: what keeps it from working, then what may do so later.
+//! Lists all problems of the cluster by severity: outages first, then risks.
 
 use super::diagnosis;
 use super::names::name_of;
@@ -16,7 +16,7 @@ pub(crate) fn problems(env: &Env, trouble: Option<&Trouble>, members: &[MemberVi
     });
     let code = trouble.as_ref().map(|trouble| trouble.code);
     let is_cut_off = matches!(code, Some(ProblemCode::NotConnected | ProblemCode::Refused));
-    // Who is offline is a part of this trouble, or cannot be seen from here.
+    // In these cases offline members are already named, or cannot be determined.
     let explains_absences = is_cut_off || code == Some(ProblemCode::NoMajority);
     let warning = diagnosis::warning(env).map(|(code, message)| Problem {
         code,
@@ -34,7 +34,7 @@ pub(crate) fn problems(env: &Env, trouble: Option<&Trouble>, members: &[MemberVi
     trouble.into_iter().chain(warning).chain(offline).chain(servers).chain(others).collect()
 }
 
-/// Servers that are away and have no vote any more. The cluster remembers them for an hour.
+/// Offline servers that no longer vote. Their records are kept for an hour.
 pub(crate) fn servers_offline(env: &Env) -> impl Iterator<Item = NodeId> + '_ {
     let members = env.machine.state().members.iter();
     let servers = members.filter(|(_, record)| record.kind == Kind::Server).map(|(node, _)| *node);

@@ -1,5 +1,4 @@
-//! What a member does for its cluster, and why it has no vote where it has none: the autopilot's rules, told from what every
-//! member sees.
+//! Explains to users why a member does not vote, by evaluating the autopilot's rules on the cluster view.
 
 use crate::api::{ClusterView, MemberView, RoleView};
 use crate::membership::autopilot::{AutopilotConfig, seats, trial};
@@ -8,7 +7,7 @@ use crate::wire::session::Eligibility;
 use base::ids::Kind;
 use base::time::Duration;
 
-/// All of them learn and count.
+/// A member's part in consensus. All members replicate the log and run tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
     Leads,
@@ -18,21 +17,21 @@ pub enum Standing {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoVote {
-    /// It has come just now, or has not everything yet.
+    /// It has just joined, or is still catching up.
     New,
-    /// Others have a disk.
+    /// It has no disk, but other members do.
     NoDisk,
     /// It joined by invitation.
     Invited,
-    /// No operator has named it, and it has not been connected for so long.
+    /// No operator has named it, so it must first stay connected for this long.
     OnTrial(Duration),
     /// Fewer than three members could vote, and two votes are worse than one.
     TooFew,
-    /// Nobody looks at this tab, or its battery is low. Others come first.
+    /// The tab is hidden or low on battery, so other members are preferred.
     Hidden,
     /// Others on its machine vote, and no machine should have a majority.
     Machine,
-    /// So many vote, and one more would make the cluster no safer.
+    /// There are enough voters: one more would not improve fault tolerance.
     Enough { servers: usize, tabs: usize },
 }
 
@@ -48,7 +47,7 @@ impl Standing {
 }
 
 fn no_vote(member: &MemberView, members: &[MemberView]) -> NoVote {
-    // Of who is away, nobody says so. A server that votes has one.
+    // Unknown for offline members, but a voting server always has a disk.
     let has_disk =
         |member: &MemberView| member.durable.unwrap_or(member.kind == Kind::Server && votes(member));
     if member.eligibility == Some(Eligibility::Never) {

@@ -1,4 +1,4 @@
-//! The time line: who came and went, who leads, what was stored and counted.
+//! Derives timeline events from changes of membership, leadership and the replicated state.
 
 use super::key_changes::KeyChanges;
 use super::names::{kind_of, name_of};
@@ -14,13 +14,12 @@ use raft::{Membership, Term};
 use std::sync::Arc;
 use words::Totals;
 
-/// What was told last, so that the next look finds what is new.
+/// The last reported state, against which changes are detected.
 #[derive(Debug, Default)]
 pub(crate) struct Timeline {
-    /// The last leader that was told of.
     led_by: Option<(NodeId, Term)>,
     leader_lost_at: Option<Time>,
-    /// When the leader's connection closed, which is before anybody can know more.
+    /// When the leader's connection closed: the earliest sign of its loss.
     leader_left_at: Option<Time>,
     membership: Arc<Membership>,
     quorum_lost: bool,
@@ -50,7 +49,7 @@ impl Timeline {
         tell(env.now, What::MemberLeft { node, name }, ready);
     }
 
-    /// Compares what is with what was told.
+    /// Reports the changes since the last call.
     pub fn look(&mut self, env: &Env, connected: bool, ready: &mut Ready) {
         self.look_at_leader(env, ready);
         self.look_at_membership(env, ready);
@@ -98,7 +97,7 @@ impl Timeline {
             return;
         }
         let before = std::mem::replace(&mut self.membership, env.membership.clone());
-        // The first configuration that a node sees is no news.
+        // The first configuration is the baseline.
         if before.voters.is_empty() {
             return;
         }
@@ -125,18 +124,17 @@ impl Timeline {
     }
 }
 
-/// Most voters were gone, with all that the cluster had.
+/// Reports that `by` founded a successor to a lost in-memory cluster.
 pub(crate) fn founded_anew(env: &Env, by: NodeId, ready: &mut Ready) {
     tell(env.now, What::FoundedAnew { node: by, name: name_of(env, by) }, ready);
 }
 
-/// A member's disk has lost log entries.
 pub(crate) fn entries_lost(env: &Env, node: NodeId, lost: LostEntries, ready: &mut Ready) {
     let what = What::EntriesLost { node, name: name_of(env, node), entries: lost.count() };
     tell(lost.at, what, ready);
 }
 
-/// What a member says of its store, and what it said before. Its counts begin anew when it does.
+/// Reports newly damaged or repaired blocks. The counters reset when the member restarts.
 pub(crate) fn look_at_store(
     env: &Env,
     node: NodeId,
@@ -155,8 +153,8 @@ pub(crate) fn look_at_store(
     }
 }
 
-/// What a command changed. `at` is its own time, so that a node that catches up tells history as it was; `None` for a
-/// snapshot, which tells what is and not when it came.
+/// Emits the events for `changes`. `at` is the command's timestamp, so that a node that catches up reports the original
+/// times. It is `None` for a snapshot, which has no history and adds nothing to the timeline.
 pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[Change], ready: &mut Ready) {
     let (state, by) = (env.machine.state(), by.map(str::to_owned));
     for change in changes {
@@ -226,7 +224,6 @@ fn reported(env: &Env, action: Action, by: Option<String>) -> What {
     }
 }
 
-/// A member is in quarantine now, or out of it.
 fn judged(env: &Env, node: NodeId) -> What {
     let name = name_of(env, node);
     match env.machine.state().quarantined.get(node) {

@@ -1,4 +1,4 @@
-//! The cluster as this node sees it, for people.
+//! Builds and publishes the cluster view shown by the page and by `wordraft status`.
 
 use super::diagnosis::{self, diagnose};
 use super::lost_entries;
@@ -17,20 +17,20 @@ use base::time::Time;
 use raft::{Role, Status};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the view is made from, beside [`Env`].
+/// The inputs of the view other than [`Env`].
 pub(crate) struct ViewInputs<'a> {
     pub cluster: Option<ClusterId>,
     pub connected: bool,
-    /// Why this node is not let in, if it is not.
+    /// The reason why this node cannot join, if any.
     pub refused: Option<&'a str>,
     pub raft: &'a Status,
-    /// Newer than what this node told others of itself.
+    /// This node's current status, which may be newer than its last gossip.
     pub own: NodeStatus,
     pub statuses: &'a BTreeMap<NodeId, NodeStatus>,
     pub machines: &'a BTreeMap<NodeId, MachineView>,
-    /// Since when nothing of what waits is committed.
+    /// Since when no pending entry has been committed.
     pub stuck_since: Option<Time>,
-    /// Since when the leader takes nothing from this node.
+    /// Since when the leader has been rejecting this node's requests as busy.
     pub turned_away_since: Option<Time>,
     pub incomplete: &'a [IncompleteText],
 }
@@ -41,12 +41,12 @@ impl ViewInputs<'_> {
     }
 }
 
-/// Shows the picture when it changes, but not too often.
+/// Publishes the view when it changes, at a limited rate.
 #[derive(Debug, Default)]
 pub(crate) struct Display {
     shown: Option<ClusterView>,
     due: Option<Time>,
-    /// Something may have changed since the last look.
+    /// The view may have changed since it was last built.
     stale: bool,
 }
 
@@ -60,7 +60,7 @@ impl Display {
     }
 
     pub fn show(&mut self, view: ClusterView, next: Time, ready: &mut Ready) {
-        // What is wrong gets older, and goes away without a word.
+        // Keep refreshing during trouble: its duration grows, and it can end without an event.
         self.stale = view.trouble.is_some();
         self.due = Some(next);
         if self.shown.as_ref() != Some(&view) {
@@ -116,7 +116,7 @@ fn incomplete(env: &Env, text: &IncompleteText) -> IncompleteView {
     }
 }
 
-/// Of the voters in force; while a change is under way, of those before or after it, whichever are worse off.
+/// The state of the quorum. During a membership change, that of the voter set with the smallest margin.
 pub(crate) fn quorum(env: &Env) -> QuorumView {
     let of = |voters: &BTreeSet<NodeId>| {
         let online = voters.iter().filter(|voter| env.is_online(**voter)).count() as u32;

@@ -1,4 +1,4 @@
-//! What a leader's raft holds, and for whom: commands until they are applied, reads until they are confirmed.
+//! The leader's side of proposals: tracks the requester of each command until it is applied, and of each ReadIndex.
 
 use crate::consensus::Consensus;
 use crate::context::Env;
@@ -14,11 +14,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct LeaderRequests {
     writes: BTreeMap<Index, (Term, Requester)>,
     reads: BTreeMap<ReadToken, Requester>,
-    /// Whoever asks twice before the answer is answered once.
+    /// Deduplicates retries of pending requests.
     asked: BTreeSet<Requester>,
 }
 
-/// A node, maybe this one, and its name for the question.
+/// The requesting node, possibly this one, and its ticket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Requester {
     pub node: NodeId,
@@ -26,7 +26,7 @@ pub(crate) struct Requester {
 }
 
 impl LeaderRequests {
-    /// Appends a command to the log under this leader's time; its verdict follows unless this fails.
+    /// Timestamps and proposes a command. On success, a verdict follows later.
     pub fn propose(
         &mut self,
         env: &mut Env,
@@ -52,7 +52,7 @@ impl LeaderRequests {
             }
             Err(ProposeError::NotLeader { leader }) => Err(ForwardError::NotLeader { leader }),
             Err(ProposeError::Busy | ProposeError::Transferring) => Err(ForwardError::Busy),
-            // Its sender checks the size first, so this is a peer of another opinion: it gives up in time.
+            // Senders check the size first, so this peer has a different limit. Its request will time out.
             Err(ProposeError::TooLarge { .. }) => Err(ForwardError::Busy),
         }
     }
@@ -79,7 +79,7 @@ impl LeaderRequests {
         if waiting < 2 * limits::REQUESTS_WAITING_MAX { Ok(()) } else { Err(ForwardError::Busy) }
     }
 
-    /// The entry at `position` has been applied. Another term than the one proposed means that the command was lost.
+    /// Returns the verdict for an applied entry. A different term means that the proposal was overwritten.
     pub fn applied(&mut self, position: Position, outcome: Option<Outcome>) -> Option<(Requester, Verdict)> {
         let (term, requester) = self.writes.remove(&position.index)?;
         self.asked.remove(&requester);
@@ -101,7 +101,7 @@ impl LeaderRequests {
         Some((requester, verdict))
     }
 
-    /// This node leads no longer: what is in the log may still commit, or not.
+    /// Fails all requests with an unknown outcome: their entries may still be committed.
     pub fn leadership_lost(&mut self) -> Vec<(Requester, Verdict)> {
         self.asked.clear();
         let writes = std::mem::take(&mut self.writes).into_values().map(|(_, requester)| requester);

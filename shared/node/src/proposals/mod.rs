@@ -1,9 +1,9 @@
-//! What this node wants from the log: commands to be applied and reads to be confirmed, wherever the leader is.
+//! This node's writes and linearizable reads, which are forwarded to the current leader.
 //!
-//! An operation is tried until it has its answer or its time is over. Trying again is safe even when the fate of the attempt
-//! before is unknown: a command names what it makes, or has its place in a session, so a second copy changes nothing.
+//! An operation is retried until it is answered or times out. Retries are safe even after an unknown outcome: a command
+//! either carries the id of what it creates, or a session sequence number, so a duplicate has no effect.
 //!
-//! Operations are looked at when something concerns them: none is in the way of another, however many are open.
+//! Operations are indexed by deadline and log index, so an input touches only those that it affects.
 
 pub(super) mod at_leader;
 mod operation;
@@ -33,18 +33,18 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Proposals {
     open: BTreeMap<Ticket, Operation>,
     by_request: BTreeMap<RequestId, Ticket>,
-    /// When each is looked at next.
+    /// The timer queue.
     due: BTreeSet<(Time, Ticket)>,
-    /// Decided, and not yet to be seen in this node's own state.
+    /// Operations that are decided but not yet applied locally.
     applying: BTreeSet<(Index, Ticket)>,
     session: OwnSession,
-    /// Values of all that is open.
+    /// The payload size of all open operations.
     bytes: usize,
-    /// Values on their way to the leader.
+    /// The payload bytes in flight to the leader.
     forwarded: usize,
-    /// Wait until fewer are.
+    /// Operations held back until `forwarded` falls below its limit.
     held: BTreeSet<Ticket>,
-    /// Changes that were given up undecided, since the start: their time was over, or whoever asked had gone.
+    /// The number of writes since startup that timed out or were abandoned while undecided.
     failed: u64,
 }
 
@@ -53,7 +53,7 @@ impl Proposals {
         self.open.len()
     }
 
-    /// Changes that clients wait for.
+    /// The number of undecided client writes.
     pub fn pending(&self) -> usize {
         self.open.values().filter(|operation| operation.is_undecided_change()).count()
     }
@@ -62,13 +62,13 @@ impl Proposals {
         self.failed
     }
 
-    /// Since when a leader has had no room for something of this node's.
+    /// Since when the leader has been rejecting an operation as busy.
     pub fn turned_away_since(&self) -> Option<Time> {
         let waiting = self.open.values().filter(|operation| matches!(operation.stage, Stage::Waiting { .. }));
         waiting.filter_map(|operation| operation.turned_away_since).min()
     }
 
-    /// What is open keeps so many values in memory that no further one is taken for the moment.
+    /// Whether the open operations have reached their memory limit.
     pub fn is_full(&self) -> bool {
         self.bytes >= limits::REQUESTS_BYTES_MAX
     }
@@ -83,7 +83,7 @@ impl Proposals {
         self.open(env, What::Read { request, question });
     }
 
-    /// A change that is applied once, however often it takes to bring it there.
+    /// Starts a change that a session deduplicates across retries.
     pub fn call(&mut self, env: &mut Env, request: RequestId, change: Change) {
         let client = env.clients.get(&request).cloned();
         self.open(env, What::Call { request, change, place: None, client });
@@ -119,17 +119,17 @@ impl Proposals {
         Some(operation)
     }
 
-    /// Whoever asked is gone. A command that is on its way may still happen.
+    /// Drops a request whose client has left. A command in flight may still be applied.
     pub fn abandon(&mut self, id: RequestId) {
         if let Some(ticket) = self.by_request.get(&id).copied() {
             self.close(ticket);
         }
     }
 
-    /// Whoever leads now has not heard of what the leader before was asked.
+    /// Resends pending operations to the new leader.
     pub fn leader_changed(&mut self, env: &Env) {
         let leads = env.leader == Some(env.me);
-        // What was this node's as the leader, the new one does by itself, and would not take from here.
+        // Drop leader-only commands: the new leader would reject them, and issues its own.
         let outdated = self.open.iter().filter(|(_, operation)| !operation.is_for_members() && !leads);
         let outdated: Vec<Ticket> = outdated.map(|(ticket, _)| *ticket).collect();
         for ticket in outdated {
@@ -158,8 +158,7 @@ impl Proposals {
         }
     }
 
-    /// What `from` says became of an operation. Nobody but the member that was asked last is believed; what another one, asked
-    /// before, says too late is asked again.
+    /// Handles a verdict, but only from the leader that was asked last.
     pub fn judged(&mut self, from: NodeId, ticket: Ticket, verdict: Verdict, now: Time) {
         let Some(operation) = self.open.get_mut(&ticket) else { return };
         if !matches!(operation.stage, Stage::Asked { leader, .. } if leader == from) {
@@ -172,7 +171,7 @@ impl Proposals {
                     What::Call { place: Some(place), .. },
                 ) = (&outcome, &operation.what)
                 {
-                    // A copy may have found it while it was there, so no other session takes this call.
+                    // A duplicate may have been applied before the session expired, so do not retry in a new one.
                     self.session.is_gone(*place);
                 }
                 operation.stage = Stage::Decided { index, outcome: Some(outcome) };
@@ -181,14 +180,14 @@ impl Proposals {
                 operation.stage = Stage::Decided { index, outcome: None };
             }
             (Verdict::Failed(ForwardError::Unknown), _) => operation.stage = Stage::Waiting { retry_at: now },
-            // An answer to a question that was not asked changes nothing.
+            // Ignore a verdict of the wrong kind.
             (Verdict::Applied { .. } | Verdict::ReadAt { .. }, _) => return,
             (Verdict::Failed(error), _) => operation.refused(error, now),
         }
         look_at(&mut self.due, ticket, operation, now);
     }
 
-    /// Does what is due: hands operations to the leader, and gives back those that have ended.
+    /// Sends due operations to the leader, and returns those that have ended.
     pub fn advance(
         &mut self,
         env: &mut Env,
@@ -238,7 +237,7 @@ impl Proposals {
         Some(ticket)
     }
 
-    /// An operation that opens a session has ended, in whatever way: those who wait for one go on.
+    /// Wakes the calls that wait for a session, whether or not opening it succeeded.
     fn session_opened(&mut self, operation: &Operation, now: Time) {
         if !matches!(operation.what, What::Open) {
             return;
@@ -264,7 +263,7 @@ impl Proposals {
         leader_requests: &mut LeaderRequests,
     ) {
         let now = env.now;
-        // Whoever slept through its time is not sent on its way to happen late.
+        // Never send an operation that has expired, for example during a suspension.
         let is_wanted = operation.is_due(now) && operation.expires_at > now;
         let Some(leader) = env.leader.filter(|_| is_wanted) else { return };
         let is_full = leader != env.me && self.forwarded >= limits::FORWARDED_BYTES_MAX;
@@ -291,7 +290,7 @@ impl Proposals {
                 *place =
                     place.or_else(|| self.session.take_place(ticket, &env.machine.state().sessions, now));
                 let Some(place) = *place else {
-                    // Until there is a session.
+                    // Parked until a session is open.
                     operation.stage = Stage::Waiting { retry_at: operation.expires_at };
                     return;
                 };
@@ -319,7 +318,7 @@ impl Proposals {
         }
     }
 
-    /// The state has moved on: what waits for it is looked at again.
+    /// Wakes the operations that wait for an index up to `applied`.
     pub fn applied(&mut self, now: Time, applied: Index) {
         while let Some((_, ticket)) = self.applying.first().copied().filter(|(index, _)| *index <= applied) {
             self.applying.pop_first();
@@ -340,7 +339,7 @@ fn look_at(due: &mut BTreeSet<(Time, Ticket)>, ticket: Ticket, operation: &mut O
     operation.due = now;
 }
 
-/// A command that no log would take.
+/// Whether a command exceeds the size limit of a log entry.
 pub(super) fn is_too_large(command: &Command) -> bool {
     codec::encoded_bytes(command) + STAMP_BYTES_MAX > limits::COMMAND_BYTES_MAX
 }

@@ -1,4 +1,4 @@
-//! One operation: what it wants, how far it is, and what its end means to whoever asked.
+//! The life cycle of one write or read: its stages, retries and final result.
 
 use crate::api::{KeyQuery, RequestError};
 use crate::context::Env;
@@ -14,7 +14,7 @@ use bytes::Bytes;
 use raft::Index;
 use std::collections::BTreeMap;
 
-/// What a read wants to know, once the state here is as new as the question.
+/// A read, to be served once the local state has reached its read index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Question {
     Documents,
@@ -29,11 +29,11 @@ pub(crate) enum Question {
         after: Version,
     },
     State,
-    /// Of one text, or of all.
+    /// The fields of one text, or of all.
     Fields(Option<DocumentId>),
 }
 
-/// A leader that is busy is asked again after this, then after twice as long, and so on.
+/// Bounds of the exponential back-off after a refusal.
 const BACK_OFF_MIN: Duration = Duration::from_millis(20);
 const BACK_OFF_MAX: Duration = Duration::from_secs(1);
 
@@ -41,15 +41,15 @@ const BACK_OFF_MAX: Duration = Duration::from_secs(1);
 pub(super) struct Operation {
     pub what: What,
     pub stage: Stage,
-    /// How often it was handed to a leader.
+    /// How often it was sent to a leader.
     pub attempts: u32,
     pub refusals: u32,
-    /// Since when leaders have had no room for it.
+    /// Since when it has been rejected as busy.
     pub turned_away_since: Option<Time>,
     pub expires_at: Time,
-    /// When it is looked at next.
+    /// Its key in the timer queue.
     pub due: Time,
-    /// What of its bytes counts as being on the way to the leader.
+    /// Its share of the bytes in flight to the leader.
     pub forwarded: usize,
 }
 
@@ -58,14 +58,14 @@ pub(super) enum What {
     Write {
         command: Command,
         request: Option<RequestId>,
-        /// For whom, where it is not for a member.
+        /// The author, if it is an HTTP client rather than a member.
         client: Option<Author>,
     },
     Read {
         request: RequestId,
         question: Question,
     },
-    /// Has a place from the first attempt on, and every further one names the same.
+    /// A change within a session. The first attempt assigns `place`, and all retries reuse it.
     Call {
         request: RequestId,
         change: Change,
@@ -76,7 +76,7 @@ pub(super) enum What {
     Open,
 }
 
-/// What is to be applied once, however often it is sent.
+/// A change that is not idempotent and therefore needs a session.
 #[derive(Clone, Debug)]
 pub(crate) enum Change {
     Key(KeyChange),
@@ -97,19 +97,17 @@ pub(super) enum Stage {
     Waiting {
         retry_at: Time,
     },
-    /// `None`: with this node's own `LeaderRequests`, which is sure to answer.
+    /// `again_at` is `None` if this node is the leader, since local requests cannot get lost.
     Asked {
         leader: NodeId,
         again_at: Option<Time>,
     },
-    /// Decided at `index`.
     Decided {
         index: Index,
         outcome: Option<Outcome>,
     },
 }
 
-/// An operation that has come to its end.
 #[derive(Debug)]
 pub(crate) enum Finished {
     Write { command: Command, request: RequestId, result: Result<(), RequestError> },
@@ -151,19 +149,19 @@ impl Operation {
         let next = match self.stage {
             Stage::Waiting { retry_at } if env.leader.is_some() => retry_at,
             Stage::Asked { again_at: Some(again_at), .. } => again_at,
-            // A new leader, the session or the state will call.
+            // Woken by a new leader, an opened session or an applied entry.
             _ => self.expires_at,
         };
         next.min(self.expires_at)
     }
 
-    /// Somebody wants something written, and nobody here knows yet whether it is.
+    /// Whether this is a client's write whose outcome is still unknown.
     pub fn is_undecided_change(&self) -> bool {
         let is_change = matches!(self.what, What::Write { request: Some(_), .. } | What::Call { .. });
         is_change && !matches!(self.stage, Stage::Decided { .. })
     }
 
-    /// What it keeps in memory beyond the size of a request.
+    /// The payload size, for memory accounting.
     pub fn bytes(&self) -> usize {
         match &self.what {
             What::Call { change: Change::Key(change), .. } => change.operation.value().map_or(0, Bytes::len),
@@ -172,12 +170,12 @@ impl Operation {
         }
     }
 
-    /// Whether another member has been asked, which may have to be asked again.
+    /// Whether it is in flight to another member.
     pub fn is_forwarded(&self) -> bool {
         matches!(self.stage, Stage::Asked { again_at: Some(_), .. })
     }
 
-    /// Whether it is to be handed to a leader now.
+    /// Whether it should be sent to the leader now.
     pub fn is_due(&self, now: Time) -> bool {
         match self.stage {
             Stage::Waiting { retry_at } => retry_at <= now,
@@ -186,7 +184,7 @@ impl Operation {
         }
     }
 
-    /// Where much is on its way each attempt is given more time: on a slow link the one before may still be coming.
+    /// Grows with each attempt if much data is in flight: on a slow link the previous one may still be arriving.
     pub fn answer_timeout(&self, ask_again_after: Duration, on_the_way: usize) -> Duration {
         let is_much = on_the_way + self.bytes() > limits::FORWARDED_BYTES_MAX / 16;
         let doublings = if is_much { self.attempts.saturating_sub(1).min(2) } else { 0 };
@@ -207,7 +205,7 @@ impl Operation {
         self.stage = Stage::Waiting { retry_at: now + wait };
     }
 
-    /// The outcome of a call says all; what else is asked for is read from this node's own state, which has to get there.
+    /// The index that must be applied locally before replying. Calls need none, as their outcome is the reply.
     pub fn needs(&self) -> Option<Index> {
         match (&self.stage, &self.what) {
             (Stage::Decided { .. }, What::Call { .. } | What::Open) => Some(Index::ZERO),
@@ -220,7 +218,7 @@ impl Operation {
         self.needs().is_some_and(|index| index <= applied) || self.expires_at <= now
     }
 
-    /// `None`: nobody waits for it.
+    /// Returns `None` if no client is waiting.
     pub fn finish(self, env: &Env, applied: Index) -> Option<Finished> {
         let is_here = self.needs().is_some_and(|index| index <= applied);
         let attempts = self.attempts;
@@ -252,7 +250,7 @@ impl Operation {
     }
 }
 
-/// What a second attempt finds may be the work of the first.
+/// Converts an outcome to a result. After a retry, "not found" may mean that the first attempt succeeded.
 fn settle(command: &Command, outcome: Outcome, attempts: u32) -> Result<(), RequestError> {
     match (outcome, command) {
         (Outcome::Rejected(Rejection::NoDocument(_)), Command::DeleteDocument { .. })

@@ -1,7 +1,7 @@
-//! This run's own session in the replicated state: opened when the first call needs it, and again when it is gone, or may soon be.
+//! This node's client session, which deduplicates retries. It is opened on demand, and replaced when it expires.
 //!
-//! Whether a call that finds no session has been applied before, nobody knows: a copy of it may have come while the session was
-//! there. So a session is left long before the state lets it go.
+//! A call whose session has expired has an unknown outcome, since a duplicate may have been applied earlier. An idle
+//! session is therefore abandoned long before the state machine expires it.
 
 use crate::contract::Ticket;
 use crate::state_machine::{Call, Sequence, SessionId, Sessions};
@@ -14,7 +14,7 @@ pub(super) struct OwnSession {
     state: State,
     next: Sequence,
     used_at: Time,
-    /// Calls whose answer is not here yet.
+    /// Unanswered calls.
     open: BTreeSet<Sequence>,
     /// Operations that wait for a session.
     waiting: Vec<Ticket>,
@@ -29,7 +29,7 @@ enum State {
 }
 
 impl OwnSession {
-    /// The place of a new call, for all its attempts, if there is a session. If not, `ticket` is called back.
+    /// Assigns the next sequence number. Without a session, queues `ticket` and returns `None`.
     pub fn take_place(&mut self, ticket: Ticket, sessions: &Sessions, now: Time) -> Option<Call> {
         let has_ended = matches!(self.state, State::Open(session) if sessions.has_ended(session));
         if has_ended || now.since(self.used_at) >= limits::SESSION_IDLE_MAX / 2 {
@@ -47,7 +47,7 @@ impl OwnSession {
         Some(Call { session, sequence, lowest_open })
     }
 
-    /// Whether a session is wanted and nobody sees to it: whoever asks does.
+    /// Returns whether the caller must open a session now.
     pub fn begin_to_open(&mut self) -> bool {
         let wanted = matches!(self.state, State::None) && !self.waiting.is_empty();
         if wanted {
@@ -56,7 +56,7 @@ impl OwnSession {
         wanted
     }
 
-    /// Who waits for it: all of them try again.
+    /// Records the result of opening a session, and returns the operations to wake.
     pub fn opened(&mut self, session: Option<SessionId>, now: Time) -> Vec<Ticket> {
         self.state = session.map_or(State::None, State::Open);
         self.used_at = now;
@@ -65,7 +65,7 @@ impl OwnSession {
         std::mem::take(&mut self.waiting)
     }
 
-    /// One call has been open for so long that the state would take none that is further ahead of it.
+    /// Whether the window of sequence numbers after the oldest unanswered call is exhausted.
     pub fn is_full(&self) -> bool {
         let is_far = |first: &Sequence| self.next.get() - first.get() >= limits::SESSION_ANSWERS_MAX as u64;
         matches!(self.state, State::Open(_)) && self.open.first().is_some_and(is_far)
@@ -83,7 +83,7 @@ impl OwnSession {
         }
     }
 
-    /// The next call opens another. Those that are under way keep their places.
+    /// Makes the next call open a new session. Calls in flight keep their session and sequence number.
     pub fn leave(&mut self) {
         if matches!(self.state, State::Open(_)) {
             self.state = State::None;

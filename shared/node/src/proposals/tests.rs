@@ -7,7 +7,7 @@ use base::time::Duration;
 use bytes::Bytes;
 use std::collections::VecDeque;
 
-/// Not yet to be seen in the node's own state.
+/// Not yet applied locally.
 const SESSION: SessionId = SessionId::FIRST;
 
 /// A node that follows node 1.
@@ -38,7 +38,7 @@ impl Story {
         self.proposals.call(&mut self.desk.env, RequestId(request), Change::Key(change));
     }
 
-    /// The leader opens the session that it is asked for; what it is asked then.
+    /// Lets the leader open the requested session, and returns the requests that follow.
     fn session_opens(&mut self) -> Vec<Ticket> {
         self.advance();
         let [opening] = self.asked()[..] else { panic!("a session comes first") };
@@ -46,7 +46,7 @@ impl Story {
         self.asked()
     }
 
-    /// What the leader is asked.
+    /// The requests sent to the leader.
     fn asked(&mut self) -> Vec<Ticket> {
         self.asks().into_iter().map(|(ticket, _)| ticket).collect()
     }

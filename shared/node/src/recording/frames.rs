@@ -1,14 +1,13 @@
-//! Bytes that say where they end, and whether they are whole.
+//! Length-prefixed, checksummed frames, which distinguish a truncated recording from a corrupt one.
 
 use super::first_bytes;
 use serde::Serialize;
 
-/// The first line of every recording; the number is the version of its form.
+/// The first line of every recording, with the format version.
 pub const MAGIC: &[u8] = b"wordraft recording 1\n";
 
 const HEAD_BYTES: usize = 16;
 
-/// A frame that is not one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Damaged;
 
@@ -21,7 +20,7 @@ pub(super) fn encode<T: Serialize>(body: &T) -> Vec<u8> {
 
 fn put_head(frame: &mut [u8]) {
     let (head, body) = frame.split_at_mut(HEAD_BYTES);
-    // Readers refuse a frame that is longer than its limit; its maker refuses it first.
+    // Oversized frames are rejected by the recorder, and by readers.
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
     head[..4].copy_from_slice(&length.to_le_bytes());
     head[4..8].copy_from_slice(&(!length).to_le_bytes());
@@ -35,12 +34,11 @@ pub(super) fn encode_body(body: &[u8]) -> Vec<u8> {
     frame
 }
 
-/// The bytes of a frame's body.
 pub(super) fn body_bytes(frame: &[u8]) -> usize {
     frame.len() - HEAD_BYTES
 }
 
-/// The first frame's body in `bytes`, and how many bytes it takes with its head. `None`: it is not all there yet.
+/// Returns the first frame's body and total size, or `None` if it is incomplete.
 pub(super) fn first(bytes: &[u8], body_bytes_max: usize) -> Result<Option<(&[u8], usize)>, Damaged> {
     let Some((head, rest)) = bytes.split_first_chunk::<HEAD_BYTES>() else { return Ok(None) };
     let (length, rest_of_head) = head.split_at(4);

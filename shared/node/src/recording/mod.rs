@@ -1,18 +1,17 @@
-//! The flight recorder: everything a node was told, so that it can be told again.
+//! The flight recorder: deterministic record and replay of a node.
 //!
-//! A node is a function of its start and its inputs. [`Recorder`] writes both down, and with each input a fingerprint of
-//! all that the node had put out before; [`Reader`] reads them back, and [`Replay`] feeds a new node with them and
-//! compares. [`Teller`] puts what happens into words.
+//! A node is a function of its initial state and inputs. [`Recorder`] writes both, and with each input a fingerprint of
+//! all earlier output. [`Reader`] parses the file, [`Replay`] feeds it to a new node and compares the fingerprints, and
+//! [`Teller`] produces a readable transcript.
 //!
-//! # The file
+//! # File format
 //!
-//! [`MAGIC`], then frames: the length of the body (4 bytes, little-endian), its complement, the first 8 bytes of the
-//! body's BLAKE3 hash, the body in postcard. The first body is a [`Maker`], the second a [`Start`], each further one a
-//! [`Record`]. An input stands in the file before the node acts on it, so the one that brings a node down is there. A
-//! process that is killed leaves a frame cut off at most; a whole recording ends with [`Record::End`].
+//! [`MAGIC`], then frames: the body's length (4 bytes, little-endian), its complement, the first 8 bytes of the body's
+//! BLAKE3 hash, and the body in postcard. The first body is a [`Maker`], the second a [`Start`], and the rest are
+//! [`Record`]s. Each input is written before it is handled, so the file includes the one that crashes a node. A killed
+//! process leaves at most one truncated frame; a complete recording ends with [`Record::End`].
 //!
-//! What a node decides by must be there, so texts, keys' values and names are in a recording. Keys and the room's secret
-//! are not: a node never gets them.
+//! A recording contains texts, values and names. It has no private keys or room secret, which a node never sees.
 
 mod frames;
 mod reader;
@@ -38,7 +37,7 @@ use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Which program made a recording. What comes after it is read by the same program only.
+/// The program version that made a recording. Only the same version can read the rest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Maker {
     pub program: String,
@@ -63,7 +62,7 @@ impl fmt::Display for Maker {
     }
 }
 
-/// Everything that a node begins with.
+/// A node's initial state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Start {
     pub me: NodeId,
@@ -81,7 +80,7 @@ impl Start {
     }
 }
 
-/// What follows a recording's start. `before` stands for everything that the node had put out so far.
+/// An entry of a recording. `before` is the fingerprint of all earlier output.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Record<I = Input> {
     Input {
@@ -89,14 +88,14 @@ pub enum Record<I = Input> {
         at: Time,
         input: I,
     },
-    /// `before` is missing where only the file knew of the end.
+    /// `before` is `None` if the file writer ended the recording, rather than the recorder.
     End {
         before: Option<Fingerprint>,
         why: End,
     },
 }
 
-/// Why a recording has an end.
+/// The reason why a recording ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum End {
     #[error("the node stopped")]
@@ -109,7 +108,7 @@ pub enum End {
     DiskFailed,
 }
 
-/// The start of a BLAKE3 hash over everything that a node has put out since its start.
+/// A truncated BLAKE3 hash of a node's entire output so far.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fingerprint([u8; 8]);
 
@@ -125,7 +124,6 @@ impl fmt::Debug for Fingerprint {
     }
 }
 
-/// Takes in what a node puts out, byte by byte.
 #[derive(Clone, Debug, Default)]
 struct Fingerprinting(blake3::Hasher);
 

@@ -4,19 +4,19 @@ use super::{MAGIC, Maker, Record, Start, frames};
 use base::limits;
 use serde::de::DeserializeOwned;
 
-/// The first frame is a few words and two numbers.
+/// The first frame holds only version numbers.
 const MAKER_BYTES_MAX: usize = 1024;
 
 #[derive(Debug, Default)]
 pub struct Reader {
-    /// What came and was not read yet begins at `read` in here.
+    /// The buffered input, consumed up to `read`.
     bytes: Vec<u8>,
     read: usize,
-    /// Where `bytes[read]` stands in the file.
+    /// The file offset of `bytes[read]`.
     position: u64,
 }
 
-/// Why a file is not replayed, or not further.
+/// An error in parsing a recording, which is untrusted input.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     #[error("this is no recording of wordraft, or one of another version")]
@@ -35,11 +35,11 @@ pub enum ReadError {
     NotUnderstood { position: u64 },
 }
 
-/// What lies after the last whole record.
+/// The data after the last complete record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rest {
     Nothing,
-    /// So many bytes of a record that was never finished.
+    /// A truncated record of this many bytes.
     Cut(u64),
 }
 
@@ -50,7 +50,7 @@ impl Reader {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// `None`: push more.
+    /// Parses the header. `None`: push more bytes.
     pub fn start(&mut self) -> Result<Option<Start>, ReadError> {
         if self.position == 0 {
             let waiting = self.waiting();
@@ -73,12 +73,12 @@ impl Reader {
         self.next(limits::RECORDING_START_BYTES_MAX)
     }
 
-    /// What follows the start. `None`: push more.
+    /// Parses the next record after the header. `None`: push more bytes.
     pub fn record(&mut self) -> Result<Option<Record>, ReadError> {
         self.next(limits::RECORD_BYTES_MAX)
     }
 
-    /// When there is no more to push.
+    /// Call this at the end of the file.
     pub fn rest(&self) -> Rest {
         match self.waiting().len() {
             0 => Rest::Nothing,

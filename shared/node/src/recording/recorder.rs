@@ -5,7 +5,7 @@ use crate::{Input, Ready};
 use base::limits;
 use base::time::Time;
 
-/// What stands in the file belongs to the caller: every method gives the bytes that come next.
+/// Encodes a recording. It does no IO: the caller appends the returned bytes to the file.
 #[derive(Debug)]
 pub struct Recorder {
     fingerprint: Fingerprinting,
@@ -14,7 +14,7 @@ pub struct Recorder {
     ended: bool,
 }
 
-/// Why a recording does not begin.
+/// The reason why a recording cannot start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StartError {
     #[error("what the node has stored takes {bytes} bytes, more than the recording's limit of {bytes_max}")]
@@ -22,7 +22,7 @@ pub enum StartError {
 }
 
 impl Recorder {
-    /// `bytes_max` is the limit of the file, within which the last input fits.
+    /// Starts a recording, which ends before the first input that would exceed `bytes_max`.
     pub fn begin(start: &Start, bytes_max: u64) -> Result<(Recorder, Vec<u8>), StartError> {
         let begin = frames::encode(start);
         let start_bytes = frames::body_bytes(&begin);
@@ -35,7 +35,7 @@ impl Recorder {
         Ok((Recorder { fingerprint: Fingerprinting::default(), bytes, bytes_max, ended: false }, file))
     }
 
-    /// Before the node handles `input`. Nothing comes of it once the recording has ended.
+    /// Call this before the node handles `input`. Returns no bytes once the recording has ended.
     pub fn input(&mut self, at: Time, input: &Input) -> Vec<u8> {
         if self.ended {
             return Vec::new();
@@ -50,14 +50,14 @@ impl Recorder {
         frame
     }
 
-    /// After the node has handled it.
+    /// Call this after the node has handled an input.
     pub fn output(&mut self, ready: &Ready) {
         if !self.ended {
             self.fingerprint.add(ready);
         }
     }
 
-    /// The last bytes; none if there were last ones before.
+    /// Returns the end record, or no bytes if the recording has already ended.
     pub fn end(&mut self, why: End) -> Vec<u8> {
         if std::mem::replace(&mut self.ended, true) {
             return Vec::new();
@@ -70,7 +70,7 @@ impl Recorder {
     }
 }
 
-/// The end of a file whose writer could not take what the recorder gave it.
+/// The end record for a file whose writer failed or could not keep up.
 pub fn broken_off(why: End) -> Vec<u8> {
     ending(None, why)
 }

@@ -4,7 +4,7 @@ use super::{Fingerprint, Fingerprinting, Start};
 use crate::{Input, Inspection, Node, NodeError, Ready};
 use base::time::Time;
 
-/// A recorded node, on its way through its recording.
+/// A node that is replaying a recording.
 #[derive(Debug)]
 pub struct Replay {
     node: Node,
@@ -13,11 +13,11 @@ pub struct Replay {
     inputs: u64,
 }
 
-/// The node did something else than it did when it was recorded.
+/// The replayed output differs from the recorded output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("after input {inputs} the node has put out {replayed}, and when it was recorded {recorded}")]
 pub struct Divergence {
-    /// The last of them led to something else.
+    /// The number of inputs replayed. The last one diverged.
     pub inputs: u64,
     pub recorded: Fingerprint,
     pub replayed: Fingerprint,
@@ -29,7 +29,7 @@ impl Replay {
         Ok(Replay { node, ready: Ready::default(), fingerprint: Fingerprinting::default(), inputs: 0 })
     }
 
-    /// Whether the node has put out the same bytes so far.
+    /// Checks that the output so far matches the recording.
     pub fn compare(&self, recorded: Fingerprint) -> Result<(), Divergence> {
         let replayed = self.fingerprint();
         if replayed == recorded {
@@ -38,7 +38,7 @@ impl Replay {
         Err(Divergence { inputs: self.inputs, recorded, replayed })
     }
 
-    /// The next input, and what comes of it.
+    /// Handles the next input and returns its output.
     pub fn step(&mut self, at: Time, input: Input) -> &Ready {
         self.inputs += 1;
         self.node.handle(at, input, &mut self.ready);

@@ -1,4 +1,4 @@
-//! What a node was told and what it did, in words: for transcripts that people read.
+//! Renders a node's inputs and outputs as a readable transcript, for replays and the simulator.
 
 use crate::api::{Event, Request};
 use crate::state_machine::Stamped;
@@ -14,10 +14,10 @@ use raft::{AppendOutcome, Entry, Payload, Role, StorageOp};
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 
-/// Characters of a value that is told as it stands in the program.
+/// `Debug` output is truncated to this many characters.
 const SHORT_CHARS: usize = 160;
 
-/// What a line is about.
+/// The category of a line, for filtering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
     Raft,
@@ -53,11 +53,11 @@ impl Topic {
     }
 }
 
-/// One line.
+/// One line of a transcript.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Told {
     pub topic: Topic,
-    /// It happens all the time, and says little.
+    /// Frequent and rarely interesting, like a heartbeat.
     pub is_routine: bool,
     pub text: String,
 }
@@ -82,16 +82,15 @@ impl Told {
     }
 }
 
-/// Tells what one node hears and does. It knows everybody's name whose profile it saw.
+/// Describes one node's inputs and outputs. It learns member names from the profiles that it sees.
 #[derive(Debug, Default)]
 pub struct Teller {
     names: BTreeMap<NodeId, String>,
-    /// The same by the start of the id, as values show it.
+    /// Names by the id prefix that `Debug` prints.
     starts: BTreeMap<String, String>,
     standing: Option<Standing>,
 }
 
-/// What people follow of raft.
 #[derive(Clone, Debug, PartialEq)]
 struct Standing {
     role: Role,
@@ -118,18 +117,18 @@ impl Teller {
         if names.is_empty() { "nobody".to_owned() } else { names.join(", ") }
     }
 
-    /// What came in.
+    /// Describes an input.
     pub fn input(&mut self, input: &Input) -> Told {
         let told = self.came_in(input);
         told.map(|text| self.with_names(&text))
     }
 
-    /// What the node has its driver do. What is sent to several is told once.
+    /// Describes an output. A message to several peers becomes one line.
     pub fn output(&self, ready: &Ready) -> Vec<Told> {
         self.went_out(ready).into_iter().map(|told| told.map(|text| self.with_names(&text))).collect()
     }
 
-    /// Where the node stands now, if that is news.
+    /// Describes the node's Raft state, if it has changed.
     pub fn standing(&mut self, seen: &Inspection) -> Option<Told> {
         let raft::Status { role, term, leader, commit, .. } = seen.raft;
         let now = Standing { role, term, leader, commit };
@@ -144,7 +143,7 @@ impl Teller {
         Some(Told { topic: Topic::Raft, is_routine: only_commit, text })
     }
 
-    /// Values are told as they stand in the program, with the starts of ids in them.
+    /// Replaces the id prefixes in `Debug` output with names.
     fn with_names(&self, text: &str) -> String {
         let is_border = |c: char| !c.is_ascii_alphanumeric();
         let mut told = String::with_capacity(text.len());
@@ -414,7 +413,7 @@ fn request_text(id: RequestId, request: &Request) -> String {
     format!("request {}: {}", id.0, short(request))
 }
 
-/// A value as it stands in the program, cut where it gets long. What the rest would have cost is not paid.
+/// Truncated `Debug` output. Formatting stops at the limit, so large values are cheap.
 fn short(value: &impl fmt::Debug) -> String {
     struct Cut {
         text: String,

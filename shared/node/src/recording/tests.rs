@@ -1,4 +1,4 @@
-//! Recordings of a node that founds a cluster alone and takes a text in.
+//! Recordings of a node that founds a cluster alone and receives an upload.
 
 use super::*;
 use crate::api::Request;
@@ -24,8 +24,7 @@ fn start() -> Start {
     Start { me, profile, config, stored, seed: SEED, at }
 }
 
-/// What happens to the node of [`start`], each input a millisecond after the one before; writes and blocks are
-/// answered at once.
+/// The inputs for the node of [`start`], one millisecond apart. Writes and block operations complete immediately.
 fn live(recorder: &mut Recorder, file: &mut Vec<u8>) {
     let mut node = start().node().unwrap();
     let cluster = ClusterId::from_bytes([9; 10]);
@@ -245,7 +244,7 @@ proptest! {
         prop_assert_eq!(read, 0);
     }
 
-    /// The frame is whole, and what is in it is not.
+    /// The frame is valid, but its body is not.
     #[test]
     fn any_body_can_be_read_without_harm(body in prop::collection::vec(any::<u8>(), 0..300)) {
         let mut reader = Reader::default();

@@ -1,4 +1,4 @@
-//! Keys as clients see them: what the state holds, and its changes as they happen.
+//! Reads and watches of the key-value store, served from the local state and a bounded history of changes.
 
 use crate::api::{KeyQuery, KeyView, Reply, RequestError};
 use crate::context::Context;
@@ -47,7 +47,7 @@ fn view(context: &Context<'_>, key: &Key, entry: &Entry, with_value: bool) -> Ke
     }
 }
 
-/// What the log would refuse, or not take at all.
+/// Rejects an oversized or unsupported change before it is proposed.
 pub(crate) fn check(state: &State, change: &KeyChange) -> Result<(), RequestError> {
     if change.operation.value().is_some_and(|value| value.len() > limits::VALUE_BYTES_MAX) {
         return Err(errors::rejected(Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 }));
@@ -69,7 +69,7 @@ pub(crate) fn changed(outcome: Outcome) -> Result<Reply, RequestError> {
     }
 }
 
-/// A node that has not joined yet knows of no key, which says nothing.
+/// Fails until this node has joined, since its empty state would be misleading.
 pub(crate) fn is_known_here(context: &Context<'_>) -> Result<(), RequestError> {
     if context.membership.contains(context.me) {
         return Ok(());
@@ -77,11 +77,11 @@ pub(crate) fn is_known_here(context: &Context<'_>) -> Result<(), RequestError> {
     Err(errors::not_a_member())
 }
 
-/// The latest changes, and whoever waits for the next.
+/// Recent changes and pending watches.
 #[derive(Debug, Default)]
 pub(crate) struct Watches {
     history: VecDeque<KeyEvent>,
-    /// Of the values in it.
+    /// The size of the values in `history`.
     bytes: usize,
     /// The history has every change after this one.
     since: Version,
@@ -139,7 +139,7 @@ impl Watches {
         let Some(before) = before else { return };
         for id in concerned {
             let Some(mut watch) = self.waiting.remove(&id) else { continue };
-            // Nothing before these changes concerned it, or it would not wait.
+            // No earlier change matched, or the watch would not be pending.
             watch.after = watch.after.max(before);
             let now = context.state.keys.version();
             let missed = watch.after < self.since;
@@ -151,7 +151,7 @@ impl Watches {
         }
     }
 
-    /// A snapshot took the place of the state: what lies between is not known.
+    /// Ends all watches after a snapshot, which leaves a gap in the history.
     pub fn restored(&mut self, context: &mut Context<'_>) {
         let version = context.state.keys.version();
         self.history.clear();
@@ -183,7 +183,7 @@ impl Watches {
         }
     }
 
-    /// Only those are looked at whom the change concerns.
+    /// Collects the matching watches by looking up each prefix of the key.
     fn concerned(&self, event: &KeyEvent, ids: &mut BTreeSet<RequestId>) {
         if self.by_prefix.is_empty() {
             return;
@@ -203,7 +203,7 @@ impl Watches {
         }
     }
 
-    /// What happened after `watch.after`, a page of it; `None` if nothing that concerns it.
+    /// A page of matching events after `watch.after`, if there are any.
     fn events(&self, watch: &Watch, now: Version) -> Option<Reply> {
         let start = self.history.partition_point(|event| event.version <= watch.after);
         let mut rest =

@@ -1,4 +1,4 @@
-//! Requests of local clients: who asked, what is still open, and how each is answered.
+//! Turns client requests into proposals and reads, and builds the replies from the replicated state.
 
 pub(super) mod keys;
 
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Requests {
-    /// Whoever waits for a job to end.
+    /// Requests that wait for a job to end.
     awaiting: BTreeMap<RequestId, JobId>,
     watches: Watches,
 }
@@ -28,7 +28,7 @@ impl Requests {
         self.awaiting.len() + self.watches.len()
     }
 
-    /// Sends a request that concerns the replicated state on its way; gives back any other.
+    /// Starts a request that concerns the replicated state. Returns any other request unhandled.
     pub fn take(
         &mut self,
         env: &mut Env,
@@ -180,7 +180,7 @@ impl Requests {
         context.reply(request, reply);
     }
 
-    /// What happened is told to whoever waits for it.
+    /// Answers the watches and job waiters that these changes affect.
     pub fn applied(&mut self, context: &mut Context<'_>, changes: &[Change]) {
         self.watches.applied(context, changes);
         for change in changes {
@@ -192,7 +192,7 @@ impl Requests {
         }
     }
 
-    /// A snapshot took the place of the state; `changes` is the difference.
+    /// Handles an installed snapshot. `changes` is its difference from the previous state.
     pub fn restored(&mut self, context: &mut Context<'_>, changes: &[Change]) {
         self.watches.restored(context);
         self.applied(context, changes);
@@ -204,12 +204,12 @@ impl Requests {
     }
 }
 
-/// When a key that is read has to be there: by the log, or on purpose by this node's clock, to see whether the tests notice.
+/// The time against which a read checks expiry: the log's, except in mutation tests.
 fn reading_time(context: &Context<'_>) -> Time {
     if context.config.broken(Mutation::OwnClockExpiresKeys) { context.now } else { context.state.now }
 }
 
-/// Whether all members can read it, and the log has room for it.
+/// Checks that all members support the command and that it fits in a log entry.
 fn can_be_submitted(env: &Env, command: &Command) -> Result<(), RequestError> {
     if command.level() > env.machine.state().programs.level() {
         return Err(errors::not_spoken_by_all(env, command.level()));
@@ -217,7 +217,6 @@ fn can_be_submitted(env: &Env, command: &Command) -> Result<(), RequestError> {
     if is_too_large(command) { Err(errors::command_too_large()) } else { Ok(()) }
 }
 
-/// Commands of parts go the same way as those of clients.
 pub(super) fn submit(
     env: &mut Env,
     proposals: &mut Proposals,
@@ -231,7 +230,7 @@ pub(super) fn submit(
     }
 }
 
-/// A job that needs more members than there are would wait for them, maybe for ever. Later some may go away: it waits for those.
+/// Rejects a job that needs more members than are online, as it might wait forever. Once accepted, it does wait.
 fn can_be_verified(env: &Env, job: Option<JobId>, options: JobOptions) -> Result<(), RequestError> {
     let state = env.machine.state();
     let is_known = job.is_some_and(|job| state.jobs.contains_key(&job));
@@ -242,7 +241,7 @@ fn can_be_verified(env: &Env, job: Option<JobId>, options: JobOptions) -> Result
     let here = members.iter().filter(|node| env.is_online(**node));
     let (out, trusted): (Vec<NodeId>, Vec<NodeId>) =
         here.partition(|node| state.quarantined.contains(**node));
-    // Who is in quarantine is as good as outvoted: a majority of the others makes up for it.
+    // Quarantined members count as outvoted, so a trusted majority is enough.
     let wanted = usize::from(options.verify);
     let is_enough = out.len() + trusted.len() >= wanted && trusted.len() > wanted / 2;
     if is_enough { Ok(()) } else { Err(errors::too_few_to_verify(wanted, trusted.len())) }

@@ -1,10 +1,10 @@
-//! Blocks: chunks of texts, partials of tasks, pieces of tables.
+//! The block store, for chunks of texts, partials and parts of tables.
 //!
-//! One file has their bytes, each block in one piece, and an index says where. What no row names is free.
-//! So a write has two syncs, first the bytes, then the rows, and whatever the power takes between them was never there.
+//! Each block is one extent of a data file, located by an index; unindexed space is free. A write syncs the data first
+//! and the index second, so a crash in between leaves no trace.
 //!
-//! After an error in the index, and at each opening, its file is replaced by a new one, with the rows that are known to be durable. What
-//! a failed sync was to write is written again: a system may show it, and the disk not have it.
+//! On opening and after any index error, the index file is rebuilt from the rows known to be durable. Data from a failed
+//! sync is written again, because the page cache may show it although it never reached the disk.
 
 use super::earlier;
 use super::index::{Index, PLACES};
@@ -27,18 +27,18 @@ pub(super) type NameKey = [u8; NAME_BYTES];
 /// A node's blocks. Natively any number of threads read while one writes.
 #[derive(Debug)]
 pub struct BlockStore {
-    /// Held by who changes index and contents, until both say the same.
+    /// The writer's lock, held until index and contents agree again.
     index: Mutex<Index>,
     file: Box<dyn StorageBackend>,
     contents: Mutex<Contents>,
-    /// One for each that was ever needed at a time.
+    /// A pool that grows to the peak number of concurrent reads.
     buffers: Mutex<Vec<Box<ReadBuffer>>>,
 }
 
 #[derive(Debug, Default)]
 struct Contents {
     held: BTreeMap<BlockName, Arc<Place>>,
-    /// Of blocks that are gone. Whoever reads one still has its place: only then is it free.
+    /// Extents of deleted blocks. They are freed once no reader holds them.
     left: Vec<Arc<Place>>,
     space: Space,
 }
@@ -53,7 +53,7 @@ pub(super) struct Place {
 type Written = BTreeMap<BlockName, Arc<Place>>;
 
 impl BlockStore {
-    /// Opens the store and lists what is in it, with lengths. `file` has the bytes.
+    /// Opens the store with its data `file`, and lists the blocks with their lengths.
     pub fn open(
         index: impl IndexFile + 'static,
         file: impl StorageBackend,
@@ -86,7 +86,7 @@ impl BlockStore {
         })
     }
 
-    /// One that ends with its process.
+    /// Creates a volatile store.
     pub fn in_memory() -> Result<BlockStore, StorageError> {
         Ok(BlockStore::open(CopyOnWrite::default(), CopyOnWrite::default())?.0)
     }
@@ -96,8 +96,8 @@ impl BlockStore {
         self.put_all([(name, bytes)])
     }
 
-    /// Makes several blocks durable together, all of them or none. Bytes that are there already, and whole, cost no
-    /// write; others under the same name are replaced. After an error the store can be used as before.
+    /// Stores blocks atomically and durably. Intact duplicates are skipped; other content under the same name is
+    /// replaced. The store remains usable after an error.
     ///
     /// Fails with [`BlockError::Damaged`] when bytes do not have the hash that names them.
     pub fn put_all<'a>(
@@ -132,7 +132,7 @@ impl BlockStore {
                     contents.left.extend(replaced);
                 }
             }
-            // The failed index may name these places. They are used again only after it was rewritten.
+            // The failed index may refer to these extents. They are reused only after it is rewritten.
             Err(_) => contents.left.extend(written.into_values()),
         }
         noted
@@ -147,13 +147,13 @@ impl BlockStore {
         index.rewrite(&held)
     }
 
-    /// Makes the bytes of blocks durable that are not here yet, and returns where they are.
+    /// Writes and syncs the blocks that are not stored yet, and returns their extents.
     fn write_missing(&self, blocks: &[(BlockName, &[u8])]) -> Result<Written, StorageError> {
         let mut written = Written::new();
         let result = self.write_bytes(blocks, &mut written);
         if result.is_err() {
             self.contents().left.extend(std::mem::take(&mut written).into_values());
-            // On a full disk others need the room. What cannot be cut off now is used or cut off later.
+            // Return the space in case the disk is full. If this fails, it is reused or truncated later.
             let _stays_longer = self.give_room_back();
         }
         result.map(|()| written)
@@ -166,7 +166,7 @@ impl BlockStore {
             let is_there = match written.get(&name) {
                 Some(place) => is_same(place),
                 None => self.place_of(name).filter(is_same).is_some_and(|place| {
-                    // Where it cannot even be read, it is written elsewhere.
+                    // An unreadable copy is written again elsewhere.
                     self.read(name, &place, |_| ()).unwrap_or(false)
                 }),
             };
@@ -188,7 +188,6 @@ impl BlockStore {
         if written.is_empty() { Ok(()) } else { Ok(self.file.sync_data()?) }
     }
 
-    /// Cuts off what is free at the end of the file.
     fn give_room_back(&self) -> Result<(), StorageError> {
         let mut contents = self.contents();
         let end_before = contents.space.end();
@@ -214,24 +213,23 @@ impl BlockStore {
         Ok((Bytes::from(bytes).slice(start as usize..end as usize), total))
     }
 
-    /// Gives the whole block to `take`, piece by piece, with the length of all. Only at the end is it known whether it was whole:
-    /// on an error, whatever came of the pieces has to be forgotten. A damaged block is removed, as by [`BlockStore::get`].
+    /// Streams a block to `take`, along with its total length. It is verified only at the end: on an error, discard
+    /// everything derived from it. A damaged block is removed, as by [`BlockStore::get`].
     pub fn stream(&self, name: BlockName, mut take: impl FnMut(&[u8], usize)) -> Result<(), BlockError> {
         let place = self.place_of(name).ok_or(BlockError::Missing)?;
         if self.read(name, &place, |piece| take(piece, place.length as usize))? {
             return Ok(());
         }
         let mut index = lock(&self.index);
-        // Another may have found out before, and a good copy have come since.
+        // Another thread may already have replaced the damaged copy.
         if self.place_of(name).is_some_and(|now| Arc::ptr_eq(&now, &place)) {
-            // Where that fails too, whoever keeps account of what is here does not count on it any more.
+            // Even if this fails, the caller drops the block from its inventory.
             let _still_there = guarded(|| self.remove_all(&mut index, &[name]));
         }
         Err(BlockError::Damaged)
     }
 
-    /// Up to `bytes_max` bytes from `offset` on, for who can tell by themselves whether they are whole: nothing else of
-    /// the block is read.
+    /// Reads up to `bytes_max` bytes at `offset` without verification, for callers that check the bytes themselves.
     pub fn get_part(&self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, BlockError> {
         let place = self.place_of(name).ok_or(BlockError::Missing)?;
         let mut part = vec![0; place.length.saturating_sub(offset).min(bytes_max as u64) as usize];
@@ -241,7 +239,7 @@ impl BlockStore {
         Ok(part.into())
     }
 
-    /// Removes blocks. Names that are not there do no harm.
+    /// Removes blocks, ignoring unknown names.
     pub fn delete(&self, names: impl IntoIterator<Item = BlockName>) -> Result<(), BlockError> {
         let names: Vec<_> = names.into_iter().collect();
         let mut index = lock(&self.index);
@@ -266,7 +264,7 @@ impl BlockStore {
         self.give_room_back()
     }
 
-    /// False when the bytes are not those that were written.
+    /// Returns false on a checksum mismatch.
     fn read(&self, name: BlockName, place: &Place, take: impl FnMut(&[u8])) -> Result<bool, StorageError> {
         let mut buffer = lock(&self.buffers).pop().unwrap_or_else(ReadBuffer::new);
         let is_whole = place.read(name, &*self.file, &mut buffer, take);
@@ -284,7 +282,6 @@ impl BlockStore {
 }
 
 impl Place {
-    /// See [`BlockStore::read`].
     fn read(
         &self,
         name: BlockName,
@@ -313,7 +310,7 @@ impl Place {
 }
 
 impl Contents {
-    /// A row that cannot be right is dropped: what it named is as good as lost, and other members have copies.
+    /// Loads the index. Invalid rows are dropped, since other members have copies of their blocks.
     fn read(index: &Database, file: &dyn StorageBackend) -> Result<Contents, StorageError> {
         let transaction = index.begin_write()?;
         let mut contents = Contents::default();
@@ -328,7 +325,7 @@ impl Contents {
         }
         transaction.abort()?;
         rows.sort_unstable_by_key(|(_, place)| place.start);
-        // Of rows that name the same bytes, at most one is right.
+        // Of overlapping rows, at most one is right: verify their checksums.
         let (mut is_doubtful, mut last) = (vec![false; rows.len()], 0);
         for at in 1..rows.len() {
             if rows[at].1.start < rows[last].1.end() {
@@ -359,7 +356,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The name is part of it, so that a row whose name rots finds nothing.
+/// Covers the name too, so that a row with a corrupt name fails verification.
 fn checksum(name: BlockName, bytes: &[u8]) -> u128 {
     let mut hasher = xxhash3_128::Hasher::new();
     hasher.write(bytes);

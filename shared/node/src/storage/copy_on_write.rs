@@ -1,4 +1,4 @@
-//! A file in memory, or one on a disk of which only the changes are in memory.
+//! An in-memory file, optionally layered over a real file that must not be modified.
 
 use redb::StorageBackend;
 use std::collections::BTreeMap;
@@ -9,14 +9,14 @@ const PAGE_BYTES: u64 = 4096;
 
 type Page = Box<[u8; PAGE_BYTES as usize]>;
 
-/// Reads what is in a file, and never writes to it. Clones are the same file.
+/// Reads through to the original file and keeps writes in memory. Clones share their content.
 #[derive(Clone, Debug, Default)]
 pub struct CopyOnWrite(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
     original: Option<Box<dyn StorageBackend>>,
-    /// The part of the original that has never been cut off.
+    /// The length of the original's prefix that has never been truncated.
     original_bytes: u64,
     length: u64,
     /// Pages that were written to, by number.
@@ -61,7 +61,7 @@ impl State {
     }
 }
 
-/// The parts of `bytes` bytes from `offset` on that are in one page each: its number, where in it they begin, and how many they are.
+/// Splits a byte range at page boundaries into (page number, offset in page, length).
 fn pages(offset: u64, bytes: usize) -> impl Iterator<Item = (u64, usize, usize)> {
     let end = offset + bytes as u64;
     (offset / PAGE_BYTES..end.div_ceil(PAGE_BYTES)).map(move |number| {

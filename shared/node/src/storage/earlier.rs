@@ -1,4 +1,4 @@
-//! Stores of formats 1 and 2, which kept the bytes of blocks in the database itself.
+//! Reads block stores of formats 1 and 2 for migration. They kept the block data in the database itself.
 
 use super::blocks::{NAME_BYTES, NameKey, name_of};
 use super::{StorageError, guarded};
@@ -15,7 +15,7 @@ const INDEX: TableDefinition<&NameKey, (u64, &[u8; 32])> = TableDefinition::new(
 /// Name and number, big endian, to bytes.
 const PIECES: TableDefinition<&PieceKey, &[u8]> = TableDefinition::new("pieces");
 
-/// Shows each block to `see`. Damaged ones are left out, as are partials of format 1, which had other names.
+/// Calls `see` for each block. Skips damaged blocks, and partials of format 1, which were named differently.
 pub(super) fn blocks(
     database: &Database,
     mut see: impl FnMut(BlockName, &[u8]) -> Result<(), StorageError>,
@@ -35,7 +35,7 @@ pub(super) fn blocks(
                 see(name, &bytes)?;
             }
             Ok(_) | Err(StorageError::Damaged(_)) => {}
-            // A disk that does not answer now may do so the next time.
+            // An IO error may be transient, so the block must not be dropped.
             Err(error) => return Err(error),
         }
     }

@@ -1,4 +1,4 @@
-//! Where each block is: a table in a `redb` database.
+//! The block store's index: a `redb` table of extents, in a file that can be replaced atomically.
 
 use super::blocks::{NameKey, Place, key_of};
 use super::{CopyOnWrite, IndexFile, StorageError, Tables, guarded, open_database};
@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-/// Name to where the bytes begin, how many they are, and their checksum.
+/// Maps a name to (offset, length, checksum).
 pub(super) const PLACES: TableDefinition<&NameKey, (u64, u64, u128)> = TableDefinition::new("places");
 
 #[derive(Debug)]
 pub(super) struct Index {
     file: Box<dyn IndexFile>,
-    /// `None` after a failure: nobody knows what the disk has of the file, so the next change writes a new one.
+    /// `None` after a failure: the file's durable content is unknown, so the next change replaces it.
     database: Option<Tables>,
 }
 
@@ -24,7 +24,7 @@ impl Index {
         Index { file: Box::new(file), database: None }
     }
 
-    /// What the file holds. Nothing is written to it, not even to repair it: the disk may lack pages that the system shows.
+    /// Opens the file without writing to it, even for repair: the disk may lack pages that the page cache shows.
     pub fn read(&self) -> Result<Tables, StorageError> {
         open_database(CopyOnWrite::of(self.file.open()?)?)
     }
@@ -54,7 +54,7 @@ impl Index {
         Ok(())
     }
 
-    /// Makes changes durable, all of them or none.
+    /// Applies a change atomically and durably.
     pub fn change(
         &mut self,
         change: impl FnOnce(&mut Table<'_, &NameKey, (u64, u64, u128)>) -> Result<(), StorageError>,
@@ -73,7 +73,7 @@ impl Index {
     }
 }
 
-/// `redb` takes no boxes.
+/// `redb` does not accept a boxed backend.
 #[derive(Debug)]
 struct OpenFile(Box<dyn StorageBackend>);
 

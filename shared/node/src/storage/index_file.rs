@@ -5,19 +5,17 @@ use redb::StorageBackend;
 use std::fmt::Debug;
 use std::io;
 
-/// Where a store has its index. After a failed write or sync, a system may show what the disk does not have: such a file is not
-/// written to any more, but replaced.
+/// The file of an index. After a failed write or sync the page cache may differ from the disk, so the file is replaced
+/// rather than written again.
 pub trait IndexFile: Debug + Send + Sync {
-    /// Opens the file; an empty one, where there is none.
+    /// Opens the file, creating it if necessary.
     fn open(&self) -> Result<Box<dyn StorageBackend>, StorageError>;
 
-    /// Replaces the content, durably. After a crash either the former content is there or this one.
-    ///
-    /// Nobody else has the file open meanwhile.
+    /// Replaces the content atomically and durably. The file is not open elsewhere during the call.
     fn replace(&self, content: &[u8]) -> Result<(), StorageError>;
 }
 
-/// For stores that end with their process.
+/// For volatile stores.
 impl IndexFile for CopyOnWrite {
     fn open(&self) -> Result<Box<dyn StorageBackend>, StorageError> {
         Ok(Box::new(self.clone()))
@@ -29,8 +27,8 @@ impl IndexFile for CopyOnWrite {
     }
 }
 
-/// An index file where open files cannot be renamed, as in browsers. New content is first written to a second file, then copied:
-/// whenever the power fails, one of the two is whole.
+/// An index file for platforms that cannot rename open files, such as browsers. New content is written to a second file
+/// and then copied, so one of the two is intact after any crash.
 ///
 /// ```text
 /// second file: checksum of the content | content        empty, or cut off: the first file is whole
@@ -48,13 +46,13 @@ impl<B: StorageBackend + Clone> CopiedFile<B> {
         CopiedFile { file, second }
     }
 
-    /// Copies what was still to be copied when the process ended, or a disk failed.
+    /// Completes a copy that a crash or disk error interrupted.
     fn finish(&self) -> io::Result<()> {
         let mut bytes = vec![0; self.second.len()? as usize];
         self.second.read(0, &mut bytes)?;
         match bytes.split_at_checked(CHECKSUM_BYTES) {
             Some((checksum, content)) if blake3::hash(content).as_bytes() == checksum => {
-                // The disk may not have what the second file shows; or only the second file is whole there, and has to stay so.
+                // Rewrite it in place: it may not be durable yet, or it may be the only intact copy.
                 self.second.write(0, &bytes)?;
                 self.second.sync_data()?;
                 self.copy(content)
@@ -65,7 +63,7 @@ impl<B: StorageBackend + Clone> CopiedFile<B> {
 
     fn copy(&self, content: &[u8]) -> io::Result<()> {
         rewrite(&self.file, &[content])?;
-        // Before the file changes again: the second one would undo that.
+        // Clear it now, or recovery would undo later changes to the file.
         rewrite(&self.second, &[])
     }
 }

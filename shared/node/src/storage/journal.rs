@@ -1,23 +1,23 @@
-//! A file of records that only grows, until a new *generation* of it takes the place of all that was there.
+//! A write-ahead journal: an append-only file of records, compacted by writing a new *generation*.
 //!
 //! ```text
 //! slot A | slot B | … | generation: record record record | zeros
 //! ```
 //!
-//! An append is one write at the end and one sync. A new generation is written where the present one is not, synced, and then
-//! named by a slot; whichever slot is valid and newest says where the log is. Once what is behind it is zero, both slots call
-//! it settled, and records are appended. So three endings can be told apart when the file is opened:
+//! An append is one write and one sync. A new generation is written outside the live one, synced, and then published in
+//! a slot; the newest valid slot locates the log. Once the space after it is cleared, both slots mark it as settled and
+//! appends can begin. Recovery can therefore distinguish three endings:
 //!
-//! * nothing: the log ends here;
-//! * a record of which sectors are missing: the power went before its sync, so nobody was told that it is durable;
-//! * a record that is all there and does not match its checksum, or one that another follows: it had been acknowledged, and
-//!   has rotted. Consensus must not go on without it ("Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018, §3.3).
+//! * Zeros: the log ends here.
+//! * A record with missing sectors: a torn write, which was never acknowledged.
+//! * A complete record with a bad checksum, or a bad record followed by another: acknowledged data is corrupt. Consensus
+//!   must not continue without it ("Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018, §3.3).
 
 use super::StorageError;
 use redb::StorageBackend;
 use std::io;
 
-/// Layout of slots and records. A file of another layout is refused, not guessed at.
+/// The version of the layout. Files of other versions are rejected.
 const FORMAT: u32 = 1;
 const MAGIC: [u8; 8] = *b"wordraft";
 
@@ -28,61 +28,61 @@ const SLOT_BYTES: usize = 41;
 /// A disk writes a sector as a whole or not at all.
 const SECTOR: u64 = 512;
 
-/// Where records may begin.
+/// The start of the record area.
 const FRONT: u64 = 8192;
 
 /// Length of the body, check of the length, checksum of the body.
 const HEADER_BYTES: usize = 16;
 
-/// What fills a record up: at least one, so that a record whose end is missing shows.
+/// Padding. Each record has at least one such byte, which reveals a missing end.
 const FILL: u8 = 0xA5;
 const ALIGNMENT: u64 = 8;
 
-/// The file grows by so many zeros: a file system syncs what takes the place of something else with less ado than what
-/// has no place yet. 4 KB in 135 µs instead of 205, on ext4.
+/// The file is preallocated with zeros in steps of this size, because overwrites sync faster than allocations: 135 µs
+/// instead of 205 for 4 KB on ext4.
 const GROWTH: u64 = 256 << 10;
 
-/// Memory for a record that is kept for the next.
+/// The capacity that the record buffer keeps between writes.
 const RECORD_BYTES_KEPT: usize = 1 << 20;
 
-/// How much is read at a time.
+/// The read-ahead size.
 const WINDOW_BYTES: u64 = 256 << 10;
 
 #[derive(Debug)]
 pub(super) struct Journal {
     file: Box<dyn StorageBackend>,
     live: Generation,
-    /// Where the next record goes.
+    /// The offset of the next record.
     tail: u64,
-    /// Of the file.
+    /// The length of the file.
     length: u64,
     record: Vec<u8>,
-    /// A write or sync has failed: what the file holds is known again only after it was opened anew.
+    /// A write or sync has failed, so the file's content is unknown until it is reopened.
     failed: bool,
 }
 
-/// What a slot says.
+/// The content of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Generation {
     number: u64,
     start: u64,
-    /// The end of what it began with: all of that was durable before a slot named it.
+    /// The end of its initial records, which were durable before it was published.
     founded: u64,
-    /// What was behind it is gone: only from then on is anything appended.
+    /// The old data after it has been cleared, so appends are allowed.
     settled: bool,
 }
 
-/// Why there is no record at some place.
+/// The reason why an offset holds no valid record.
 enum NoRecord {
-    /// Nothing was ever written there, or not all of it.
+    /// Never written, or torn.
     Unwritten,
-    /// A new generation was begun there that no slot names.
+    /// The start of a new generation that was never published.
     OfNext,
     Rotten,
 }
 
 impl Journal {
-    /// Opens the file and shows each record to `see`, in order. An empty file becomes a journal that begins with `first`.
+    /// Opens the file and calls `see` for each record, in order. An empty file is initialized with the record `first`.
     pub fn open(
         file: impl StorageBackend,
         first: &[u8],
@@ -123,7 +123,7 @@ impl Journal {
         })
     }
 
-    /// Replaces all records by these. After a crash there are either the former ones or these.
+    /// Replaces all records atomically.
     pub fn rewrite<'a, T>(&mut self, records: T) -> Result<(), StorageError>
     where
         T: IntoIterator<Item = &'a [u8]>,
@@ -145,7 +145,7 @@ impl Journal {
         })
     }
 
-    /// Shows each record to `see` once more.
+    /// Reads all records again, calling `see` for each.
     pub fn replay(&mut self, see: impl FnMut(&[u8]) -> Result<(), StorageError>) -> Result<(), StorageError> {
         self.guarded(|journal| match journal.read(see)? {
             (_, end) if end == journal.tail => Ok(()),
@@ -153,7 +153,7 @@ impl Journal {
         })
     }
 
-    /// What was appended since the generation began, beside what it began with.
+    /// The bytes appended to this generation, and its initial size.
     pub fn growth(&self) -> (u64, u64) {
         (self.tail - self.live.founded, self.live.founded - self.live.start)
     }
@@ -170,7 +170,7 @@ impl Journal {
         result
     }
 
-    /// Makes all up to `tail` durable, and everything behind it zero; then both slots say so.
+    /// Truncates the file at `tail`, syncs it, and marks the generation as settled in both slots.
     fn settle(&mut self, tail: u64) -> Result<(), StorageError> {
         self.file.set_len(tail)?;
         self.length = tail;
@@ -180,8 +180,8 @@ impl Journal {
         SLOTS.into_iter().try_for_each(|slot| self.write_slot(slot))
     }
 
-    /// After a sync that failed, a system may show what the disk does not have, and take it for written. Only the last record can be
-    /// such a one, or the slot that names the generation. It has to be durable before the former generation is cut off.
+    /// Rewrites the last record and the live slot, which after a failed sync may exist only in the page cache. They must
+    /// be durable before the previous generation is truncated.
     fn write_again(&self, last: u64, end: u64, slot: u64) -> Result<(), StorageError> {
         let mut record = vec![0; (end - last) as usize];
         self.file.read(last, &mut record)?;
@@ -189,7 +189,7 @@ impl Journal {
         self.write_slot(slot)
     }
 
-    /// A file without slots is new only if nobody has ever written to it, but for a record that was to be its first.
+    /// Checks that a file without slots is really new: blank, except possibly for its first record.
     fn refuse_remains(&self, from: u64) -> Result<(), StorageError> {
         let mut window = self.window();
         for at in (from..self.length).step_by(SECTOR as usize) {
@@ -210,7 +210,7 @@ impl Journal {
         Ok(self.file.sync_data()?)
     }
 
-    /// Returns where it ends.
+    /// Returns the record's end offset.
     fn write_record(&mut self, generation: u64, at: u64, body: &[u8]) -> Result<u64, StorageError> {
         let end = at + record_bytes(body);
         let grown = if end > self.length { end.next_multiple_of(GROWTH) } else { self.length };
@@ -272,7 +272,7 @@ impl Generation {
         slot
     }
 
-    /// `None`: never written, torn, or rotten.
+    /// `None` if the slot is blank, torn or corrupt.
     fn from_slot(slot: [u8; SLOT_BYTES], length: u64) -> Result<Option<Generation>, StorageError> {
         let format = u32::from_le_bytes(take(&slot, 8));
         if slot[..8] == MAGIC && format != FORMAT {
@@ -318,7 +318,7 @@ struct Window<'a> {
 }
 
 impl Window<'_> {
-    /// `None` behind the end of the file.
+    /// `None` past the end of the file.
     fn bytes(&mut self, at: u64, count: u64) -> Result<Option<&[u8]>, StorageError> {
         let Some(end) = at.checked_add(count).filter(|end| *end <= self.length) else { return Ok(None) };
         if at < self.start || end > self.start + self.bytes.len() as u64 {
@@ -331,7 +331,7 @@ impl Window<'_> {
         Ok(Some(&self.bytes[from..from + count as usize]))
     }
 
-    /// The body of the record at this place.
+    /// The body of the record at offset `at`.
     fn record(&mut self, generation: u64, at: u64) -> Result<Result<&[u8], NoRecord>, StorageError> {
         let Some(found) = self.bytes(at, HEADER_BYTES as u64)? else { return Ok(Err(NoRecord::Unwritten)) };
         let (length, check) = (u32::from_le_bytes(take(found, 0)), take::<8>(found, 8));
@@ -345,11 +345,11 @@ impl Window<'_> {
         if checksum(generation, at, body) != check {
             return Ok(Err(doubt(at, record)));
         }
-        // Not `body`: what is borrowed in one branch would be borrowed in all.
+        // Returning `body` would extend its borrow over all branches.
         Ok(Ok(&self.bytes[(at - self.start) as usize..][HEADER_BYTES..HEADER_BYTES + length as usize]))
     }
 
-    /// A record was begun behind this place: what belongs here had been acknowledged by then.
+    /// Whether a later record exists, which proves that the one at `at` was acknowledged.
     fn has_record_after(&mut self, generation: u64, at: u64) -> Result<bool, StorageError> {
         let mut at = at;
         loop {
@@ -363,8 +363,7 @@ impl Window<'_> {
     }
 }
 
-/// What bytes say that should have been a record, or the header of one: unless a sector of them was never written, they were
-/// all there once.
+/// Classifies an invalid record or header: torn if its end or a sector is missing, otherwise corrupt.
 fn doubt(at: u64, bytes: &[u8]) -> NoRecord {
     let first = (SECTOR - at % SECTOR).min(bytes.len() as u64) as usize;
     let (first, rest) = bytes.split_at(first);
@@ -384,7 +383,7 @@ fn record_bytes(body: &[u8]) -> u64 {
     (HEADER_BYTES as u64 + body.len() as u64 + 1).next_multiple_of(ALIGNMENT)
 }
 
-/// Its place goes into the check, so that a record of another generation, or one that turns up elsewhere, is none.
+/// The check covers generation and offset, so that stale or misplaced records are invalid.
 fn header(generation: u64, at: u64, length: u32, checksum: &[u8; 8]) -> [u8; HEADER_BYTES] {
     let mut header = [0; HEADER_BYTES];
     header[..4].copy_from_slice(&length.to_le_bytes());

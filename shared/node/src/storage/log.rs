@@ -1,4 +1,4 @@
-//! The raft log, the hard state, the snapshot, and the cluster that they belong to.
+//! Stores the Raft log, hard state, snapshot and cluster id in one journal, so that an append needs only one sync.
 
 use super::StorageError;
 use super::journal::Journal;
@@ -11,16 +11,16 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// Version of what is inside a record.
+/// The version of the record encoding.
 const CONTENT_VERSION: u8 = 1;
 
-/// A snapshot is written in records of so many bytes.
+/// A snapshot is split into records of this size.
 const PIECE_BYTES: usize = 64 << 10;
 
-/// What a journal may grow by, beside twice what it began with, before it is written anew: a compacted log never comes near.
+/// The journal is rewritten once it grows by this plus twice its initial size. Compaction normally comes far earlier.
 const GROWTH_MAX: u64 = 16 << 20;
 
-/// What a generation of the journal begins with. As many records as its snapshot has pieces follow, then [`Writes`].
+/// A generation's first record. The pieces of its snapshot follow, then [`Writes`].
 #[derive(Default, Serialize, Deserialize)]
 struct Beginning {
     cluster: Option<ClusterId>,
@@ -28,7 +28,6 @@ struct Beginning {
     snapshot: Option<SnapshotRecord>,
 }
 
-/// What the journal says about its snapshot beside the pieces.
 #[derive(Serialize, Deserialize)]
 struct SnapshotRecord {
     meta: SnapshotMeta,
@@ -45,15 +44,14 @@ enum Write<'a> {
     Append(Cow<'a, [Entry]>),
 }
 
-/// A node's durable memory of consensus. One owner, one writer.
+/// Raft's persistent state. It has a single writer.
 #[derive(Debug)]
 pub struct LogStore {
     journal: Journal,
 }
 
 impl LogStore {
-    /// Opens the store and reads what a node needs to start. All of it is checked: consensus must not go on from a log that
-    /// rotted.
+    /// Opens the store and loads its state. Everything is verified: consensus must not resume from a corrupt log.
     pub fn open(backend: impl StorageBackend) -> Result<(LogStore, Option<ClusterId>, Stored), StorageError> {
         let mut reader = Reader::default();
         let beginning = encode(&Beginning::default());
@@ -62,7 +60,7 @@ impl LogStore {
         Ok((LogStore { journal }, cluster, stored))
     }
 
-    /// Makes these writes durable, in order, all of them or none. After an error the store takes no more writes: open it again.
+    /// Applies the writes in order, atomically and durably. After an error, the store must be reopened.
     pub fn apply<'a>(
         &mut self,
         operations: impl IntoIterator<Item = &'a PersistOp, IntoIter: Clone>,
@@ -76,7 +74,7 @@ impl LogStore {
                 let (appended, founded) = self.journal.growth();
                 if appended > GROWTH_MAX + 2 * founded { self.rewrite([]) } else { Ok(()) }
             }
-            // A snapshot takes the place of most of what is there.
+            // A snapshot supersedes most of the journal.
             None => self.rewrite(operations),
         }
     }
@@ -110,7 +108,7 @@ impl LogStore {
 }
 
 impl Write<'_> {
-    /// `None`: more than an addition to what is there.
+    /// `None` if the operation needs a rewrite rather than an append.
     fn of(operation: &PersistOp) -> Option<Write<'_>> {
         match operation {
             PersistOp::Cluster(cluster) => Some(Write::Cluster(*cluster)),
@@ -121,13 +119,13 @@ impl Write<'_> {
     }
 }
 
-/// Puts together what the records say.
+/// Rebuilds the stored state from the records.
 #[derive(Default)]
 struct Reader {
     beginning: Option<Beginning>,
     snapshot: Vec<u8>,
     snapshot_bytes: u64,
-    /// Another one takes its place.
+    /// Set if the snapshot is about to be replaced.
     passes_over_snapshot: bool,
     entries: Vec<Entry>,
 }

@@ -1,5 +1,5 @@
-//! A disk in memory that behaves as badly as a real one: what was not synced may be lost, kept or torn by a crash, and after a failed
-//! sync the system shows what the disk does not have.
+//! A simulated disk with realistic faults: a crash keeps, loses or tears unsynced writes, and after a failed sync the
+//! page cache shows data that the disk lacks.
 
 use super::{IndexFile, StorageError};
 use base::rng::Rng;
@@ -7,7 +7,7 @@ use redb::StorageBackend;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// A write never reaches a real disk in smaller parts than this.
+/// The unit of atomic writes.
 const SECTOR_BYTES: usize = 512;
 
 /// A file on a simulated disk. It outlives the backends that it hands out, as a disk outlives processes.
@@ -17,7 +17,7 @@ pub struct MemoryDisk {
     syncs: Arc<Mutex<Syncs>>,
 }
 
-/// A file as one process sees it. When the process has ended, it answers errors only.
+/// One process's handle to a file. All operations fail once that process has ended.
 #[derive(Clone, Debug)]
 pub struct MemoryBackend {
     disk: MemoryDisk,
@@ -26,28 +26,28 @@ pub struct MemoryBackend {
 
 #[derive(Debug, Default)]
 struct Platter {
-    /// What would be read after a crash that loses every unsynced write.
+    /// The content after a crash that loses every unsynced write.
     durable: Vec<u8>,
-    /// What a process reads now.
+    /// The content in the page cache.
     current: Vec<u8>,
     unsynced: Vec<Write>,
     bytes_max: Option<u64>,
     boot: u64,
 }
 
-/// Of all files of a disk.
+/// Shared by all files of a disk.
 #[derive(Debug, Default)]
 struct Syncs {
     done: u64,
-    /// How many more succeed, and what happens then.
+    /// The number of syncs that still succeed, and the failure that follows.
     failure: Option<(u64, Failure)>,
 }
 
 #[derive(Clone, Debug)]
 enum Failure {
-    /// The disk does not answer any more. What was written is on its way.
+    /// All syncs fail, and the writes stay pending.
     Stall,
-    /// One sync fails. What it was to write is never written, or only in part, and is read as if it had been.
+    /// One sync fails. Its writes are partly or wholly lost, but remain readable.
     Once(Box<Rng>),
 }
 
@@ -89,7 +89,7 @@ impl MemoryDisk {
         self.end_process();
     }
 
-    /// The process ends, but not the system: all that was written can be read.
+    /// Simulates a process exit. The page cache survives.
     pub fn end_process(&self) {
         self.platter().boot += 1;
         self.syncs().failure = None;
@@ -105,12 +105,12 @@ impl MemoryDisk {
         self.fail_syncs_after(0);
     }
 
-    /// The same, after some more that succeed.
+    /// Stalls the disk after `syncs` more successful syncs.
     pub fn fail_syncs_after(&self, syncs: u64) {
         self.syncs().failure = Some((syncs, Failure::Stall));
     }
 
-    /// After some more that succeed, one sync fails. What it was to write never reaches the disk, or in part, unless it is written again.
+    /// Fails one sync after `syncs` successful ones. Its writes are partly or wholly lost unless repeated.
     pub fn fail_one_sync_after(&self, syncs: u64, rng: Rng) {
         self.syncs().failure = Some((syncs, Failure::Once(Box::new(rng))));
     }
@@ -126,7 +126,7 @@ impl MemoryDisk {
         }
     }
 
-    /// Where `needle` stands in what is durable.
+    /// The offset of `needle` in the durable content.
     pub fn find(&self, needle: &[u8]) -> Option<usize> {
         self.platter().durable.windows(needle.len()).position(|window| window == needle)
     }
@@ -135,7 +135,7 @@ impl MemoryDisk {
         self.platter().current.len()
     }
 
-    /// Syncs so far, of all files on the disk: what durability cost.
+    /// The number of successful syncs across all files of the disk.
     pub fn syncs_done(&self) -> u64 {
         self.syncs().done
     }
@@ -194,7 +194,7 @@ impl Write {
         }
     }
 
-    /// The parts of it that reached the disk: any of the sectors that it touches.
+    /// A random subset of the write's sectors.
     fn torn(self, rng: &mut Rng) -> Vec<Write> {
         let Write::Bytes { offset, bytes } = self else { return vec![self] };
         let first = SECTOR_BYTES - offset as usize % SECTOR_BYTES;
@@ -210,7 +210,7 @@ impl Write {
         parts
     }
 
-    /// The same, of a write whose sync failed. File systems write the lengths of files separately, to a journal.
+    /// The parts that survive a failed sync. Length changes do, as file systems journal them separately.
     fn lost(self, rng: &mut Rng) -> Vec<Write> {
         match self {
             Write::Bytes { .. } if rng.below(2) == 0 => Vec::new(),
@@ -271,15 +271,14 @@ impl StorageBackend for MemoryBackend {
     }
 }
 
-/// A name in a folder of a simulated disk. New files are renamed to it, and are found under it after a power failure once the folder
-/// was synced.
+/// A directory entry on a simulated disk. A rename is sure to survive a crash only once the directory is synced.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryName(Arc<Mutex<Names>>);
 
 #[derive(Debug, Default)]
 struct Names {
     present: MemoryDisk,
-    /// What the disk has under this name.
+    /// The file that the synced directory entry points to.
     durable: MemoryDisk,
 }
 

@@ -1,12 +1,9 @@
-//! What a node keeps on disk: its log ([`LogStore`], a journal) and its blocks ([`BlockStore`], a file of bytes and a `redb`
-//! database that says what is where), apart, so that a megabyte on its way to the disk does not make a vote wait.
+//! Persistent storage: the log ([`LogStore`], a journal) and the blocks ([`BlockStore`], a data file with a `redb`
+//! index). They are separate so that bulk writes never delay a vote.
 //!
-//! Pure code over any [`redb::StorageBackend`]: a file natively, an OPFS handle in a browser, [`MemoryDisk`] in tests. What was not synced
-//! when the power went is gone as a whole write, never in part.
-//!
-//! After a failed sync, a system may show what the disk does not have, and never write it: neither store relies on it.
-//!
-//! Blocks are checked when they are read.
+//! Both work on any [`redb::StorageBackend`]: a native file, an OPFS handle in a browser, or [`MemoryDisk`] in tests.
+//! Writes are atomic across crashes, blocks are verified when read, and neither store trusts the page cache after a
+//! failed sync.
 
 mod blocks;
 mod copy_on_write;
@@ -38,7 +35,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// Pages that a database keeps in memory, dirty ones included.
 const CACHE_BYTES_MAX: usize = 4 << 20;
 
-/// Layout of the tables. A file of a later layout is refused, not guessed at; [`earlier`] ones are made this one.
+/// The version of the table layout. Newer files are rejected, and [`earlier`] ones are migrated.
 const FORMAT: u64 = 3;
 
 const FORMAT_TABLE: TableDefinition<(), u64> = TableDefinition::new("format");
@@ -105,15 +102,13 @@ impl From<StorageError> for BlockError {
     }
 }
 
-/// `redb` asserts what it believes about its pages. A file that rotted must not take the process down with it.
-///
-/// Where panics abort, as in Wasm, this changes nothing.
+/// Turns a panic into an error, because `redb` panics on corrupt pages. Has no effect where panics abort, as in Wasm.
 fn guarded<T, E: From<StorageError>>(work: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     catch_unwind(AssertUnwindSafe(work))
         .unwrap_or_else(|_| Err(StorageError::Damaged("its pages contradict each other".to_owned()).into()))
 }
 
-/// A database whose end is guarded too: closing it writes.
+/// A database whose drop is guarded too, since closing it writes.
 #[derive(Debug)]
 struct Tables(Option<Database>);
 
@@ -134,7 +129,7 @@ impl DerefMut for Tables {
 impl Drop for Tables {
     fn drop(&mut self) {
         let database = self.0.take();
-        // What goes wrong here is found, and told, at the next opening.
+        // Any damage is detected and reported at the next opening.
         let _ = guarded(|| -> Result<(), StorageError> {
             drop(database);
             Ok(())
@@ -142,7 +137,7 @@ impl Drop for Tables {
     }
 }
 
-/// Opens the database in `backend`, or makes one where there is none.
+/// Opens or creates the database in `backend`.
 fn open_database(backend: impl StorageBackend) -> Result<Tables, StorageError> {
     let database = Database::builder().set_cache_size(CACHE_BYTES_MAX).create_with_backend(backend)?;
     let database = Tables(Some(database));

@@ -2,11 +2,11 @@
 
 use std::ops::{Deref, DerefMut};
 
-/// So little that it is still near when it is counted.
+/// The size of one read: small enough to still be in the CPU cache when it is counted.
 pub const READ_BYTES: usize = 128 << 10;
 
-/// It begins where a page does. Large allocations begin 16 bytes behind that, and there a Zen 3 processor takes 4.5 times as long to
-/// copy from the page cache: 0.16 s instead of 0.035 for 400 MB.
+/// A page-aligned buffer. Large allocations start 16 bytes into a page, which makes copying from the page cache 4.5
+/// times slower on Zen 3: 0.16 s instead of 0.035 for 400 MB.
 #[derive(Debug)]
 #[repr(align(4096))]
 pub struct ReadBuffer([u8; READ_BYTES]);

@@ -1,20 +1,20 @@
-//! Which parts of a file are free.
+//! A first-fit allocator for the extents of the data file.
 
 use std::collections::BTreeMap;
 
-/// What a file system reads and writes at a time: a block that shares none with another can be written without reading.
+/// Extents are page-aligned, so that writing one needs no read-modify-write.
 const PAGE_BYTES: u64 = 4096;
 
-/// The room of a file that grows as it must. Everything up to `end` that is not free is taken.
+/// The free list of a file that grows on demand.
 #[derive(Debug, Default)]
 pub(super) struct Space {
-    /// Where each free part begins, and its length. No two of them touch, and none reaches `end`.
+    /// Free extents, as offset and length. No two are adjacent, and none reaches `end`.
     free: BTreeMap<u64, u64>,
     end: u64,
 }
 
 impl Space {
-    /// Takes a part that is known to be in use. They are told in the order in which they lie: false when it overlaps one before.
+    /// Marks an extent as used. Call this in offset order; returns false if it overlaps an earlier one.
     pub fn claim(&mut self, start: u64, bytes: u64) -> bool {
         let Some(end) = start.checked_add(pages(bytes)) else { return false };
         let is_free = start >= self.end;
@@ -27,7 +27,7 @@ impl Space {
         is_free
     }
 
-    /// Takes the first part that is long enough, and returns where it begins.
+    /// Allocates the first extent that fits, and returns its offset.
     pub fn take(&mut self, bytes: u64) -> u64 {
         let bytes = pages(bytes);
         let Some((&start, &length)) = self.free.iter().find(|(_, length)| **length >= bytes) else {
@@ -41,7 +41,7 @@ impl Space {
         start
     }
 
-    /// What was taken is free again.
+    /// Frees an extent.
     pub fn give_back(&mut self, mut start: u64, bytes: u64) {
         let mut end = start + pages(bytes);
         if let Some(after) = self.free.remove(&end) {
@@ -65,7 +65,7 @@ impl Space {
     }
 }
 
-/// Even what is empty takes a place of its own.
+/// Rounds up to whole pages. Even an empty block takes one.
 fn pages(bytes: u64) -> u64 {
     bytes.max(1).next_multiple_of(PAGE_BYTES)
 }

@@ -1,4 +1,4 @@
-//! What is around one node, without the node: for tests of single parts, message by message.
+//! A node's environment without the node, for testing single components message by message.
 
 use crate::consensus::clock::ClusterClock;
 use crate::context::{Context, Env, Tickets};
@@ -31,7 +31,7 @@ fn profile(n: u8) -> Profile {
 }
 
 impl Desk {
-    /// Node 0, which leads in term 1, among so many other servers, all of them members.
+    /// Node 0 as the leader in term 1, with `others` more servers as members.
     pub fn leader_of(others: u8) -> Desk {
         let mut rng = Rng::from_u64(7);
         let membership = Arc::new(Membership::of_voters((0..=others).map(node)));
@@ -75,7 +75,7 @@ impl Desk {
         self.env.now = self.env.now + duration;
     }
 
-    /// What was sent since the last time, in order.
+    /// Drains the sent messages, in order.
     pub fn sent(&mut self) -> Vec<(NodeId, PeerMessage, Bytes)> {
         let sent = self.ready.send_now.drain(..).map(|outgoing| {
             let message = PeerMessage::from_frame(&outgoing.frame).expect("a frame of this node");
@@ -89,12 +89,12 @@ impl Desk {
         assert_eq!(self.env.machine.apply(stamped, &mut Vec::new()), Outcome::Done);
     }
 
-    /// A document of so many blocks, each a task of its own, and a job that counts it.
+    /// Adds a document with one task per block, and a job that counts it.
     pub fn job(&mut self, n: u8, blocks: u8) -> (DocumentId, JobId) {
         self.verified_job(n, blocks, 1)
     }
 
-    /// The same, each task by so many members.
+    /// Like `job`, with each task run by `verify` members.
     pub fn verified_job(&mut self, n: u8, blocks: u8, verify: u8) -> (DocumentId, JobId) {
         let (document, job) = (DocumentId::from_bytes([n; 10]), JobId::from_bytes([n; 10]));
         let task_bytes = self.env.config.task_bytes as u32;

@@ -1,4 +1,4 @@
-//! What a driver does: carries out each answer of a node in order, and brings back what comes of it.
+//! The test cluster's driver: executes each `Ready` in order, and feeds the results back as inputs.
 
 use super::{COMPUTE, Cluster, Coming, Disk, SYNC};
 use crate::compute::{self, Blocks};
@@ -14,7 +14,7 @@ impl Cluster {
         self.coming.insert((self.now + after, self.sequence), (to, coming));
     }
 
-    /// Handles what comes next, if it comes by `until`.
+    /// Handles the next event, if it is due by `until`.
     pub(super) fn step(&mut self, until: Time) -> bool {
         let awake = self.members.iter().filter(|(_, member)| member.frozen.is_none());
         let deadline = awake.filter_map(|(id, member)| member.deadline.map(|at| (at, *id))).min();
@@ -77,7 +77,7 @@ impl Cluster {
         }
     }
 
-    /// The driver: one input, and its answer carried out in order.
+    /// Passes one input to a node and executes its output.
     pub fn handle(&mut self, id: NodeId, input: Input) {
         let now = self.now;
         let ahead = self.ahead_of(id);
@@ -92,7 +92,7 @@ impl Cluster {
             to_relay,
             blocks,
             compute,
-            // What has begun may well be over.
+            // Cancellation is best effort, so it can be ignored.
             call_off: _,
             replies,
             events,
@@ -151,7 +151,7 @@ impl Cluster {
             let leader = *self.leaders.entry((node.cluster(), status.term)).or_insert(id);
             assert_eq!(leader, id, "two leaders in term {}", status.term);
         }
-        // Who follows a new cluster shows the state of the former one until it has applied something.
+        // After a takeover, a node shows the former cluster's state until it applies an entry.
         if self.damaged.contains(&id) || node.env.applied == Index::ZERO {
             return;
         }
@@ -162,7 +162,7 @@ impl Cluster {
 }
 
 impl Disk {
-    /// Verified, as a store does it; what is damaged is removed.
+    /// Reads a block like the real store: a damaged one is removed.
     fn whole(&mut self, name: BlockName) -> Result<Bytes, BlockError> {
         if self.rotten.contains(&name) {
             self.remove(name);

@@ -34,13 +34,13 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct Cluster {
     pub now: Time,
     pub config: NodeConfig,
-    /// What new nodes run.
+    /// The program version of new nodes.
     pub program: Program,
-    /// Members whose counts are wrong, each in its way.
+    /// Members that return wrong counts.
     pub liars: BTreeMap<NodeId, FaultyCounter>,
-    /// Members whose clocks are ahead of the others', by so much.
+    /// The clock skew of members.
     pub ahead: BTreeMap<NodeId, Duration>,
-    /// Frames that this says no to are lost.
+    /// Frames for which this returns false are dropped.
     pub link: Box<dyn Fn(NodeId, NodeId) -> bool>,
     rng: Rng,
     members: BTreeMap<NodeId, Member>,
@@ -58,12 +58,12 @@ pub(super) struct Cluster {
 
 struct Member {
     node: Option<Node>,
-    /// Counts starts: what was under way for an earlier run is lost.
+    /// Counts restarts, so that events for an earlier run can be dropped.
     run: u32,
     profile: Profile,
     disk: Disk,
     deadline: Option<Time>,
-    /// A frozen tab: what comes is kept for later, and no deadline is met.
+    /// The queued events of a frozen tab, whose timers do not fire.
     frozen: Option<Vec<Coming>>,
     /// A disk that hangs: no write to it is acknowledged.
     hung: Option<Vec<Coming>>,
@@ -74,14 +74,14 @@ struct Disk {
     cluster: Option<ClusterId>,
     raft: raft::Stored,
     blocks: BTreeMap<BlockName, Bytes>,
-    /// Those that are not what was stored any more.
+    /// Corrupted blocks.
     rotten: BTreeSet<BlockName>,
     is_full: bool,
-    /// Blocks that it had no room for.
+    /// The number of blocks rejected for lack of space.
     refused: u32,
 }
 
-/// What reaches a node some time later.
+/// A delayed event for a node.
 enum Coming {
     Hello { run: u32 },
     Input { run: Option<u32>, input: Box<Input> },
@@ -112,7 +112,7 @@ impl Cluster {
         }
     }
 
-    /// A cluster of so many servers, of which as many vote as may.
+    /// A cluster of `count` servers with as many voters as the autopilot allows.
     pub fn of_servers(seed: u64, count: usize) -> (Cluster, Vec<NodeId>) {
         Cluster::of_servers_with(NodeConfig::default(), seed, count)
     }
@@ -148,7 +148,7 @@ impl Cluster {
         node
     }
 
-    /// A new node that has founded a cluster in a room of its own, which has stored nothing. It is not connected any more.
+    /// Starts a node that founds an empty cluster in another room, then disconnects.
     pub fn start_elsewhere(&mut self, kind: Kind) -> NodeId {
         let room = std::mem::take(&mut self.relay);
         let node = self.start(kind);
@@ -161,7 +161,7 @@ impl Cluster {
         node
     }
 
-    /// From now on the relay reserves the room for nobody, or does so again.
+    /// Sets whether the relay ignores reservation requests.
     pub fn withhold_room(&mut self, is_withheld: bool) {
         self.relay.is_withheld = is_withheld;
     }
@@ -200,27 +200,27 @@ impl Cluster {
         self.drop_connection(id);
     }
 
-    /// All that a node that does not run had on its disk is lost.
+    /// Erases a stopped node's disk.
     pub fn wipe(&mut self, id: NodeId) {
         self.members.get_mut(&id).expect("a member of this test").disk = Disk::default();
     }
 
-    /// A byte of a stored block turns into another.
+    /// Corrupts a stored block.
     pub fn rot(&mut self, id: NodeId, name: BlockName) {
         self.members.get_mut(&id).expect("a member of this test").disk.rot(name);
     }
 
-    /// From now on nothing more fits on a member's disk, or something does again.
+    /// Sets whether a member's disk is full.
     pub fn fill(&mut self, id: NodeId, is_full: bool) {
         self.members.get_mut(&id).expect("a member of this test").disk.is_full = is_full;
     }
 
-    /// How often a member's disk had no room for a block.
+    /// The number of blocks that a member's disk rejected for lack of space.
     pub fn refused_by(&self, id: NodeId) -> u32 {
         self.members[&id].disk.refused
     }
 
-    /// Changes the log of a node that does not run.
+    /// Edits a stopped node's log.
     pub fn edit_disk(&mut self, id: NodeId, change: impl FnOnce(&mut raft::Stored)) {
         change(&mut self.members.get_mut(&id).expect("a member of this test").disk.raft);
     }
@@ -259,7 +259,7 @@ impl Cluster {
         self.handle(id, Input::Disconnected);
     }
 
-    /// Changes what a node shows of itself.
+    /// Changes a node's profile.
     pub fn show(&mut self, id: NodeId, change: impl FnOnce(&mut Profile)) {
         let member = self.members.get_mut(&id).expect("a member of this test");
         change(&mut member.profile);
@@ -278,7 +278,7 @@ impl Cluster {
         RequestId(self.requests)
     }
 
-    /// Reaches into a node, then lets it notice.
+    /// Modifies a node directly, then lets it react.
     pub fn poke(&mut self, id: NodeId, change: impl FnOnce(&mut Node)) {
         let member = self.members.get_mut(&id).expect("a member of this test");
         change(member.node.as_mut().expect("a running node"));
@@ -296,7 +296,7 @@ impl Cluster {
         self.ahead.get(&id).copied().unwrap_or_default()
     }
 
-    /// Time goes on, and nothing happens meanwhile.
+    /// Advances the time without handling events.
     pub fn skip(&mut self, duration: Duration) {
         self.now = self.now + duration;
     }
@@ -330,7 +330,7 @@ impl Cluster {
         }
     }
 
-    /// A leader that all running members follow, so many voters, so many members.
+    /// Whether all running members follow one leader, with these numbers of voters and members.
     pub fn is_settled(&self, voters: usize, members: usize) -> bool {
         let Some(leader) = self.leader() else { return false };
         self.running().all(|node| {
@@ -373,7 +373,7 @@ impl Cluster {
         &self.members[&id].disk.blocks
     }
 
-    /// What a node told on its time line, in order.
+    /// A node's timeline, in order.
     pub fn told_by(&self, id: NodeId) -> Vec<&What> {
         (self.events.iter())
             .filter(|(node, _)| *node == id)

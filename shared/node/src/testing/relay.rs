@@ -1,4 +1,4 @@
-//! What a relay does: founds rooms, carries frames, tells who is there.
+//! A mock relay: assigns the room, forwards frames and reports presence.
 
 use super::{Cluster, Coming, HOP, RECONNECT};
 use crate::wire::session::{Peer, Presence, Welcome};
@@ -20,7 +20,7 @@ pub(super) struct Relay {
 }
 
 impl Cluster {
-    /// What a relay does with a room that may not have its cluster yet.
+    /// Admits a node, as the founder if the room has no cluster yet.
     pub(super) fn hello(&mut self, id: NodeId, run: u32) {
         if self.relay.blocked.contains(&id) {
             return;

@@ -1,4 +1,4 @@
-//! Clusters whose members are lost or restarted, one after the other or together: who votes afterwards, and that nothing stops.
+//! Voter selection and availability when members fail or restart, in sequence or together.
 
 use super::requests::add_document;
 use crate::NodeConfig;
@@ -7,7 +7,7 @@ use crate::testing::Cluster;
 use base::ids::{Kind, NodeId};
 use base::time::Duration;
 
-/// Steps through `duration` and looks at the voters in force at every member, all the time.
+/// Steps through `duration`, checking every member's active voters at each step.
 fn live(cluster: &mut Cluster, duration: Duration) {
     let until = cluster.now + duration;
     while cluster.now < until {
@@ -34,7 +34,7 @@ pub fn a_cluster_that_loses_one_after_the_other_never_has_fewer_than_three_voter
             assert_eq!(voters.len(), expected, "after {} losses", dead.len());
             cluster.ask(leader, Request::ListDocuments).expect("it goes on");
         }
-        // Two of three voters are there; the next loss costs the majority, and nobody decides without it.
+        // Two of three voters are online; the next failure loses the quorum.
         let last = cluster.follower();
         cluster.crash(last);
         live(&mut cluster, Duration::from_secs(40));
@@ -69,8 +69,7 @@ fn five_that_lose_two_at_once_go_on_and_prune_no_more_than_two() {
 #[test]
 fn a_rolling_restart_of_five_keeps_the_cluster_whatever_its_pace() {
     let millis = Duration::from_millis;
-    // How long each is away, and how long it is back before it is the next one's turn: shorter and longer than voters and
-    // learners are waited for, and no time at all to come back.
+    // Downtime and uptime per member: below and above the timeouts for voters and learners, and no uptime at all.
     let paces = [
         (millis(50), millis(50)),
         (millis(500), millis(10)),
@@ -102,8 +101,8 @@ fn a_rolling_restart_of_five_keeps_the_cluster_whatever_its_pace() {
     }
 }
 
-/// Bug 21: a node that lost its disk and kept its id could found a cluster of its own, or vote twice in a term. It comes
-/// back as somebody else; even one that cheats finds no quorum in itself.
+/// Bug 21: a node that lost its disk but kept its id could found a second cluster, or vote twice in a term. It must
+/// return with a new id, and even with the old one it cannot form a quorum alone.
 #[test]
 fn a_wiped_node_is_not_its_own_quorum_and_comes_back_as_a_new_member() {
     let (mut cluster, nodes) = Cluster::of_servers(430, 3);
@@ -125,7 +124,7 @@ fn a_wiped_node_is_not_its_own_quorum_and_comes_back_as_a_new_member() {
     };
     assert_eq!(documents.len(), 1);
 
-    // With its old id, nothing on its disk and nobody else there.
+    // With its old id, an empty disk and no other member online.
     for node in nodes.into_iter().chain([fresh]).filter(|node| *node != victim) {
         cluster.crash(node);
     }

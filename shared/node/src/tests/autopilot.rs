@@ -1,8 +1,12 @@
-//! Who should vote, as tables. A line such as `S+L S+v T+l T-l` lists nodes: **S**erver, **T**ab, **H**idden tab, tab with
-//! **M**emory only, tab that is **N**ew here, tab that was **I**nvited, server **U**nnamed by any
-//! operator, server that a manager has **C**hosen as a voter or **E**xcluded, or **G**uest; `+` online and stable, `*` online and new, `~` gone a moment ago,
-//! `m` online for minutes, `h` for hours, `-` gone for long, `!` online with a part of its log lost; **L**eader, **v**oter, **l**earner or `.` for a stranger. The answer lists the same nodes with their new
-//! roles, or is empty for no change. Servers with the same digit at the end run on one machine.
+//! Table tests of the autopilot. A line such as `S+L S+v T+l T-l` gives each node's kind, link and role:
+//!
+//! - Kind: **S**erver, **T**ab, **H**idden tab, **M**emory-only tab, **N**ew tab, **I**nvited tab, **U**nnamed server,
+//!   server **C**hosen or **E**xcluded by a manager, or observer (**G**).
+//! - Link: `+` stable, `*` just connected, `m` online for minutes, `h` for hours, `!` online with lost log entries,
+//!   `~` just disconnected, `5` offline for five seconds, `-` offline for long.
+//! - Role: **L**eader, **v**oter, **l**earner, or `.` for a non-member.
+//!
+//! Servers with the same final digit share a machine. The expected line has the new roles, or is empty for no change.
 
 use crate::NodeConfig;
 use crate::membership::autopilot::{Candidate, Facts, Link, decide};
@@ -112,7 +116,7 @@ pub(super) fn plan_with(config: &NodeConfig, before: &str, unwanted: &[usize]) -
 #[test]
 fn no_machine_has_a_majority_where_three_can_share_the_votes() {
     check(&[
-        // A relay with three nodes, and servers on machines of their own.
+        // A relay with three nodes, and servers on separate machines.
         ("S+L1 S+v1 S+v1", ""),
         ("S+L1 S+v1 S+v1 S+l2", ""),
         ("S+L1 S+v1 S+v1 S+l2 S+l3", "S+v S+l S+l S+v S+v"),
@@ -135,7 +139,7 @@ fn nobody_gets_a_vote_by_invitation() {
         // It founded the room.
         ("I+L I+l I+l", ""),
         ("I+L T+l I+l", "I+l T+v I+l"),
-        // What only disks have is not left to memory.
+        // A voter with a disk is not replaced by a diskless one.
         ("I+L M+l I+l", ""),
         // An earlier program gave them votes.
         ("I+L I+v I+v", ""),
@@ -202,7 +206,7 @@ fn strangers_become_learners_and_learners_voters() {
         ("S+L G+l G+l", ""),
         // An earlier program may have given it a vote.
         ("S+L S+v G+v S+l", "S+v S+v G+l S+v"),
-        // A single voter stays the one it is.
+        // A sole voter is not replaced.
         ("T+L S+l", ""),
     ]);
 }
@@ -233,7 +237,7 @@ fn servers_come_first_then_tabs_that_are_seen() {
     check(&[
         ("T+L T+v T+v S+l S+l S+l", "T+v T+v T+l S+v S+v S+v"),
         ("S+L S+v S+v T+l H+l T+l", "S+v S+v S+v T+v H+l T+v"),
-        // Two tabs are as many as three servers carry.
+        // Three servers allow at most two voting tabs.
         ("S+L S+v S+v T+v T+v T+l T+l", ""),
         ("S+L S+v S+v T+v H+v T+l T+l", "S+v S+v S+v T+v H+l T+v T+l"),
         ("S+L S+v S+v T+v T+v S+l S+l", "S+v S+v S+v T+v T+v S+v S+v"),
@@ -251,13 +255,13 @@ fn dead_voters_are_swapped_or_demoted_and_never_below_three() {
     check(&[
         ("S+L S~v S+v S+l", ""),
         ("S+L S5v S+v S+l", "S+v S5l S+v S+v"),
-        // Gone for so long that it is not even a learner any more.
+        // Offline for so long that it is removed altogether.
         ("S+L S-v S+v S+l", "S+v S-. S+v S+v"),
         ("S+L S-v S+v", ""),
         ("S+L S5v S+v S+v S+v", "S+v S5l S+v S+v S+l"),
         ("S+L S5v S5v S+v S+v", "S+v S5l S5l S+v S+v"),
         ("S+L S+v S+v S+v S5v S5v S5v", "S+v S+v S+v S+l S5l S5l S5l"),
-        // More than a minority is gone: nothing is decided without them.
+        // More than a minority is offline, so nothing changes.
         ("S+L S-v S-v", ""),
         ("S+L S-v S-v S+l S+l", ""),
     ]);
@@ -304,8 +308,7 @@ fn with_three_servers_among_the_voters_they_are_a_majority_whatever_came_before(
     }
 }
 
-/// How many voters are left after each death, when every voter but the leader dies, one after the other, and the autopilot has
-/// its say in between.
+/// The number of voters after each failure, as the followers fail one by one and the autopilot runs in between.
 fn voters_after_each_death(config: &NodeConfig) -> Vec<usize> {
     let mut members = "S+L S+v S+v S+v S+v".to_owned();
     let mut voters = Vec::new();
@@ -325,7 +328,7 @@ pub fn five_that_die_one_after_the_other_never_leave_fewer_than_three_voters(con
     assert_eq!(voters_after_each_death(&config), [3, 3, 3, 3]);
 }
 
-/// The other half of bug 22: who is restarted is back before its vote is given away.
+/// The other half of bug 22: a restarted voter returns before it is replaced.
 pub fn a_rolling_restart_changes_no_voter(config: NodeConfig) {
     let restarts = [
         "S+L S~v S+v S+l",
@@ -373,7 +376,7 @@ pub fn one_pass_prunes_a_minority_at_most(config: NodeConfig) {
             let count = |kind| after.split(' ').filter(|w| w.starts_with(kind) && w.ends_with('v')).count();
             let (live, dead) = (count("S+"), count("S-"));
             assert!(gone <= (voters - 1) / 2 && live + dead >= 3, "{before} -> {after}");
-            // One that is there may have to step back, so that the number stays odd.
+            // An online voter may be demoted to keep the number odd.
             assert!(voters - gone - live <= 1, "{before} -> {after}");
         }
     }

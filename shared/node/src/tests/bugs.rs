@@ -1,10 +1,10 @@
-//! Bugs that others shipped, and that are a node's and not the core's: each is pinned by stories that fail when their rule is
-//! taken out. The list is in `shared/raft/tests/raft/bugs/mod.rs`.
+//! Bugs known from other implementations that concern the node rather than the Raft core. Each has a test that must fail
+//! when the protecting rule is disabled. The list is in `shared/raft/tests/raft/bugs/mod.rs`.
 
 use super::{absences, autopilot, keys};
 use crate::NodeConfig;
 
-/// The number of a bug, the story that pins it, and the rule without which the story must fail.
+/// A bug's number, its test, and the mutation under which the test must fail.
 macro_rules! bugs {
     ($($number:literal $file:ident::$story:ident without $rule:ident;)*) => {
         $(#[test]
@@ -26,7 +26,7 @@ bugs! {
     23 keys::a_change_is_applied_once_through_a_leader_that_dies_before_it_answers without RetryIsAnotherCall;
 }
 
-/// Why each fails is printed, so that a reader sees it fail for its own reason.
+/// Prints each failure, so that a reader can check its cause.
 #[cfg(feature = "mutations")]
 #[test]
 fn every_story_fails_when_its_rule_is_taken_out() {

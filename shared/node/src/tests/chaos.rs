@@ -1,4 +1,4 @@
-//! Random faults from a seed, then calm: whatever was acknowledged is there, and the cluster serves again.
+//! Seeded random faults, then recovery: all acknowledged writes survive, and the cluster serves requests again.
 
 use super::requests::add_document;
 use crate::api::{Reply, Request};
@@ -41,7 +41,7 @@ impl Chaos {
         self.nodes[self.rng.below(self.nodes.len() as u64) as usize]
     }
 
-    /// At most a minority is away at a time; who is killed is any of them, the leader too.
+    /// At most a minority is offline at a time. Any member may be killed, including the leader.
     fn fault(&mut self) {
         let node = self.any_node();
         let away = self.down.len() + self.cut.len();

@@ -1,4 +1,4 @@
-//! How a cluster comes to be, and how it lives through losses.
+//! Cluster formation and failover.
 
 use crate::api::{ErrorCode, Event, Request, RoleView, What};
 use crate::testing::Cluster;
@@ -62,7 +62,7 @@ fn a_founder_that_is_cut_off_before_the_relay_knows_serves_nobody() {
     let error = cluster.ask(cut_off, Request::ListDocuments).expect_err("another may found the room");
     assert_eq!(error.code, ErrorCode::NotReady);
 
-    // Nor does it when it is started again and finds the cluster on its disk, until it is let in.
+    // Nor after a restart with the cluster on its disk, until the relay admits it.
     cluster.crash(cut_off);
     cluster.restart_cut_off(cut_off);
     let request = cluster.request(cut_off, Request::ListDocuments);

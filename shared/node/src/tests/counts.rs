@@ -1,4 +1,4 @@
-//! Counting together: the same result whatever happens on the way.
+//! Distributed counting gives the same result despite failures.
 
 use super::stories::{
     assert_exact, job, result, submit, text_of_words, upload, wait_for_the_middle, with_servers,
@@ -19,7 +19,7 @@ fn a_text_that_came_in_at_one_node_is_counted_by_all_for_another() {
     for mode in Mode::ALL {
         let id = submit(&mut cluster, nodes[1], &[document.id], mode);
         let result = result(&mut cluster, nodes[2], id);
-        // Before all have said that they know the mode `words`, it is not used.
+        // The mode `words` is not used until all members support it.
         let counted = cluster.node(nodes[2]).state().jobs[&id].options.mode;
         assert!(counted == mode || mode == Mode::Words && counted == Mode::Unicode, "{counted} for {mode}");
         assert_exact(&mut cluster, nodes[3], &result, counted, &[&text]);

@@ -1,4 +1,4 @@
-//! Bytes that turn into others on a disk: they are found, never counted or given out, and repaired from copies.
+//! Corrupt blocks are detected, never counted or served, and repaired from replicas.
 
 use super::stories::{assert_exact, result, submit, text_of_words, upload, with_servers};
 use crate::BlockName;

@@ -1,4 +1,4 @@
-//! Keys in a cluster: read where one asks, changed once whatever happens on the way, watched without a gap.
+//! The key-value store: reads at any member, exactly-once writes, and watches without gaps.
 
 use crate::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request, RequestError};
 use crate::state_machine::{

@@ -1,4 +1,4 @@
-//! A node that knows that it goes gives leadership away first.
+//! A node that shuts down transfers leadership first.
 
 use super::requests::add_document;
 use crate::Input;
@@ -8,7 +8,7 @@ use base::ids::{Kind, NodeId};
 use base::time::Duration;
 use raft::Priority;
 
-/// A transfer is a word, a vote on disk, and an answer; all of it with a hop and a sync of a few milliseconds.
+/// A transfer takes a message, a persisted vote and a response, each a few milliseconds.
 const TRANSFER: Duration = Duration::from_millis(15);
 
 fn tabs(seed: u64, count: usize) -> (Cluster, NodeId) {
@@ -123,7 +123,7 @@ fn the_next_best_takes_over_when_the_best_cannot() {
     let leader = cluster.leader().expect("a leader");
     let better = servers.into_iter().find(|server| *server != leader).expect("another server");
     assert_ne!(leader, tab);
-    // What only the tab acknowledges is not committed while the leader's own disk hangs.
+    // An entry that only the tab has acknowledged is not committed while the leader's disk hangs.
     cluster.link = Box::new(move |from, to| (from, to) != (leader, better));
     cluster.hang_disk(leader);
     for name in ["a", "b", "c", "d"] {
@@ -163,7 +163,7 @@ fn a_server_that_stops_waits_until_another_leads_and_no_longer() {
     assert_eq!(cluster.told_by(next).into_iter().filter(lost).count(), 0);
 }
 
-/// The only voter makes three: until that is committed, the others cannot elect anybody without it.
+/// The sole voter promotes two more. Until that is committed, they cannot elect a leader without it.
 #[test]
 fn a_leader_finishes_what_it_changes_before_it_goes() {
     for steps in 0..8 {
@@ -215,7 +215,7 @@ fn who_may_go_would_rather_not_lead() {
     assert_eq!(cluster.node(shy).priority(), Priority::Normal);
 }
 
-/// Stops those nodes at the same moment, as a person does who stops their machines: each ends when it has its answer.
+/// Shuts these nodes down simultaneously. Each stops once its request to leave is answered.
 fn stop(cluster: &mut Cluster, nodes: &[NodeId]) {
     let asked: Vec<_> =
         nodes.iter().map(|node| (*node, cluster.request(*node, Request::Leave { returns: false }))).collect();

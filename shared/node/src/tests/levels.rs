@@ -1,4 +1,4 @@
-//! A cluster whose members run different programs, and what it takes to go on to the next level.
+//! Mixed-version clusters and protocol upgrades.
 
 use super::requests::add_document;
 use super::stories::{result, upload};

@@ -1,4 +1,4 @@
-//! A member is lost at some moment of a count, whoever it is and however it goes: that costs seconds at most.
+//! Losing any member, in any way and at any point of a job, delays the job by seconds at most.
 
 use super::stories::{assert_exact, result, submit, text_of_words, upload, with_servers};
 use crate::testing::Cluster;
@@ -6,14 +6,14 @@ use base::ids::NodeId;
 use base::time::Duration;
 use words::Mode;
 
-/// What a count may lose by it.
+/// The acceptable delay.
 const LATE_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug)]
 enum Loss {
     Crashed,
     Frozen,
-    /// It is connected, and nothing passes.
+    /// It stays connected, but all its messages are dropped.
     CutOff,
 }
 
@@ -25,7 +25,7 @@ fn lose(cluster: &mut Cluster, node: NodeId, loss: Loss) {
     }
 }
 
-/// How long a count takes from the moment on at which a member is lost, if there is one.
+/// The time from the loss of a member, if any, to the end of the job.
 fn count(seed: u64, lost: Option<(usize, Loss, Duration)>) -> Duration {
     let (mut cluster, nodes) = with_servers(seed, 5);
     let text = text_of_words(seed, 60_000);

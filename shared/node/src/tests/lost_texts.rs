@@ -1,4 +1,4 @@
-//! Texts with parts that no connected member has: lost for good, or only away.
+//! Texts with parts that no connected member has, either lost or only offline.
 
 use super::stories::{assert_exact, job, result, submit, text_of_words, upload, with_servers};
 use crate::BlockName;
@@ -21,7 +21,7 @@ fn stored(seed: u64) -> (Cluster, Vec<NodeId>, Vec<u8>, Document) {
     (cluster, nodes, text, document)
 }
 
-/// A byte of the first block turns into another on these members, and they notice.
+/// Corrupts the first block on these members, and lets them detect it.
 fn lose_first_block(cluster: &mut Cluster, document: &Document, nodes: &[NodeId]) {
     let block = document.blocks[0];
     nodes.iter().for_each(|node| cluster.rot(*node, BlockName::of_ref(&block)));

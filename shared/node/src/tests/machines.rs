@@ -1,4 +1,4 @@
-//! What members show of each other: names, clocks, and how each of them sees the cluster.
+//! Member names, clock skew, and each member's view of the cluster.
 
 use crate::api::{ClusterView, MemberAnswer, MemberView, ProblemCode, Reply, Request, RoleView};
 use crate::testing::Cluster;

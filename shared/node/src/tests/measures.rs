@@ -1,4 +1,4 @@
-//! What a node counts, beside what happened.
+//! A node's metrics match the actual events.
 
 use crate::api::Request;
 use crate::state_machine::KeyChange;

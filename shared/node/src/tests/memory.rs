@@ -1,4 +1,4 @@
-//! Members without a disk count and learn. They vote and hold copies only where nobody has a disk.
+//! Diskless members are learners and workers. They vote and hold replicas only if no member has a disk.
 
 use super::autopilot::plan_with;
 use super::requests::add_document;
@@ -31,13 +31,13 @@ fn memory_votes_only_where_nobody_has_a_disk(config: NodeConfig) {
         ("M+L M+l M+l", "M+v M+v M+v"),
         ("M+L M+v M~v M+l", ""),
         ("M+L M+v M5v M+l", "M+v M+v M5l M+v"),
-        // Disks have come: one, or several.
+        // One or more members with a disk have joined.
         ("M+L S*l", ""),
         ("M+L S+l", "M+l S+v"),
         ("M+L T+l", "M+l T+v"),
         ("M+L M+v M+v S+l", "M+l M+l M+l S+v"),
         ("M+L M+v M+v S+l T+l S+l", "M+l M+l M+l S+v T+v S+v"),
-        // They are there, or were.
+        // Members with a disk are online, or were.
         ("S+L M+l M+l M+l M+l", ""),
         ("S+L T+l M+l T+l M+l", "S+v T+v M+l T+v M+l"),
         ("S+L S+v S5v M+l M+l", ""),
@@ -52,7 +52,7 @@ fn memory_votes_only_where_nobody_has_a_disk(config: NodeConfig) {
     assert_eq!(plan_with(&config, "M+L M+v S5v M+l", &[2]), "M+v M+v S5. M+v", "it will not be back");
 }
 
-/// A tab without a disk opens the room. What it has acknowledged is safe once a server is there.
+/// A diskless tab founds the room. Its acknowledged writes become durable once a server joins.
 fn a_server_takes_over_what_was_in_memory(config: NodeConfig) {
     let mut cluster = Cluster::new(500);
     cluster.config = config;
@@ -92,7 +92,7 @@ fn a_text_is_on_disks_before_it_is_acknowledged(config: NodeConfig) {
             assert_eq!(servers.iter().filter(holds).count(), 3, "{:?}", block.hash);
         }
     }
-    // What a tab has counted goes to disks, too.
+    // A tab's results are replicated to disks too.
     let text = text_of_words(9, 5_000);
     let document = upload(&mut cluster, tabs[1], &text);
     let job = submit(&mut cluster, tabs[1], &[document.id], Mode::Unicode);
@@ -110,7 +110,7 @@ fn who_has_no_disk_neither_votes_nor_keeps_where_others_have_one() {
     a_text_is_on_disks_before_it_is_acknowledged(NodeConfig::default());
 }
 
-/// The only server is away: nobody decides without its disk, and it goes on where it was.
+/// While the only server is offline nothing is committed, and it resumes where it stopped.
 #[test]
 fn memory_does_not_take_the_place_of_a_disk_that_is_away() {
     let (mut cluster, servers) = Cluster::of_servers(502, 1);
@@ -147,7 +147,7 @@ fn tabs_with_a_disk_keep_their_votes_when_their_leader_goes() {
     assert_eq!(cluster.status(leader).membership.voters.len(), 3);
 }
 
-/// A tab that comes back without what it had in memory is another member, and the former one goes.
+/// A tab that returns without its state is a new member, and the old one is removed.
 #[test]
 fn who_lost_its_memory_comes_back_as_somebody_else() {
     let (mut cluster, _) = Cluster::of_servers(504, 1);
@@ -209,8 +209,8 @@ fn who_is_left_in_memory_goes_on_with_what_was_acknowledged() {
     assert_exact(&mut cluster, second, &result, Mode::Unicode, &[&text]);
 }
 
-/// Five tabs of which three vote; two voters are closed at once. Texts that only the others hold are not lost with the former
-/// cluster, and a server that comes meanwhile is let in.
+/// Two of three voters among five tabs close at once. The others' texts survive the takeover, and a server that connects
+/// in the meantime is admitted.
 #[test]
 fn all_who_are_left_in_memory_follow_one_of_them() {
     let mut cluster = Cluster::new(506);
@@ -237,7 +237,7 @@ fn all_who_are_left_in_memory_follow_one_of_them() {
     }
 }
 
-/// The one that they follow is closed, too, before it has passed anything on.
+/// The new founder is closed too, before it has replicated anything.
 #[test]
 fn what_was_known_is_kept_until_somebody_else_has_it() {
     let mut cluster = Cluster::new(508);
@@ -270,7 +270,7 @@ fn what_was_known_is_kept_until_somebody_else_has_it() {
     assert_eq!(documents.len(), 1);
 }
 
-/// Connections that break are no lost voters, however long it takes them to come back.
+/// Broken connections do not count as lost voters, however long they last.
 #[test]
 fn voters_that_have_a_disk_are_waited_for() {
     let mut cluster = Cluster::new(507);

@@ -1,4 +1,4 @@
-//! Whole nodes in a cluster in memory: what they promise their clients and each other.
+//! Tests of whole nodes in an in-memory cluster.
 
 mod absences;
 mod authors;

@@ -1,4 +1,4 @@
-//! What members that joined by invitation may do.
+//! The permissions of invited members.
 
 use super::requests::added;
 use crate::api::{ErrorCode, Reply, Request};

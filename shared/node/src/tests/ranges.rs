@@ -6,7 +6,7 @@ use crate::testing::Cluster;
 use base::ids::{JobId, Kind, NodeId};
 use words::Mode;
 
-/// Many different words, so that there are places to cut a table in.
+/// Many distinct words, so that the table has split points.
 fn text(seed: u32, words: u32) -> Vec<u8> {
     let word = |n: u32| {
         format!("{:x}{}", (n + seed).wrapping_mul(0x9e37_79b9) >> 20, [" ", "\n"][(n % 9 / 8) as usize])
@@ -24,7 +24,7 @@ fn with_servers(seed: u64, count: usize) -> (Cluster, Vec<NodeId>) {
     (cluster, nodes)
 }
 
-/// Some ranges of the table are there, some are not.
+/// Some ranges of the table are reduced, but not all.
 fn wait_for_some_ranges(cluster: &mut Cluster, id: JobId) {
     cluster.wait("some ranges", |cluster| {
         let Some(leader) = cluster.leader() else { return false };

@@ -1,4 +1,4 @@
-//! What clients get from any node, whatever happens meanwhile.
+//! Client requests at any node, with and without failures.
 
 use crate::RequestId;
 use crate::api::{ErrorCode, Reply, Request};
@@ -11,7 +11,7 @@ use base::limits;
 use base::time::Duration;
 use words::Mode;
 
-/// Commits a document's manifest as an upload does, through the node's own way for commands.
+/// Commits a document's manifest through the node's proposal path, as an upload does.
 pub(super) fn add_document(cluster: &mut Cluster, node: NodeId, name: &str) -> RequestId {
     let id = DocumentId::from_bytes(*blake3_prefix(name));
     let blocks = vec![BlockRef { hash: Hash::of(name.as_bytes()), bytes: 7 }];
@@ -351,7 +351,7 @@ fn a_peer_brings_only_what_its_clients_may_ask_for() {
     assert_ne!(cluster.node(leader).state().jobs[&job].state, JobState::Running);
 }
 
-/// The relay still shows everybody, so the target looks fine; the driver of these tests refuses a deadline that has passed.
+/// The relay still lists all members, so the target looks healthy. The test driver rejects deadlines in the past.
 #[test]
 fn whoever_waits_for_a_leader_to_hand_over_does_not_spin() {
     let (mut cluster, nodes) = Cluster::of_servers(44, 3);

@@ -1,4 +1,4 @@
-//! Two disks: one of them votes, and what it acknowledges outlives it.
+//! With two servers only one votes, but its acknowledged writes survive its loss.
 
 use super::keys::put;
 use super::requests::add_document;

@@ -1,4 +1,4 @@
-//! What a member is told of its own part is what the autopilot has decided, with the true reason.
+//! The voting status shown to a member matches the autopilot's decision and its reason.
 
 use crate::api::{Reply, Request};
 use crate::testing::Cluster;

@@ -1,4 +1,4 @@
-//! A machine that slept, a process that was stopped, a page that was frozen: it comes back, and disturbs nobody.
+//! A suspended machine, process or page resumes without disrupting the cluster.
 
 use super::requests::add_document;
 use crate::testing::Cluster;
@@ -7,7 +7,7 @@ use base::limits;
 use base::time::Duration;
 use raft::Role;
 
-/// Whatever reaches it first: it doubts itself before it takes anything in, be it told that it slept or not.
+/// The node distrusts its stale state before handling any input, with or without `Input::Woke`.
 fn a_leader_that_slept_leads_no_more(config: NodeConfig) {
     for (seed, first) in (320..).zip([Input::Deadline, Input::Woke, Input::Deadline, Input::Woke]) {
         let (mut cluster, _) = Cluster::of_servers_with(config.clone(), seed, 3);

@@ -1,4 +1,4 @@
-//! Steps that several stories about texts and counts share.
+//! Steps shared by the tests of uploads and jobs.
 
 use crate::RequestId;
 use crate::api::{Reply, Request};
@@ -43,7 +43,7 @@ pub(super) fn put_chunk(
     cluster.request(at, Request::UploadChunk { upload, position, hash: Hash::of(&bytes), bytes })
 }
 
-/// As a client does it: a few chunks under way at a time.
+/// Uploads like a client, with a few chunks in flight.
 pub(super) fn upload(cluster: &mut Cluster, at: NodeId, text: &[u8]) -> Document {
     let open = Request::OpenUpload { name: "text".into(), retention: Retention::Keep, document: None };
     let Ok(Reply::UploadOpened { upload }) = cluster.ask(at, open) else { panic!("no upload") };
@@ -98,7 +98,7 @@ pub(super) fn result(cluster: &mut Cluster, at: NodeId, id: JobId) -> JobResult 
     }
 }
 
-/// The summary and the whole table, read at this node, are those of these texts, each counted in one piece.
+/// Checks the summary and table at this node against a direct count of each text.
 pub(super) fn assert_exact(
     cluster: &mut Cluster,
     at: NodeId,

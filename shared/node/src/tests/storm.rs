@@ -1,4 +1,4 @@
-//! Uploads and counts while members crash, freeze and are cut off: whatever happens, the results are exact.
+//! Uploads and counts stay exact while members crash, freeze and disconnect.
 
 use super::stories::{assert_exact, result, submit, text_of_words, upload, with_servers};
 use crate::testing::Cluster;

@@ -1,4 +1,4 @@
-//! How texts get into a cluster, stay there, and go.
+//! Uploading, replicating and deleting texts.
 
 use super::stories::{put_chunk, text_of_words, upload, with_servers};
 use crate::api::{ErrorCode, Reply, Request};
@@ -62,7 +62,7 @@ fn every_chunk_is_with_three_members_before_it_is_acknowledged() {
     }
 }
 
-/// How many copies a majority of the voters cannot miss all of, and how many the voters have.
+/// The copies needed for every majority of voters to have one, and the copies that the voters have.
 fn on_voters(cluster: &Cluster, hash: Hash) -> (usize, usize) {
     let voters = &cluster.status(cluster.leader().expect("a leader")).membership.voters;
     let held = holders(cluster, hash).iter().filter(|node| voters.contains(node)).count();

@@ -1,4 +1,4 @@
-//! Each trouble is brought about for real, told in words, and gone when what it asks for is done.
+//! Causes each trouble, and checks that it is reported and that its remedy ends it.
 
 use super::requests::add_document;
 use crate::Input;
@@ -206,7 +206,7 @@ fn voters_that_are_connected_and_mute_are_named() {
 #[test]
 fn a_link_that_carries_one_way_only_is_found_out() {
     let (mut cluster, leader, others) = three(209);
-    // What the leader says arrives, and nothing comes back to it.
+    // The leader's messages arrive, but the responses are dropped.
     cluster.link = Box::new(move |_, to| to != leader);
     let mute = wait_for(&mut cluster, leader, TroubleCode::Mute);
     assert!(matches!(&mute, Trouble::Mute { silent, answering: 1, .. } if silent.len() == 2), "{mute:?}");
@@ -295,7 +295,7 @@ fn a_leader_whose_entries_are_not_confirmed_names_those_who_lag() {
 #[test]
 fn a_leader_that_takes_no_more_says_so() {
     let mut cluster = Cluster::new(214);
-    // Room for a single unconfirmed change.
+    // Allow only one uncommitted change.
     cluster.config.raft.max_uncommitted_bytes = 1;
     let nodes = [(); 3].map(|()| cluster.start(Kind::Server));
     cluster.wait("three voters", |cluster| cluster.is_settled(3, 3));

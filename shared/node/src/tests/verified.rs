@@ -1,4 +1,4 @@
-//! Verified counting: members that count wrong are outvoted and named, and nothing of theirs is in a result.
+//! Verified counting: faulty members are outvoted and quarantined, and none of their work reaches a result.
 
 use super::stories::{assert_exact, job, result, submit, text_of_words, upload, with_servers};
 use crate::api::{ErrorCode, Reply, Request, What};
@@ -65,7 +65,7 @@ fn every_task_is_done_by_as_many_members_as_were_asked_for() {
     assert!(receipts(&cluster) >= 3 * once, "{} of {once} tasks", receipts(&cluster));
 }
 
-/// So many jobs with so many liars, which may be anybody, the leader too. All of them tell the same lie, or each its own.
+/// Runs jobs with faulty members, possibly including the leader, whose wrong results either agree or differ.
 fn many_lies(seed: u64, members: usize, liars: usize, jobs: u64) {
     let k = members as u8;
     for round in 0..jobs / 5 {
@@ -132,7 +132,7 @@ fn a_liar_is_shown_gets_no_more_tasks_and_comes_back_by_a_pardon() {
     let is_told = |what: &&What| matches!(what, What::MemberQuarantined { node, .. } if *node == liar);
     assert!(cluster.told_by(honest).iter().any(is_told));
 
-    // A count that nobody verifies is right as well: the liar is not asked.
+    // An unverified count is correct too, since the faulty member gets no tasks.
     let other = text_of_words(41, TEXT_BYTES);
     let document = upload(&mut cluster, honest, &other);
     let id = submit(&mut cluster, honest, &[document.id], Mode::Unicode);

@@ -1,8 +1,8 @@
-//! Deleting what nothing refers to any more.
+//! Garbage collection of unreferenced blocks.
 //!
-//! Who puts a block says for which manifest. As long as that manifest has not come, its upload may still be under way,
-//! and the block stays for a long time, whatever became of others that referred to it. Once it has come, it alone
-//! decides: when the last manifest that refers to a block goes, the block goes.
+//! Blocks are stored before their manifest is committed, so each put records a *claim* for that manifest. The claim
+//! protects the block while the upload may still be running, even if other manifests that refer to it are deleted.
+//! Committing the manifest releases the claim; the block is then deleted with the last manifest that refers to it.
 
 use super::holdings;
 use super::inventory::{Held, Inventory};
@@ -16,31 +16,31 @@ use std::collections::BTreeSet;
 
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
-/// A node that has had a leader for so long knows what the log says.
+/// A node that has had a leader for this long is assumed to have caught up.
 const CATCH_UP: Duration = Duration::from_secs(60);
 
-/// Several documents that go one after the other are swept together.
+/// Batches consecutive deletions into one sweep.
 const SWEEP_DELAY: Duration = Duration::from_secs(2);
 
-/// A partial that was used so recently may be part of a running job, where this node has forgotten of which.
+/// A partial used this recently may belong to a running job, even if a restart erased which one.
 const PARTIAL_IN_USE: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Debug, Default)]
 pub(super) struct Collection {
-    /// `None` until it is looked at first.
+    /// `None` before the first tick.
     due: Option<Time>,
-    /// Since when there is a leader to hear from.
+    /// Since when this node has had a leader.
     led_since: Option<Time>,
 }
 
 impl Collection {
-    /// A manifest is gone.
+    /// Schedules a sweep after a manifest was deleted.
     pub fn soon(&mut self, now: Time) {
         let soon = now + SWEEP_DELAY;
         self.due = Some(self.due.map_or(soon, |due| due.min(soon)));
     }
 
-    /// The space is needed.
+    /// Schedules an immediate sweep because space is needed.
     pub fn at_once(&mut self, now: Time) {
         self.due = Some(now);
     }
@@ -53,7 +53,7 @@ impl Collection {
         self.due
     }
 
-    /// Says whether anything went.
+    /// Sweeps if due. Returns whether any block was deleted.
     pub fn sweep(&mut self, context: &mut Context<'_>, inventory: &mut Inventory) -> bool {
         let next = context.now + SWEEP_INTERVAL.min(context.config.orphan_age);
         if context.now < *self.due.get_or_insert(next) {
@@ -78,7 +78,7 @@ fn delete(context: &mut Context<'_>, inventory: &mut Inventory, names: Vec<Block
     any
 }
 
-/// Lets partials go that nobody used for longest, so that others can come. Says whether any went.
+/// Evicts the least recently used partials to free `bytes`. Returns whether any was deleted.
 pub(super) fn make_room(context: &mut Context<'_>, inventory: &mut Inventory, bytes: u64) -> bool {
     let names = least_used(spare(context.state, context.now, inventory).collect(), bytes);
     delete(context, inventory, names)
@@ -92,7 +92,7 @@ fn spare<'a>(
     inventory.partials().filter(move |(_, held)| is_spare(state, now, held))
 }
 
-/// Whether no running job counts on a partial.
+/// Whether no running job needs this partial.
 fn is_spare(state: &State, now: Time, held: &Held) -> bool {
     let is_running = |manifest| match manifest {
         Manifest::Partials(id) => state.jobs.get(&id).is_some_and(|job| job.state == JobState::Running),
@@ -135,7 +135,7 @@ fn collect(context: &Context<'_>, inventory: &Inventory, up_to_date: bool) -> Ve
     names
 }
 
-/// Of these, those that nobody used for longest: so many that `excess` bytes go.
+/// Selects the least recently used blocks until they add up to `excess` bytes.
 fn least_used(mut spare: Vec<(BlockName, &Held)>, mut excess: u64) -> Vec<BlockName> {
     spare.sort_unstable_by_key(|(name, held)| (held.touched, *name));
     let mut names = Vec::new();

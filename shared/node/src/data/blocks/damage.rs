@@ -3,14 +3,14 @@
 use crate::contract::BlockName;
 use std::collections::BTreeSet;
 
-/// Damaged blocks that a node remembers until it has them again.
+/// The maximum number of damaged blocks whose repair is tracked.
 pub(super) const BLOCKS_KNOWN_MAX: usize = 4096;
 
 #[derive(Debug, Default)]
 pub(super) struct Damage {
     blocks: u64,
     blocks_mended: u64,
-    /// Not here again yet.
+    /// Damaged blocks that have not been replaced yet.
     open: BTreeSet<BlockName>,
 }
 
@@ -22,17 +22,16 @@ impl Damage {
         }
     }
 
-    /// The store has it, whole.
+    /// Records that an intact copy was stored.
     pub fn mended(&mut self, name: BlockName) {
         self.blocks_mended += u64::from(self.open.remove(&name));
     }
 
-    /// Since this node started.
+    /// The number of damaged blocks found since startup.
     pub fn blocks(&self) -> u64 {
         self.blocks
     }
 
-    /// Of these, how many were stored here again.
     pub fn blocks_mended(&self) -> u64 {
         self.blocks_mended
     }

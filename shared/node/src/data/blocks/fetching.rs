@@ -1,4 +1,4 @@
-//! Getting blocks from other members, a range at a time, source after source.
+//! Fetches blocks from peers in ranges of adaptive size, falling back to the next source on failure.
 
 use crate::context::Context;
 use crate::contract::{BlockName, RequestId, Ticket};
@@ -9,20 +9,19 @@ use base::time::{Duration, Time};
 use bytes::{Bytes, BytesMut};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// What is asked for comes within about so long: the next messages ask for more if it takes half of it, and for less if it takes
-/// longer.
+/// The target duration of a range request. The range doubles below half of this time, and halves above it.
 pub(super) const FETCH_TIME: Duration = Duration::from_secs(2);
 
-/// Whom a fetched block is for.
+/// The consumer of a fetched block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum User {
-    /// Tasks of the own worker wait for it.
+    /// Tasks of the local worker.
     Worker,
-    /// A member asked for a copy here.
+    /// A peer that asked this node to store a replica.
     Peer { node: NodeId, ticket: Ticket, manifest: Manifest },
-    /// The leader, which this node is, wants a copy here.
+    /// This node's own repair, while it leads.
     Keeper(Ticket),
-    /// A local client reads it; it need not be kept.
+    /// A local client. The block need not be stored.
     Reader(RequestId),
 }
 
@@ -36,19 +35,19 @@ pub(crate) enum FetchError {
     Failed(String),
 }
 
-/// Why the own store did not take a block that was fetched.
+/// The reason why the local store rejected a fetched block.
 #[derive(Debug)]
 pub(super) enum NotKept {
-    /// The bytes are not those of the name.
+    /// The content does not match the hash.
     TryAnother,
     GiveUp(FetchError),
 }
 
-/// What became of a block that was under way.
+/// The caller's next action for a fetch.
 #[derive(Debug)]
 pub(super) enum Step {
     Wait,
-    /// All bytes are here, and somebody wants them kept.
+    /// The block is complete and must be stored.
     Keep(Bytes),
     Done(BTreeSet<User>, Result<Bytes, FetchError>),
 }
@@ -58,7 +57,7 @@ pub(super) struct Fetches {
     fetches: BTreeMap<BlockName, Fetch>,
     queue: VecDeque<BlockName>,
     asked: BTreeMap<Ticket, BlockName>,
-    /// What is asked for at a time: as much as comes within [`FETCH_TIME`].
+    /// The current request size, adapted to [`FETCH_TIME`].
     range_bytes: usize,
 }
 
@@ -77,7 +76,7 @@ enum Phase {
     Storing { bytes: Bytes, source: NodeId },
 }
 
-/// What a source was asked for.
+/// A range request in flight.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     bytes_max: usize,
@@ -98,10 +97,10 @@ impl Default for Fetches {
 }
 
 impl Fetches {
-    /// `sources`: as a peer may have named them, so only those count that are here.
+    /// Queues a fetch. `sources` may come from a peer, so only online nodes are accepted.
     pub fn add(&mut self, context: &Context<'_>, name: BlockName, sources: &[NodeId], user: User) {
         let fetch = self.fetches.entry(name).or_insert_with(|| {
-            // A reader waits for one block, a task for many.
+            // Readers go first: they wait for one block, a task for many.
             match user {
                 User::Reader(_) => self.queue.push_front(name),
                 _ => self.queue.push_back(name),
@@ -123,7 +122,7 @@ impl Fetches {
         }
     }
 
-    /// Whether a peer that wants `name` here has to wait.
+    /// Whether a peer's request to copy `name` must be refused as busy.
     pub fn is_full(&self, name: BlockName) -> bool {
         let users = self.fetches.get(&name).map_or(0, |fetch| fetch.users.len());
         self.fetches.len() >= limits::COPIES_WAITING_MAX || users >= limits::FETCH_USERS_MAX
@@ -135,13 +134,13 @@ impl Fetches {
         }
     }
 
-    /// The worker does without these. What nobody else wants gives its place to others.
+    /// Drops the worker's interest in these blocks, and cancels the fetches that have no other user.
     pub fn release(&mut self, names: &BTreeSet<BlockName>) {
         for name in names {
             let Some(fetch) = self.fetches.get_mut(name) else { continue };
             let is_needless = fetch.users.remove(&User::Worker) && fetch.users.is_empty();
             match fetch.phase {
-                // The store answers, and then it is over.
+                // Ends when the store answers.
                 Phase::Storing { .. } => continue,
                 Phase::Asking { ticket, .. } if is_needless => self.asked.remove(&ticket),
                 _ if is_needless => None,
@@ -152,7 +151,7 @@ impl Fetches {
         self.queue.retain(|name| self.fetches.contains_key(name));
     }
 
-    /// Starts what may start. Returns those that cannot.
+    /// Starts queued fetches up to the limit. Returns those that fail immediately.
     pub fn pump(&mut self, context: &mut Context<'_>) -> Vec<(BlockName, Step)> {
         let mut over = Vec::new();
         while self.asked.len() < limits::FETCHES_MAX
@@ -166,8 +165,7 @@ impl Fetches {
         over
     }
 
-    /// Asks the next source for what is missing from the beginning on: pieces of two sources are not mixed, or
-    /// nobody could tell whose was damaged.
+    /// Restarts the fetch from the next source. Sources are never mixed, so that damage can be attributed to one.
     fn ask_next(&mut self, context: &mut Context<'_>, name: BlockName) -> Step {
         let Some(fetch) = self.fetches.get_mut(&name) else { return Step::Wait };
         fetch.got = BytesMut::new();
@@ -193,7 +191,7 @@ impl Fetches {
         context.control(source, &PeerMessage::Block(get));
     }
 
-    /// A piece came. What is not asked for, or not as asked, is worth nothing.
+    /// Handles a received range. Ignores unsolicited data, and rejects a source that sends the wrong size.
     pub fn data(
         &mut self,
         context: &mut Context<'_>,
@@ -208,11 +206,11 @@ impl Fetches {
         let bytes_max = match name {
             BlockName::Content(_) => limits::BLOCK_BYTES_MAX,
             BlockName::Partial(_) => limits::PARTIAL_BYTES_MAX,
-            // Nobody asks for those of others.
+            // Receipts are never fetched.
             BlockName::Receipt(_) => 0,
         };
         let after = fetch.got.len() as u64 + bulk.len() as u64;
-        // All that was asked for, or a source that gives a byte at a time holds a place among the fetches for months.
+        // Require the full range, or a source could occupy a slot for months by sending one byte at a time.
         let whole_piece = total.saturating_sub(fetch.got.len() as u64).min(asked.bytes_max as u64);
         let fits = total <= bytes_max as u64 && bulk.len() as u64 == whole_piece;
         if !fits || bulk.is_empty() {
@@ -236,7 +234,7 @@ impl Fetches {
         Some((name, self.end(name, Ok(whole))))
     }
 
-    /// The source does not have it (`for_good`), or is too busy now.
+    /// Handles a refusal: the source lacks the block (`for_good`) or is busy.
     pub fn refused(
         &mut self,
         context: &mut Context<'_>,
@@ -251,7 +249,7 @@ impl Fetches {
         Some((name, self.ask_next(context, name)))
     }
 
-    /// The own store took it, or did not.
+    /// Handles the result of storing a fetched block.
     pub fn kept(
         &mut self,
         context: &mut Context<'_>,
@@ -272,7 +270,7 @@ impl Fetches {
         })
     }
 
-    /// Sources that are late or gone are left for the next.
+    /// Switches to the next source where the current one timed out or disconnected.
     pub fn tick(&mut self, context: &mut Context<'_>) -> Vec<(BlockName, Step)> {
         let late: Vec<(Ticket, BlockName)> = (self.asked.iter())
             .filter(|(_, name)| match self.fetches.get(*name).map(|fetch| &fetch.phase) {
@@ -299,7 +297,7 @@ impl Fetches {
         asked.map(|asked| asked.since + limits::FETCH_TIMEOUT).min()
     }
 
-    /// No source could be late while this node stood still.
+    /// Restarts the timeouts after this node was suspended.
     pub fn woke(&mut self, now: Time) {
         for fetch in self.fetches.values_mut() {
             if let Phase::Asking { since, .. } = &mut fetch.phase {

@@ -1,4 +1,4 @@
-//! Who holds what: every member tells the leader, the leader remembers.
+//! Block locations. Members announce a bitmap per manifest to the leader, which keeps them in memory only.
 
 use crate::context::Context;
 use crate::contract::{BlockName, Ticket};
@@ -12,10 +12,10 @@ use base::time::{Duration, Time};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Bits of the longest manifest.
+/// The size of the largest bitmap.
 const HOLDINGS_BYTES_MAX: usize = limits::JOB_TASKS_MAX / 8;
 
-/// The blocks of a manifest, in order; none if it is not there.
+/// The blocks of a manifest, in order; empty if it does not exist.
 pub(crate) fn blocks_of(state: &State, manifest: Manifest, task_bytes: u64) -> Vec<BlockName> {
     let content = |blocks: &[crate::state_machine::BlockRef]| blocks.iter().map(BlockName::of_ref).collect();
     match manifest {
@@ -34,7 +34,6 @@ pub(crate) fn blocks_of(state: &State, manifest: Manifest, task_bytes: u64) -> V
     }
 }
 
-/// All manifests of the state.
 pub(crate) fn manifests(state: &State) -> impl Iterator<Item = Manifest> {
     let jobs = state.jobs.values().filter_map(|job| match job.state {
         JobState::Running => Some(Manifest::Partials(job.id)),
@@ -44,24 +43,23 @@ pub(crate) fn manifests(state: &State) -> impl Iterator<Item = Manifest> {
     state.documents.keys().copied().map(Manifest::Document).chain(jobs)
 }
 
-/// Manifests that members may tell of before the leader has applied what they are about.
+/// The maximum number of announced manifests that the leader has not applied yet.
 const AHEAD_MAX: usize = 1024;
 
-/// The leader's memory of who said to hold what.
+/// The leader's map of which member holds which block.
 #[derive(Debug, Default)]
 pub(crate) struct HolderMap {
     held: BTreeMap<Manifest, BTreeMap<NodeId, Vec<u8>>>,
-    /// Those that were not in the state when somebody told of them.
+    /// Manifests that were not in the state when they were announced.
     ahead: BTreeSet<Manifest>,
 }
 
 impl HolderMap {
-    /// A node says what it holds of a manifest, which may be one that is not applied here yet, or that never will be. Whether
-    /// that is news.
+    /// Records an announcement, possibly for a manifest that is not (or never) applied. Returns whether it differs.
     pub fn hear(&mut self, state: &State, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
         if !is_in(state, manifest) {
             if self.ahead.len() >= AHEAD_MAX {
-                // Whoever told the truth tells it again before long.
+                // Safe to drop: valid announcements are repeated periodically.
                 let never_came =
                     std::mem::take(&mut self.ahead).into_iter().filter(|ahead| !is_in(state, *ahead));
                 never_came.for_each(|manifest| self.forget(manifest));
@@ -71,7 +69,7 @@ impl HolderMap {
         self.set(node, manifest, bits)
     }
 
-    /// Replaces what a node said about a manifest before. Whether it said something else.
+    /// Replaces a node's bitmap for a manifest. Returns whether it changed.
     pub fn set(&mut self, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
         if bits.iter().all(|byte| *byte == 0) || bits.len() > HOLDINGS_BYTES_MAX {
             return self.held.get_mut(&manifest).and_then(|nodes| nodes.remove(&node)).is_some();
@@ -99,7 +97,7 @@ impl HolderMap {
         nodes.filter(move |(_, bits)| bit(bits, index)).map(|(node, _)| *node)
     }
 
-    /// Of so many blocks, those that none of these nodes holds.
+    /// The indexes below `blocks` that no node in `here` holds.
     pub fn without_holder(&self, manifest: Manifest, blocks: usize, here: &BTreeSet<NodeId>) -> Vec<u32> {
         let nodes = self.held.get(&manifest).into_iter().flatten();
         let held: Vec<&[u8]> =
@@ -123,33 +121,32 @@ fn bit(bits: &[u8], index: u32) -> bool {
     bits.get(index as usize / 8).is_some_and(|byte| byte & (1 << (index % 8)) != 0)
 }
 
-/// Decides what this member has to tell the leader, and when.
+/// Schedules this member's announcements to the leader.
 #[derive(Debug, Default)]
 pub(crate) struct Announcer {
     everything: bool,
     changed: BTreeSet<Manifest>,
     due: Option<Time>,
-    /// What was told and when, until the leader says that it heard.
+    /// Announcements in flight, with the time they were sent.
     unheard: BTreeMap<Ticket, (Time, Vec<Manifest>)>,
-    /// When to tell all of it once more.
+    /// When to announce everything again.
     refresh_at: Option<Time>,
 }
 
-/// Changes that come one by one are told together.
+/// Batches consecutive changes into one announcement.
 const ANNOUNCE_DELAY: Duration = Duration::from_millis(200);
 
-/// What the leader has not heard by then is told again.
+/// An unacknowledged announcement is resent after this time.
 const HEARD_WITHIN: Duration = Duration::from_secs(1);
 
-/// Messages that overtake each other can leave the leader with an older word than the last one. Telling it all from
-/// time to time puts that right, whatever caused it.
+/// A periodic full announcement corrects stale entries at the leader, such as those left by reordered messages.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
 
-/// What one message tells.
+/// The size limit of one message.
 const ANNOUNCEMENT_BYTES: usize = 64 << 10;
 
 impl Announcer {
-    /// The leader is another one, or may have missed something.
+    /// Schedules a full announcement, because the leader changed or may have missed one.
     pub fn everything(&mut self, now: Time) {
         self.everything = true;
         self.due = Some(now);
@@ -182,7 +179,7 @@ impl Announcer {
         }
     }
 
-    /// A manifest is new here: work waits for the answer.
+    /// Announces a manifest without delay, because the scheduler may be waiting for it.
     pub fn at_once(&mut self, manifest: Manifest, now: Time) {
         self.changed.insert(manifest);
         self.due = Some(now);
@@ -198,7 +195,7 @@ impl Announcer {
         again.chain(self.due).chain(self.refresh_at).min()
     }
 
-    /// What to tell now, in messages. Without a leader it waits for one.
+    /// Returns the announcements that are due, one batch per message; none while there is no leader.
     pub fn take(&mut self, context: &Context<'_>, inventory: &Inventory) -> Vec<Vec<(Manifest, Bytes)>> {
         self.tell_again(context.now);
         self.refresh(context);
@@ -213,14 +210,14 @@ impl Announcer {
         if !std::mem::take(&mut self.everything) {
             return batches(changed.into_iter().map(|manifest| held(context, inventory, manifest)));
         }
-        // A leader that knows nothing yet need not hear about what is not here, unless it heard otherwise before.
+        // Skip empty bitmaps, unless they correct an earlier announcement.
         let all = manifests(context.state).map(|manifest| held(context, inventory, manifest));
         let worth_telling = |told: &(Manifest, Bytes)| !told.1.is_empty() || changed.contains(&told.0);
         batches(all.filter(worth_telling))
     }
 }
 
-/// No bits at all when nothing is held.
+/// The bitmap of a manifest's local blocks; empty if there are none.
 fn held(context: &Context<'_>, inventory: &Inventory, manifest: Manifest) -> (Manifest, Bytes) {
     let blocks = blocks_of(context.state, manifest, context.config.task_bytes);
     let mut bits = vec![0u8; blocks.len().div_ceil(8)];

@@ -1,4 +1,4 @@
-//! What this node's store holds.
+//! An in-memory index of the local block store, with the claims and access times that garbage collection needs.
 
 use crate::contract::BlockName;
 use crate::wire::peer::Manifest;
@@ -11,7 +11,7 @@ use std::ops::Bound;
 pub(crate) struct Inventory {
     blocks: BTreeMap<BlockName, Held>,
     bytes: u64,
-    /// Of partials and receipts.
+    /// Includes receipts.
     partial_bytes: u64,
 }
 
@@ -23,16 +23,16 @@ pub(super) struct Held {
     claims: Vec<Claim>,
 }
 
-/// Somebody keeps this block for a manifest that is not in the log yet.
+/// Protects a block until its manifest is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Claim {
-    /// `None`: this node has forgotten for which, because it started after it took the block.
+    /// `None` for a block found at startup: claims are not persisted.
     manifest: Option<Manifest>,
     at: Time,
 }
 
 impl Held {
-    /// Whether some manifest that may still come is likely to refer to it.
+    /// Whether a claim is recent enough for its manifest to still be expected.
     pub fn is_claimed(&self, now: Time, orphan_age: Duration) -> bool {
         self.claims.iter().any(|claim| now.since(claim.at) < orphan_age)
     }
@@ -85,7 +85,7 @@ impl Inventory {
         }
     }
 
-    /// The manifest is in the log: from now on it speaks for itself.
+    /// Releases the claims of a committed manifest, whose references now protect the blocks.
     pub fn redeem(&mut self, names: impl IntoIterator<Item = BlockName>, manifest: Manifest) {
         for name in names {
             if let Some(held) = self.blocks.get_mut(&name) {
@@ -94,13 +94,13 @@ impl Inventory {
         }
     }
 
-    /// The job has ended: none of its partials is needed for it any more.
+    /// Releases a finished job's claims on its partials.
     pub fn redeem_partials(&mut self, manifest: Manifest) {
         let names: Vec<_> = self.partials().map(|(name, _)| name).collect();
         self.redeem(names, manifest);
     }
 
-    /// It will never come.
+    /// Releases the claims of a manifest that will never be committed.
     pub fn redeem_everywhere(&mut self, manifest: Manifest) {
         for held in self.blocks.values_mut() {
             held.claims.retain(|claim| claim.manifest != Some(manifest));
@@ -131,7 +131,7 @@ impl Inventory {
         self.bytes
     }
 
-    /// Of texts and results.
+    /// The size of all texts and results.
     pub fn content_bytes(&self) -> u64 {
         self.bytes - self.partial_bytes
     }

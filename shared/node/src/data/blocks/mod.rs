@@ -1,6 +1,6 @@
-//! The blocks of one node: what its store holds, what it gives to and takes from others, what it fetches.
+//! A node's block layer: stores, serves, fetches, scrubs and garbage-collects blocks.
 //!
-//! All use of the store goes through here, so the inventory is always what the store has acknowledged.
+//! All access to the store passes through here, so the inventory always matches what the store has acknowledged.
 
 mod collection;
 mod damage;
@@ -42,7 +42,7 @@ pub(crate) struct Blocks {
     pub inventory: Inventory,
     pub announcer: Announcer,
     operations: BTreeMap<Ticket, Operation>,
-    /// Bytes of operations for peers.
+    /// The bytes of store operations in flight for peers.
     served_bytes: u64,
     fetches: Fetches,
     collection: Collection,
@@ -52,14 +52,14 @@ pub(crate) struct Blocks {
     events: VecDeque<BlockEvent>,
 }
 
-/// What other parts of the node want to know.
+/// A completion that concerns another component.
 #[derive(Debug)]
 pub(crate) enum BlockEvent {
-    /// A block that the worker wants is here, or cannot be had.
+    /// A fetch for the worker has ended.
     Fetched { name: BlockName, result: Result<(), FetchError> },
-    /// A copy that the leader, which this node is, wanted here.
+    /// A copy that this node, as leader, ordered from itself has ended.
     Copied { ticket: Ticket, result: Result<(), BlockRefusal> },
-    /// A chunk of an upload is durable here, or is not.
+    /// The local write of an uploaded chunk has ended.
     Uploaded { upload: UploadId, position: u32, result: Result<(), BlockRefusal> },
 }
 
@@ -87,7 +87,7 @@ impl Blocks {
         self.events.pop_front()
     }
 
-    /// Gets a block for `user` unless it is here; the answer comes as an event, message or reply.
+    /// Fetches a block unless it is stored locally. The result arrives as an event, message or reply.
     pub fn fetch(&mut self, context: &mut Context<'_>, name: BlockName, sources: &[NodeId], user: User) {
         if self.inventory.contains(name) && user.keeps() {
             self.inventory.touch(name, context.now);
@@ -98,7 +98,7 @@ impl Blocks {
         self.pump(context);
     }
 
-    /// Puts a chunk of an upload into the own store.
+    /// Stores an uploaded chunk locally.
     pub fn keep_chunk(
         &mut self,
         context: &mut Context<'_>,
@@ -116,7 +116,7 @@ impl Blocks {
         self.put(context, name, bytes, Purpose::Upload { upload, position, manifest });
     }
 
-    /// Keeps a block for a manifest that may still be on its way into the log.
+    /// Protects a block from garbage collection until its manifest is committed.
     pub fn claim(&mut self, context: &Context<'_>, name: BlockName, manifest: Manifest) {
         let has_come = match manifest {
             Manifest::Document(id) => context.state.documents.contains_key(&id),
@@ -129,7 +129,7 @@ impl Blocks {
         }
     }
 
-    /// The pool wrote a table, a part of the result of these jobs. Whether there is space for it; else it is deleted again.
+    /// Registers a table that the pool wrote for `jobs`. If it exceeds the quota, deletes it and returns false.
     pub fn take_table(&mut self, context: &mut Context<'_>, table: &[BlockRef], jobs: &[JobId]) -> bool {
         let blocks = || table.iter().map(|block| (BlockName::of_ref(block), u64::from(block.bytes)));
         let new: BTreeSet<BlockName> =
@@ -153,20 +153,20 @@ impl Blocks {
         true
     }
 
-    /// What the pool wrote.
+    /// Registers a block that has been written.
     pub fn written(&mut self, name: BlockName, bytes: u64, now: Time) {
         self.inventory.insert(name, bytes, now);
         self.damage.mended(name);
     }
 
-    /// A read found it damaged, or gone. From now on it is not held: the leader hears of it and has it copied again.
+    /// Drops a block that a read found damaged or missing. The next announcement makes the leader repair it.
     pub fn lost(&mut self, context: &mut Context<'_>, name: BlockName) {
         if self.drop_block(context, name) {
             self.damage.found(name);
         }
     }
 
-    /// Says whether it was held.
+    /// Deletes a block and announces the change. Returns whether it was held.
     pub fn drop_block(&mut self, context: &mut Context<'_>, name: BlockName) -> bool {
         if !self.inventory.remove(name) {
             return false;
@@ -180,7 +180,7 @@ impl Blocks {
         true
     }
 
-    /// What this member has counted is not to be relied on.
+    /// Invalidates this member's cached results, after it was quarantined.
     pub fn forget_receipts(&mut self, context: &mut Context<'_>) {
         let all = self.inventory.iter().map(|(name, _)| name);
         let names: Vec<BlockName> = all.filter(|name| matches!(name, BlockName::Receipt(_))).collect();
@@ -211,7 +211,7 @@ impl Blocks {
         self.fetch(context, BlockName::Content(hash), &sources, User::Reader(request));
     }
 
-    /// No task of the own worker waits for these any more.
+    /// Cancels the worker's fetches of these blocks.
     pub fn release(&mut self, context: &mut Context<'_>, names: &BTreeSet<BlockName>) {
         if !names.is_empty() {
             self.fetches.release(names);
@@ -278,7 +278,7 @@ impl Blocks {
         }
     }
 
-    /// New manifests are announced, and what nothing refers to any more is found.
+    /// Announces new manifests, and schedules garbage collection for deleted ones.
     pub fn applied(&mut self, context: &Context<'_>, changes: &[Change]) {
         for change in changes {
             match change {
@@ -314,7 +314,7 @@ impl Blocks {
         self.announcer.at_once(manifest, context.now);
     }
 
-    /// The whole replicated state is another one.
+    /// Handles an installed snapshot.
     pub fn restored(&mut self, context: &Context<'_>) {
         for manifest in holdings::manifests(context.state) {
             let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
@@ -329,7 +329,6 @@ impl Blocks {
         self.collection.leader_changed(context);
     }
 
-    /// What the leader has to hear now, in messages.
     pub fn announcements(&mut self, context: &Context<'_>) -> Vec<Vec<(Manifest, Bytes)>> {
         self.announcer.take(context, &self.inventory)
     }
@@ -348,7 +347,6 @@ impl Blocks {
         }
     }
 
-    /// How the store is, for people.
     pub fn status(&self) -> StoreStatus {
         StoreStatus {
             scrubbed: self.scrub.blocks(),

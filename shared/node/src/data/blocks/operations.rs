@@ -1,4 +1,4 @@
-//! What this node asks of its own store, and what becomes of the answers.
+//! Issues operations to the local block store, and routes each completion by its purpose.
 
 use super::fetching::{FetchError, NotKept};
 use super::{BlockEvent, Blocks, collection, no_block};
@@ -17,7 +17,6 @@ pub(super) struct Operation {
     purpose: Purpose,
 }
 
-/// What an operation on the store is for.
 #[derive(Debug)]
 pub(super) enum Purpose {
     Give { to: NodeId, ticket: Ticket },
@@ -49,7 +48,7 @@ impl Blocks {
         context.block(BlockOp::Put { ticket, name, bytes });
     }
 
-    /// Partials are needed for what is under way, and go by themselves.
+    /// Partials are exempt from the quota: running jobs need them, and they are evicted later.
     fn has_room(&mut self, context: &mut Context<'_>, name: BlockName, bytes: u64) -> bool {
         self.trim_partials(context, bytes);
         let is_bounded = matches!(name, BlockName::Content(_));
@@ -57,7 +56,7 @@ impl Blocks {
         fits && !self.room.is_closed()
     }
 
-    /// Lets partials go that no running job needs, as far as the store is above its bound with so many more bytes.
+    /// Evicts unused partials until `more_bytes` fit within the quota.
     pub(super) fn trim_partials(&mut self, context: &mut Context<'_>, more_bytes: u64) {
         let excess = self.room.lacks(self.inventory.bytes(), more_bytes);
         if excess > 0 {
@@ -87,12 +86,11 @@ impl Blocks {
         ticket
     }
 
-    /// Has the store read a whole block and give out nothing of it.
+    /// Verifies a block with a zero-length read.
     pub(super) fn verify(&mut self, context: &mut Context<'_>, name: BlockName) {
         self.get(context, name, 0, 0, Purpose::Scrub);
     }
 
-    /// The store has answered one of the operations of this node.
     pub fn operation_done(
         &mut self,
         context: &mut Context<'_>,
@@ -108,14 +106,14 @@ impl Blocks {
             match &result {
                 Err(BlockError::Full) => self.was_full(context, operation.bytes),
                 Err(BlockError::Failed(_)) => self.room.close(context.now, false),
-                // Bytes that are not those of the name are not the store's fault.
+                // A hash mismatch is not the store's fault.
                 Ok(_) | Err(BlockError::Damaged | BlockError::Missing) => self.room.open(),
             }
         }
         self.done(context, operation, result);
     }
 
-    /// The disk had no room for so many bytes: unless something can go, it is left alone for a while.
+    /// Handles a full disk: evicts partials if possible, and otherwise suspends writes for a while.
     pub fn was_full(&mut self, context: &mut Context<'_>, bytes: u64) {
         if collection::make_room(context, &mut self.inventory, bytes) {
             self.room.open();
@@ -201,7 +199,7 @@ impl Blocks {
         }
     }
 
-    /// A read failed. A store that fails altogether may work again, and then holds what it held.
+    /// Drops a missing or damaged block. Other errors may be transient, so the block stays in the inventory.
     pub(super) fn unread(&mut self, context: &mut Context<'_>, name: BlockName, error: &BlockError) {
         if matches!(error, BlockError::Missing | BlockError::Damaged) {
             self.lost(context, name);

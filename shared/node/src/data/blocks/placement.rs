@@ -1,5 +1,5 @@
-//! Which members keep a block: rendezvous hashing, so that everybody who knows the members comes to the same answer
-//! and one that comes or goes moves few blocks.
+//! Replica placement by rendezvous hashing: all nodes that know the members compute the same placement, and a membership
+//! change moves few blocks.
 
 use crate::config::Mutation;
 use crate::context::Context;
@@ -8,22 +8,21 @@ use base::ids::{Hash, Kind, NodeId};
 use raft::Membership;
 use std::collections::BTreeSet;
 
-/// A member that is connected and may keep blocks.
+/// A connected member that can hold replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Place {
     pub node: NodeId,
     pub rank: Rank,
-    /// Members of one failure domain die together.
+    /// Its failure domain.
     pub domain: u64,
-    /// It has a disk, and does not take it home.
+    /// It has a disk and did not join by invitation, so its data is expected to stay available.
     pub durable: bool,
-    /// Whether it votes in the configuration, and in the one that is on its way out while voters change.
+    /// Whether it votes in the incoming and in the outgoing configuration.
     pub votes: [bool; 2],
-    /// It said to have no room.
     pub is_full: bool,
 }
 
-/// The better, the smaller.
+/// Placement preference, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     Server,
@@ -48,17 +47,17 @@ impl Place {
 /// How many copies a block needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Copies {
-    /// Fewer do not survive the loss of a minority. A node that is cut off must not think itself enough.
+    /// The minimum that survives the loss of a minority. It keeps a partitioned node from relying on its own copy.
     pub min: usize,
-    /// As many as there should be, if there are members for them.
+    /// The target, if there are enough members.
     pub wanted: usize,
-    /// How many of them have to be on voters, in each half of the configuration: so many that every majority has one.
-    /// Learners may all be gone while the cluster goes on.
+    /// Copies needed on the voters of each half of the configuration, so that every majority has one. Learners do not
+    /// count: the cluster continues even if all of them fail.
     pub on_voters: [usize; 2],
 }
 
 impl Copies {
-    /// How many voters of each half are still to get a copy when these have one.
+    /// The number of further copies needed on the voters of each half.
     pub fn voters_missing<'a>(&self, holding: impl Iterator<Item = &'a Place>) -> [usize; 2] {
         let mut missing = self.on_voters;
         holding.for_each(|place| place.count_in(&mut missing));
@@ -78,8 +77,8 @@ impl Place {
     }
 }
 
-/// The members whose copies count, and how many there have to be. Without a disk a copy counts for little: on voters, of
-/// which none has one then, and where nobody has one.
+/// The members whose copies count, and the number needed. A copy in memory counts only on a voter (in which case no
+/// voter has a disk), or if no member has a disk.
 pub(crate) fn keepers(context: &Context<'_>) -> (Vec<Place>, Copies) {
     let mut places = places(context);
     if places.iter().any(|place| place.durable) && !context.config.broken(Mutation::MemoryKeeps) {
@@ -89,19 +88,19 @@ pub(crate) fn keepers(context: &Context<'_>) -> (Vec<Place>, Copies) {
     (places, copies)
 }
 
-/// `keeps`: a copy here counts.
+/// `keeps`: whether a copy on this node counts.
 fn copies(context: &Context<'_>, keeps: bool) -> Copies {
     let Membership { voters, outgoing, .. } = context.membership;
     let wanted = context.config.copies.max(1);
     let majority = voters.len() / 2 + 1;
-    // One more than there can be outside of a majority.
+    // One more than the largest minority.
     let on_voters = [voters, outgoing].map(|half| half.len().div_ceil(2));
     // The loss of a learner costs no majority, so it must not cost the only copy either.
     let min = if keeps && !context.membership.is_voter(context.me) { majority.max(2) } else { majority };
     Copies { min: wanted.min(min), wanted: on_voters.into_iter().fold(wanted, usize::max), on_voters }
 }
 
-/// All members that are online and not guests, in the order of their ids.
+/// All online members except observers, sorted by id.
 pub(crate) fn places(context: &Context<'_>) -> Vec<Place> {
     let me = (context.me, context.profile);
     let mut places: Vec<Place> = (context.peers.iter())
@@ -117,13 +116,13 @@ pub(crate) fn places(context: &Context<'_>) -> Vec<Place> {
     places
 }
 
-/// Whether `holding` are enough, or all that there can be at the moment.
+/// Whether a block on `holding` has enough copies, or as many as are currently possible.
 pub(crate) fn is_enough(places: &[Place], holding: &[NodeId], copies: Copies) -> bool {
     let holds = |place: &&Place| holding.contains(&place.node);
     let missing = copies.voters_missing(places.iter().filter(holds));
     let can_have_more = |place: &Place| place.is_in(missing) && !holds(&place) && !place.is_full;
     let machines: BTreeSet<u64> = places.iter().filter(holds).map(|place| place.domain).collect();
-    // All copies would be lost with one machine, and there is another.
+    // All copies are on one machine, although another is available.
     let is_elsewhere = |place: &Place| place.rank == Rank::Server && !machines.contains(&place.domain);
     if machines.len() == 1 && places.iter().any(|place| is_elsewhere(place) && !place.is_full) {
         return false;
@@ -132,8 +131,8 @@ pub(crate) fn is_enough(places: &[Place], holding: &[NodeId], copies: Copies) ->
     holding.len() >= copies.wanted.min(at_most) && !places.iter().any(can_have_more)
 }
 
-/// The members to give a block to, besides `holding` which have it, so that there are `copies`: as many voters as it
-/// takes, then anybody with room; in other failure domains first, servers before tabs.
+/// Chooses members in addition to `holding` to reach `copies`: first the required voters, then any member with space.
+/// Prefers new failure domains, and servers over tabs.
 pub(crate) fn choose(hash: Hash, places: &[Place], holding: &[NodeId], copies: Copies) -> Vec<NodeId> {
     let held = places.iter().filter(|place| holding.contains(&place.node));
     let mut missing = copies.voters_missing(held.clone());
@@ -144,14 +143,14 @@ pub(crate) fn choose(hash: Hash, places: &[Place], holding: &[NodeId], copies: C
     loop {
         let lacks_voters = left.iter().any(|place| place.is_in(missing));
         let has_enough = holding.len() + chosen.len() >= copies.wanted;
-        // One more than wanted, if all others would be lost with one machine.
+        // Add an extra copy if all others are on one machine.
         let is_elsewhere = |place: &Place| place.rank == Rank::Server && !domains.contains(&place.domain);
         let lacks_machine = domains.len() == 1 && left.iter().any(is_elsewhere);
         if !lacks_voters && has_enough && !lacks_machine {
             return chosen;
         }
         let fits = |place: &Place| !lacks_voters || place.is_in(missing);
-        // Another domain is worth a tab instead of a server, but not a tab that may be frozen.
+        // A tab in a new domain beats a server in a used one, unless the tab may be frozen.
         let apart = |place: &Place| place.rank < Rank::HiddenTab && !domains.contains(&place.domain);
         let best = left.iter().position(|place| fits(place) && apart(place));
         let Some(at) = best.or_else(|| left.iter().position(fits)) else { return chosen };
@@ -162,14 +161,14 @@ pub(crate) fn choose(hash: Hash, places: &[Place], holding: &[NodeId], copies: C
     }
 }
 
-/// All places in the order in which this block goes to them.
+/// Sorts the members by preference for this block.
 pub(crate) fn ranked(hash: Hash, places: &[Place]) -> Vec<Place> {
     let mut ranked = places.to_vec();
     ranked.sort_by_cached_key(|place| (place.rank, weight(hash, place.node), place.node));
     ranked
 }
 
-/// How a node stands to a hash: as good as random, and the same for everybody.
+/// The rendezvous weight of a node for a hash: pseudo-random, and the same on all members.
 pub(crate) fn weight(hash: Hash, node: NodeId) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(hash.as_bytes());

@@ -1,4 +1,4 @@
-//! As the leader: makes copies of what too few members hold.
+//! Re-replication: the leader finds under-replicated blocks and orders new copies.
 
 use super::holdings::{self, HolderMap};
 use super::{Blocks, User, placement};
@@ -12,14 +12,12 @@ use placement::Place;
 use raft::Membership;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// A member that is gone for a moment comes back with its blocks.
+/// Gives a briefly disconnected member time to return with its blocks.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// What could not be repaired is tried again after so long.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
-/// A member that was late gets no more orders for so long: others do not wait behind it, and what is tried again goes
-/// elsewhere.
+/// A member whose copy timed out gets no orders for this long, so that it cannot hold up the repair.
 const UNFIT_FOR: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Default)]
@@ -28,17 +26,17 @@ pub(crate) struct Repair {
     scope: Scope,
     queue: VecDeque<Wanting>,
     orders: BTreeMap<Ticket, Order>,
-    /// Who was late, and until when that counts.
+    /// Members that timed out, and until when they are skipped.
     unfit: BTreeMap<NodeId, Time>,
-    /// Some copies were refused or are late.
+    /// Another scan is needed, because copies were refused or timed out.
     again: bool,
-    /// Who voted when it was looked last, in both halves of the configuration.
+    /// The voters of both halves of the configuration at the last tick.
     voters: [BTreeSet<NodeId>; 2],
-    /// Who had no room then.
+    /// The full members at the last tick.
     full: BTreeSet<NodeId>,
 }
 
-/// Where to look.
+/// The manifests that the next scan covers.
 #[derive(Debug)]
 enum Scope {
     Everywhere,
@@ -66,13 +64,13 @@ struct Order {
 }
 
 impl Repair {
-    /// Members changed: any block may have too few holders.
+    /// Called when the members change, which may affect any block.
     pub fn look_everywhere(&mut self, now: Time) {
         self.scope = Scope::Everywhere;
         self.due.get_or_insert(now + GRACE);
     }
 
-    /// A manifest is new, or its holders are others.
+    /// Called when a manifest is new or its holders change.
     pub fn look_at(&mut self, manifest: Manifest, now: Time) {
         if let Scope::These(manifests) = &mut self.scope {
             manifests.insert(manifest);
@@ -99,7 +97,7 @@ impl Repair {
         }
     }
 
-    /// Copies on members that vote no more are worth less, and who was full may have room now.
+    /// Rescans when the voters or the full members change, since placement depends on both.
     fn notice_members(&mut self, context: &Context<'_>) {
         let Membership { voters, outgoing, .. } = context.membership;
         if [voters, outgoing] != self.voters.each_ref() {
@@ -179,7 +177,7 @@ impl Repair {
         }
     }
 
-    /// A member answered to an order; of no interest unless it came from here.
+    /// Handles the response to a copy order. Ignores unknown tickets.
     pub fn answered(
         &mut self,
         from: NodeId,
@@ -191,7 +189,7 @@ impl Repair {
         self.orders.remove(&ticket);
         match result {
             Ok(()) => map.add(from, order.wanting.manifest, order.wanting.index),
-            // It says when it takes blocks again.
+            // Its status will show when it accepts blocks again.
             Err(BlockRefusal::Full | BlockRefusal::Failed(_)) => {}
             Err(_) => self.again = true,
         }

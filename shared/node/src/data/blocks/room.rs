@@ -1,30 +1,30 @@
-//! Free space of this node's store. Its limit is for texts and results: partials are deleted on demand, or when their job ends.
+//! Space accounting for the block store. The quota covers texts and results; partials are evicted on demand.
 
 use base::limits;
 use base::time::{Duration, Time};
 
-/// A store that was full, or failed, is tried again after so long; every time it is full again, after twice as long.
+/// Bounds of the exponential back-off after the store was full or failed.
 const DELAY_MIN: Duration = Duration::from_secs(5);
 const DELAY_MAX: Duration = Duration::from_secs(120);
 
 #[derive(Debug)]
 pub(super) struct Room {
     bytes_max: u64,
-    /// On their way to the disk.
+    /// Writes in flight.
     coming_bytes: u64,
     closed_until: Option<Time>,
     delay: Duration,
     /// It was closed because the disk is full, not because it failed.
     is_full: bool,
-    /// A table that did not fit, which may be tried again until then.
+    /// The size of a table that did not fit, and until when a retry is expected.
     refused: Option<(u64, Time)>,
 }
 
 /// A table that did not fit is computed again within this time.
 const RETRIED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Shares of a store. Below the first, results make way until there is the second: texts that come find space, and the alert
-/// about full stores waits for those that are full of texts.
+/// When less than 1/16 of the store is free, results are evicted until 1/8 is. New texts then find space, and the alert
+/// for full stores fires only for those that are full of texts.
 const SPARE_SHARE_MIN: u64 = 16;
 const SPARE_SHARE: u64 = 8;
 
@@ -40,7 +40,7 @@ impl Room {
         }
     }
 
-    /// Bytes that have to go before so many more can come, where so many are held.
+    /// The bytes that must be freed before `more_bytes` fit.
     pub fn lacks(&self, held_bytes: u64, more_bytes: u64) -> u64 {
         (held_bytes + self.coming_bytes).saturating_add(more_bytes).saturating_sub(self.bytes_max)
     }
@@ -53,12 +53,12 @@ impl Room {
         self.coming_bytes += bytes;
     }
 
-    /// The disk took them, or it did not.
+    /// Called whether or not the write succeeded.
     pub fn came(&mut self, bytes: u64) {
         self.coming_bytes -= bytes;
     }
 
-    /// The disk takes nothing for now: it is full, or it failed.
+    /// Suspends writes, because the disk is full or has failed.
     pub fn close(&mut self, now: Time, is_full: bool) {
         self.is_full = is_full;
         if !self.is_closed() {
@@ -67,12 +67,12 @@ impl Room {
         }
     }
 
-    /// So many bytes did not fit together.
+    /// Records that a table of this size did not fit.
     pub fn refuse(&mut self, bytes: u64, now: Time) {
         self.refused = Some((bytes, now + RETRIED_WITHIN));
     }
 
-    /// Something was deleted, or written.
+    /// Resumes writes after a deletion or a successful write.
     pub fn open(&mut self) {
         (self.closed_until, self.delay) = (None, DELAY_MIN);
     }
@@ -86,7 +86,7 @@ impl Room {
         self.closed_until
     }
 
-    /// With so many bytes of texts and results. `None`: there is no bound that this node knows of.
+    /// The free space, given the size of all texts and results. `None`: no known limit.
     pub fn bytes(&self, content_bytes: u64) -> Option<u64> {
         match self.bytes_max {
             _ if self.is_closed() => Some(0),
@@ -100,7 +100,7 @@ impl Room {
         let Some(bytes) = self.bytes(content_bytes).filter(|_| !self.is_closed() || self.is_full) else {
             return 0;
         };
-        // A full disk does not say how large it is.
+        // Without a quota, the content of a full disk approximates its size.
         let all = if self.bytes_max == limits::UNBOUNDED { content_bytes } else { self.bytes_max };
         let chunk = limits::CHUNK_BYTES_MAX as u64;
         let refused = self.refused.map_or(0, |(bytes, _)| bytes);

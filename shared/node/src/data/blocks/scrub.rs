@@ -1,4 +1,4 @@
-//! Reading all that is held, slowly, so that damage is found while others have copies to repair it from.
+//! Background scrubbing: slowly verifies all blocks, to find damage while other members still have intact copies.
 
 use super::inventory::Inventory;
 use crate::config::Mutation;
@@ -8,19 +8,18 @@ use base::ids::Hash;
 use base::limits;
 use base::time::{Duration, Time};
 
-/// A node that has just started, or holds nothing, has other things to do first, unless it is to be quicker.
+/// The pause after startup or while the store is empty, capped by the scrub period.
 const REST: Duration = Duration::from_secs(60);
 
-/// A store that is at work is left alone for so long.
+/// The pause while the store is busy.
 const BUSY_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 pub(super) struct Scrub {
-    /// `None` until it is looked at first.
+    /// `None` before the first tick.
     due: Option<Time>,
-    /// A block is on its way from the disk.
     is_reading: bool,
-    /// In the order of names. The first pass begins anywhere: a node that starts often comes to all its blocks all the same.
+    /// The cursor, in name order. It starts at random, so that a node that restarts often still covers all blocks.
     last: Option<BlockName>,
     pass: Pass,
     blocks: u64,
@@ -68,7 +67,7 @@ impl Scrub {
         next
     }
 
-    /// The disk gave so many bytes, or should have.
+    /// Records a finished read, successful or not, and paces the next one.
     pub fn read(&mut self, context: &Context<'_>, inventory: &Inventory, bytes: u64) {
         self.is_reading = false;
         self.blocks += 1;
@@ -78,12 +77,12 @@ impl Scrub {
         self.due = Some(context.now + share.max(gentle));
     }
 
-    /// Since this node started.
+    /// The number of blocks scrubbed since startup.
     pub fn blocks(&self) -> u64 {
         self.blocks
     }
 
-    /// When everything that was held had been read, last.
+    /// When the last full pass ended.
     pub fn passed_at(&self) -> Option<Time> {
         self.passed_at
     }

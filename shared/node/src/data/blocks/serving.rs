@@ -1,4 +1,4 @@
-//! What a node gives to others and takes from them.
+//! Handles the block requests of peers, with limits on the load that they can cause.
 
 use super::operations::Purpose;
 use super::{Blocks, User};
@@ -11,7 +11,7 @@ use base::limits;
 use bytes::Bytes;
 
 impl Blocks {
-    /// `Put`, `Copy`, `Get` and the answers to this node's own `Get`s. Answers to puts and copies are not for here.
+    /// Handles `Put`, `Copy`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
         match message {
             BlockMessage::Put { ticket, hash, manifest } => {
@@ -121,7 +121,7 @@ impl Blocks {
         self.tell(context, to, BlockMessage::Refused { ticket, refusal });
     }
 
-    /// Peers may keep this store only so busy.
+    /// Whether another operation for a peer would exceed the limits.
     fn is_busy(&self, more_bytes: u64) -> bool {
         self.served_bytes + more_bytes > limits::SERVED_BYTES_MAX
             || self.operations.len() >= limits::STORE_OPERATIONS_MAX

@@ -1,4 +1,4 @@
-//! Who does what next: a pure choice among the tasks that wait and the members that have room.
+//! Pure functions that match waiting tasks with workers, preferring cached results and local data.
 
 use super::run::Run;
 use crate::data::blocks::holdings::HolderMap;
@@ -9,30 +9,30 @@ use base::time::Time;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Tasks that are compared for one choice. The next ones have their turn when these are given away.
+/// Each choice considers only this many tasks from the front of the queue.
 const TASKS_COMPARED: usize = 64;
 
 /// A member that may be given work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WorkerSlots {
     pub rank: Rank,
-    /// Members of one failure domain may well be wrong together.
+    /// Members of one failure domain may return the same wrong result.
     pub domain: u64,
     pub threads: u32,
-    /// Tasks that it has and has not answered.
+    /// The number of unanswered tasks.
     pub load: u32,
-    /// It has not answered for too long: it gets nothing more until it does.
+    /// It has timed out, and gets no more tasks until it answers.
     pub stuck: bool,
-    /// Others only read from it what it holds.
+    /// An untrusted member gets no tasks, but still serves blocks.
     pub is_trusted: bool,
-    /// It said to have no room: it gets what others cannot take.
+    /// A full member gets only the tasks that others cannot take.
     pub is_full: bool,
 }
 
 pub(super) type Workers = BTreeMap<NodeId, WorkerSlots>;
 
 impl WorkerSlots {
-    /// One task more than threads, so that its inputs come while the others are counted.
+    /// There is one more slot than threads, so that fetching overlaps with counting.
     pub fn room(&self) -> u32 {
         if self.stuck || !self.is_trusted { 0 } else { (self.threads + 1).saturating_sub(self.load) }
     }
@@ -42,7 +42,7 @@ impl WorkerSlots {
     }
 }
 
-/// A counting task of this job for one of the workers.
+/// Chooses the job's next counting task and its worker.
 pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -> Option<(u32, NodeId)> {
     let mut elsewhere = None;
     let ready = |task: &&u32| run.states[**task as usize].not_before <= now;
@@ -63,7 +63,7 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
     elsewhere
 }
 
-/// Somebody else for a task that takes too long where it is.
+/// Chooses a worker for a backup attempt at a straggling task.
 pub(super) fn second(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<NodeId> {
     let local = local_blocks(run, map, workers, task)?;
     candidates(run, workers, task, |_| true)
@@ -72,8 +72,8 @@ pub(super) fn second(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -
         .map(|(node, _)| *node)
 }
 
-/// Who puts a range together: whoever has room, is at the fewest, and holds most partials; nobody is at more than so many. Where there are
-/// several ranges, all partials are too much for a tab, as long as there is a server.
+/// Chooses a reducer with fewer than `at_once` ranges, preferring free space, few ranges and many local partials. Jobs
+/// with several ranges are too large for tabs, and go to servers if there are any.
 pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> Option<NodeId> {
     let is_left = |node: NodeId| {
         let is_at_it = || run.running.values().any(|running| running.task == task && running.node == node);
@@ -104,8 +104,8 @@ pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> 
         .map(|(node, _)| *node)
 }
 
-/// All workers that fit, are not at it and have not been heard about it; not the one that failed at it last, if there are others. Where
-/// several are to agree, only those in other failure domains than the ones before, as long as there are any.
+/// The workers that `fits` accepts and that are not running the task and have not voted on it. Where possible, excludes
+/// the last one that failed and, in verified jobs, the failure domains already used.
 fn candidates<'a>(
     run: &Run,
     workers: &'a Workers,
@@ -133,7 +133,7 @@ fn candidates<'a>(
     free.into_iter()
 }
 
-/// How many of the task's blocks each member holds. `None`: some block is with nobody who is here.
+/// Counts each member's blocks of the task. `None`: a block is unavailable.
 fn local_blocks(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<BTreeMap<NodeId, u32>> {
     let slice = run.slice(task)?;
     let manifest = Manifest::Document(slice.document);
@@ -151,7 +151,7 @@ fn local_blocks(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Opt
     Some(local)
 }
 
-/// A partial that is still there makes up for blocks that are not.
+/// Finds a member with a cached partial, which makes the input blocks unnecessary.
 fn holder_of_partial(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<NodeId> {
     let is_trusted = |node: &NodeId| workers.get(node).is_some_and(|worker| worker.is_trusted);
     map.holders(Manifest::Partials(run.job.id), task).find(is_trusted)
@@ -161,8 +161,8 @@ fn is_cached(run: &Run, map: &HolderMap, task: u32, node: NodeId) -> bool {
     map.holds(node, Manifest::Partials(run.job.id), task)
 }
 
-/// The greater, the better: who has counted it before, who has room, who holds most of it, who is no tab that nobody looks at, who
-/// has least to do; and among equals the one that it would fall to the next time too.
+/// Ranks a worker, higher is better: cached result, free space, local blocks, not a hidden tab, free slots. Rendezvous
+/// hashing breaks ties, so that a repeated task goes to the same worker.
 fn suitability(
     run: &Run,
     map: &HolderMap,

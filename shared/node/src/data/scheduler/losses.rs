@@ -13,7 +13,7 @@ use crate::wire::peer::Manifest;
 use base::ids::NodeId;
 
 impl Scheduler {
-    /// What this member was at, others do; what only it had done, they do again.
+    /// Requeues the member's running tasks, and the finished ones whose only partial it held.
     pub fn peer_left(&mut self, context: &mut Context<'_>, node: NodeId) {
         if context.config.broken(Mutation::NoReassignment) {
             return;
@@ -37,7 +37,7 @@ impl Scheduler {
         }
     }
 
-    /// Ends jobs that need lost blocks. A partial that a member still has makes up for its text.
+    /// Fails the jobs that need lost blocks, unless a cached partial covers them.
     pub fn give_up_lost(&mut self, context: &mut Context<'_>, map: &HolderMap, search: &Search) {
         if !search.any_lost() {
             return;
@@ -63,8 +63,8 @@ impl Scheduler {
         }
     }
 
-    /// Who is connected and says nothing is as good as gone. Only the leader knows: whoever puts partials together would wait
-    /// for those of this member.
+    /// Treats unresponsive members as disconnected. Only the leader detects them, so it also cancels the reducers that
+    /// would wait for their partials.
     pub(super) fn give_up_mute(&mut self, context: &mut Context<'_>) {
         self.given_up.retain(|node| context.unresponsive.contains(node));
         for node in context.unresponsive {

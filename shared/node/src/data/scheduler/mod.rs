@@ -1,7 +1,7 @@
-//! As the leader: has the members do the tasks of all running jobs, whatever happens to them, and commits what comes out.
+//! The leader's MapReduce scheduler: assigns tasks, retries failed and slow ones, and commits each job's result.
 //!
-//! Nothing here is replicated. A new leader starts from the jobs in the log; the partials that members kept make it
-//! cheap. The result depends on none of the choices made here.
+//! Its state is not replicated. A new leader restarts the jobs in the log, which is cheap because members cache their
+//! partials. No scheduling decision affects the result.
 
 mod assignment;
 mod losses;
@@ -27,38 +27,38 @@ use run::Run;
 use std::collections::{BTreeMap, BTreeSet};
 use votes::Report;
 
-/// How often slow tasks are looked for.
+/// How often to check for stragglers.
 const WATCH_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A task that failed waits so long, times its failures, before its next attempt.
+/// The back-off before a retry is this delay times the task's failures.
 const FAILURE_DELAY: Duration = Duration::from_millis(200);
 const FAILURE_DELAY_MAX: Duration = Duration::from_secs(5);
 
-/// Who has let a task wait that several do is not waited for so long, unless it answers.
+/// A straggler in a verified job is skipped for this long, unless it answers.
 const SILENCE: Duration = Duration::from_secs(30);
 
-/// A result that the log has not taken in for so long is handed to it again.
+/// An uncommitted result is proposed again after this time.
 const COMMIT_PATIENCE: Duration = Duration::from_secs(5);
 
-/// So many partials may be open twice on a member.
+/// Up to this many partials, a member may reduce two ranges at once.
 const FEW_TASKS: u32 = 1024;
 
 #[derive(Debug, Default)]
 pub(crate) struct Scheduler {
     runs: BTreeMap<JobId, Run>,
-    /// Whose turn it is next.
+    /// The next job in round-robin order.
     turn: Option<JobId>,
     outbox: Vec<(NodeId, TaskMessage)>,
     watch_at: Option<Time>,
-    /// Something happened that may let work be given out.
+    /// Whether new assignments may have become possible.
     awake: bool,
-    /// Members that counted wrong in a job, until the log says so.
+    /// Outvoted members whose quarantine is not committed yet.
     accused: BTreeMap<NodeId, (JobId, Time)>,
-    /// Members that others who agreed did not wait for, and until when they are not waited for again.
+    /// Stragglers in verified jobs, and until when they are skipped.
     silent: BTreeMap<NodeId, Time>,
-    /// When each member was given the latest task that it has answered.
+    /// For each member, the start time of the latest task that it answered.
     answered: BTreeMap<NodeId, Time>,
-    /// Members that are connected, and were given up because they say nothing.
+    /// Unresponsive members that are treated as disconnected.
     given_up: BTreeSet<NodeId>,
 }
 
@@ -67,12 +67,12 @@ impl Scheduler {
         std::mem::take(&mut self.outbox)
     }
 
-    /// A member came, or told what it holds.
+    /// Requests an assignment pass, for example after a member joined or announced its holdings.
     pub fn wake(&mut self) {
         self.awake = true;
     }
 
-    /// All running jobs of the state are this node's to see to.
+    /// Takes over all running jobs.
     pub fn start(&mut self, context: &mut Context<'_>) {
         let running = context.state.jobs.values().filter(|job| job.state == JobState::Running);
         for id in running.map(|job| job.id).collect::<Vec<_>>() {
@@ -93,12 +93,12 @@ impl Scheduler {
         self.awake = true;
     }
 
-    /// The job is done, has failed or was cancelled. Its workers see that in the log too.
+    /// Drops a job that has ended. Its workers learn of that from the log.
     pub fn job_ended(&mut self, id: JobId) {
         self.awake |= self.runs.remove(&id).is_some();
     }
 
-    /// Gives out work as far as there are workers for it.
+    /// Assigns tasks until no worker has a free slot.
     pub fn assign(&mut self, context: &mut Context<'_>, map: &HolderMap) {
         if !std::mem::take(&mut self.awake) || self.runs.is_empty() {
             return;
@@ -174,8 +174,8 @@ impl Scheduler {
         }
     }
 
-    /// Ranges that a member puts together at a time. Of two, one is merged while the table of the other is copied. But each has a part of
-    /// every partial in memory, and other jobs want their turn.
+    /// Concurrent ranges per reducer. Two overlap merging with replication, but each keeps a segment of every partial in
+    /// memory and delays other jobs.
     fn ranges_at_once(&self, run: &Run) -> u32 {
         if self.runs.len() == 1 && run.counting_tasks() <= FEW_TASKS { 2 } else { 1 }
     }
@@ -273,7 +273,7 @@ impl Scheduler {
         self.end(context, id, command);
     }
 
-    /// The last thing that this leader does about a job, until the log says that it was done.
+    /// Proposes the job's final command, which is retried until it is committed.
     fn end(&mut self, context: &mut Context<'_>, id: JobId, command: Command) {
         let Some(run) = self.runs.get_mut(&id) else { return };
         run.committing = Some((context.now, command.clone()));
@@ -293,7 +293,7 @@ impl Scheduler {
         }
         self.awake = true;
         run.take_back(attempt.number);
-        // As long as somebody else has room, another attempt is worth it.
+        // Keep retrying while another member has space, or eviction can free some.
         let has_room = |place: &Place| !place.is_full && place.node != from;
         let is_there_more = results::can_make_way(context) || placement::places(context).iter().any(has_room);
         let goes_on = failure == TaskFailure::Full && is_there_more;
@@ -308,7 +308,7 @@ impl Scheduler {
             }
             TaskFailure::InputMissing(name) => {
                 for task in run.tasks_of_partial(name) {
-                    // Whoever was to put the partials together could not help it.
+                    // Charge the failure to the counting task, not to the reducer.
                     (blamed, failures) = (task, run.lose_holder(task, None).into());
                 }
                 "a part of the text is with no member that is online".to_owned()
@@ -326,7 +326,7 @@ impl Scheduler {
         }
     }
 
-    /// Looks for what takes too long: somebody idle has a try at it as well, and who does not answer at all loses it.
+    /// Handles stragglers: starts a backup attempt on an idle worker, and eventually revokes the original.
     pub fn tick(&mut self, context: &mut Context<'_>, map: &HolderMap) {
         if self.watch_at.is_none_or(|at| context.now < at) {
             return;
@@ -355,7 +355,7 @@ impl Scheduler {
                 .collect();
             for (number, at) in slow {
                 let is_alone = run.running.values().filter(|other| other.task == at.task).count() == 1;
-                // Whoever has answered later tasks has probably answered this one too, and the answer was lost.
+                // If the worker has answered later tasks, this answer was probably lost.
                 let is_lost =
                     run.verify() > 1 && self.answered.get(&at.node).is_some_and(|since| *since > at.since);
                 if is_lost || context.now.since(at.since) >= run.task_timeout(at.task) * 3 {
@@ -394,14 +394,13 @@ impl Scheduler {
         self.watch_at
     }
 
-    /// Ranges of a job's table that are put together, and all of them.
+    /// A job's reduced ranges and total ranges.
     #[cfg(test)]
     pub fn ranges_done(&self, job: JobId) -> Option<(usize, usize)> {
         let reduction = &self.runs.get(&job)?.reduction;
         Some((reduction.ranges().len() - reduction.missing().count(), reduction.ranges().len()))
     }
 
-    /// All running jobs.
     pub fn progress(&self) -> Vec<JobProgress> {
         self.runs.values().map(Run::progress).collect()
     }

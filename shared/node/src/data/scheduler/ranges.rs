@@ -1,5 +1,5 @@
-//! How the table of a job falls into ranges of words, and what has become of each. See
-//! [the decision](../../../../docs/decisions/0007-a-table-in-ranges.md).
+//! Partitions a job's table into ranges of words that are reduced in parallel, and validates their results. See
+//! `docs/decisions/0007-a-table-in-ranges.md`.
 
 use crate::compute::{Landmark, Reduced};
 use crate::state_machine::{JobResult, WorkerShare};
@@ -9,16 +9,16 @@ use words::{SummaryWord, Totals, WordRange, is_landmark};
 
 #[derive(Debug, Default)]
 pub(super) struct Reduction {
-    /// By counting task: the bytes of its partial, and where it could be cut.
+    /// The size and candidate split points of each counting task's partial.
     partials: BTreeMap<u32, (u64, Vec<Landmark>)>,
-    /// Of all partials.
+    /// The total size of the partials.
     bytes: u64,
     ranges: Vec<WordRange>,
     done: Vec<Option<Reduced>>,
 }
 
 impl Reduction {
-    /// So large is the partial of a task, and there tables may be cut.
+    /// Records the size and split points of a task's partial.
     pub fn note(&mut self, task: u32, bytes: u64, landmarks: Vec<Landmark>) {
         self.partials.insert(task, (bytes, landmarks));
     }
@@ -41,12 +41,12 @@ impl Reduction {
         &self.ranges
     }
 
-    /// Ranges that nobody has put together yet.
+    /// The ranges that have not been reduced yet.
     pub fn missing(&self) -> impl Iterator<Item = usize> {
         self.done.iter().enumerate().filter_map(|(range, done)| done.is_none().then_some(range))
     }
 
-    /// Whether a range can come to this. `None`: there is no such range.
+    /// Checks that a range's result is plausible. `None`: there is no such range.
     pub fn vet(
         &self,
         range: usize,
@@ -57,21 +57,21 @@ impl Reduction {
         Some(check(reduced, self.ranges.get(range)?, document_bytes, top))
     }
 
-    /// Whether all ranges are put together with this one. Not where they were cut anew meanwhile.
+    /// Records a range's result, unless the ranges were reset. Returns whether all ranges are done.
     pub fn finish(&mut self, range: usize, reduced: Reduced) -> bool {
         let Some(done) = self.done.get_mut(range) else { return false };
         *done = Some(reduced);
         self.missing().next().is_none()
     }
 
-    /// What a range came to is not believed any more.
+    /// Discards a range's result.
     pub fn reopen(&mut self, range: usize) {
         if let Some(done) = self.done.get_mut(range) {
             *done = None;
         }
     }
 
-    /// The partials are not believed any more: the ranges are cut anew.
+    /// Discards the ranges, because their partials are no longer trusted.
     pub fn reopen_all(&mut self) {
         self.ranges.clear();
         self.done.clear();
@@ -91,7 +91,7 @@ impl Reduction {
     }
 }
 
-/// Whether a partial can be so large, and cut there.
+/// Checks that a partial's size and landmarks are plausible.
 pub(super) fn check_partial(bytes: u64, landmarks: &[Landmark]) -> Result<(), &'static str> {
     let ascend = landmarks.is_sorted_by(|one, next| one.word < next.word && one.offset < next.offset);
     let are_within = landmarks.iter().all(|one| one.offset < bytes && is_landmark(&one.word));
@@ -104,13 +104,13 @@ pub(super) fn check_partial(bytes: u64, landmarks: &[Landmark]) -> Result<(), &'
     }
 }
 
-/// Where to cut, so that every range has about as much of the partials as the others.
+/// Chooses split points that give all ranges about the same amount of input.
 fn splitters(
     partials: &BTreeMap<u32, (u64, Vec<Landmark>)>,
     all_bytes: u64,
     range_bytes: u64,
 ) -> Vec<Vec<u8>> {
-    // A power of two: two members or four then have equally much to do.
+    // A power of two divides evenly among two or four members.
     let ranges = all_bytes.div_ceil(range_bytes.max(1)).next_power_of_two().min(limits::RANGES_MAX);
     let mut places = Vec::new();
     for (_, landmarks) in partials.values() {

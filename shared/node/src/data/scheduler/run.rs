@@ -1,4 +1,4 @@
-//! One running job, as its leader keeps it in mind.
+//! The leader's bookkeeping for one running job: task states, attempts, timeouts and progress.
 
 use super::ranges::{self, Reduction};
 use super::votes::ResultVotes;
@@ -11,19 +11,18 @@ use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Below this, a task is not called slow.
 const PATIENCE_MIN: Duration = Duration::from_secs(5);
 
-/// Putting partials together takes as long as they are many.
+/// The base timeout of a reduce task, to which the time for fetching its partials is added.
 const REDUCE_PATIENCE: Duration = Duration::from_secs(20);
 
-/// Bytes per second at which a member gets the partials, at the least.
+/// The lowest expected fetch rate, in bytes per second.
 const SLOWEST_FETCH: u64 = 4 << 20;
 
-/// A task that takes so many times what half of them took is slow.
+/// A task that takes this multiple of the median is a straggler.
 const PATIENCE_FACTOR: u32 = 4;
 
-/// Durations that the median is taken of.
+/// The window of the median.
 const DURATIONS_KEPT: usize = 64;
 
 #[derive(Debug)]
@@ -34,9 +33,9 @@ pub(super) struct Run {
     pub waiting: BTreeSet<u32>,
     pub running: BTreeMap<u32, Running>,
     attempts: u32,
-    /// Up to here, attempts at putting ranges together were about partials that are not believed any more.
+    /// Reduce attempts up to this number used partials that are no longer trusted.
     outdated: u32,
-    /// When the first task began, and how long after that the latest answer came.
+    /// When the first task began, and the time from then to the latest answer.
     began_at: Option<Time>,
     counted_for: Duration,
     durations: Vec<Duration>,
@@ -45,37 +44,36 @@ pub(super) struct Run {
     pub bytes: u64,
     bytes_done: u64,
     pub reassigned: u32,
-    /// Members that are missing for a majority of those who have to agree.
+    /// The number of members missing for a verification majority.
     pub lacking: u32,
     pub reduction: Reduction,
-    /// The job's end, and when it was handed to the log last.
+    /// The job's final command, and when it was last proposed.
     pub committing: Option<(Time, Command)>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct TaskState {
-    /// Who holds the partial; empty unless it is done.
+    /// The members that hold the partial; empty until the task is done.
     pub holders: BTreeSet<NodeId>,
-    /// Names the partial.
     pub partial: Option<Hash>,
     pub votes: ResultVotes,
-    /// Whose share it is in.
+    /// The member whose share includes this task.
     credited: Option<NodeId>,
     pub failures: u32,
-    /// How often somebody was given up on it, who took too long.
+    /// The number of attempts that timed out.
     pub timeouts: u32,
     pub not_before: Time,
-    /// Who failed last: better somebody else.
+    /// The last worker that failed.
     pub avoid: Option<NodeId>,
 }
 
-/// One attempt, by its number.
+/// An attempt in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Running {
     pub task: u32,
     pub node: NodeId,
     pub since: Time,
-    /// It takes so long that somebody else is asked as well.
+    /// The attempt is straggling, so another worker is asked as well.
     pub slow: bool,
 }
 
@@ -108,25 +106,25 @@ impl Run {
         self.cut.slices.len() as u32
     }
 
-    /// The range that a task puts together. These tasks come after the counting tasks.
+    /// The range of a reduce task. Reduce tasks are numbered after the counting tasks.
     pub fn range_of(&self, task: u32) -> Option<usize> {
         Some(task.checked_sub(self.counting_tasks())? as usize)
     }
 
-    /// Once all is counted: decides on the ranges.
+    /// Creates the reduce tasks, once counting is done.
     pub fn cut_ranges(&mut self, range_bytes: u64) {
         let ranges = self.reduction.cut(range_bytes);
         self.states.resize_with(self.cut.slices.len() + ranges, TaskState::default);
     }
 
-    /// Tasks that put ranges together and that need somebody.
+    /// The reduce tasks that need a worker.
     pub fn open_ranges(&self, now: Time) -> Vec<u32> {
         let tasks = self.reduction.missing().map(|range| self.counting_tasks() + range as u32);
         let is_open = |task: &u32| self.states[*task as usize].not_before <= now && self.needs(*task);
         tasks.filter(is_open).collect()
     }
 
-    /// Whether a task can come to this. `None`: it is not about this task at all.
+    /// Checks that an output is plausible. `None`: it does not belong to this task.
     pub fn vet(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
         match (output, self.slice(task)) {
             (TaskOutput::Counted { input_bytes, .. }, Some(slice)) if *input_bytes != slice.bytes => {
@@ -167,14 +165,14 @@ impl Run {
         self.attempts
     }
 
-    /// Takes an attempt away. Its task waits again unless it is done or somebody else is at it.
+    /// Removes an attempt, and requeues its task unless it is done or running elsewhere.
     pub fn take_back(&mut self, attempt: u32) -> Option<Running> {
         let running = self.running.remove(&attempt)?;
         self.refresh(running.task);
         Some(running)
     }
 
-    /// A counting task waits as long as it needs somebody.
+    /// Queues or dequeues a counting task, depending on whether it needs a worker.
     pub fn refresh(&mut self, task: u32) {
         if task >= self.counting_tasks() || self.committing.is_some() {
             return;
@@ -186,7 +184,7 @@ impl Run {
         }
     }
 
-    /// What a task came to is not believed any more.
+    /// Discards a task's result.
     pub fn reopen(&mut self, task: u32) {
         if task < self.counting_tasks() {
             self.lose_holder(task, None);
@@ -196,7 +194,7 @@ impl Run {
         }
     }
 
-    /// What was put together is from partials that are not believed any more. Returns the attempts at it.
+    /// Restarts the reduce phase after a partial was discarded. Returns the attempts to cancel.
     pub fn reduce_again(&mut self) -> Vec<(u32, Running)> {
         self.states.truncate(self.cut.slices.len());
         self.reduction.reopen_all();
@@ -204,12 +202,12 @@ impl Run {
         self.end_reducing()
     }
 
-    /// Its answer, which may still come, is not used.
+    /// Whether a late answer to this attempt must be ignored.
     pub fn is_outdated(&self, attempt: Attempt) -> bool {
         attempt.task >= self.counting_tasks() && attempt.number <= self.outdated
     }
 
-    /// A member has answered about a task: it is not at it any more.
+    /// Ends a member's attempts at a task and records their duration.
     pub fn answered(&mut self, task: u32, by: NodeId, now: Time) {
         let is_counting = task < self.counting_tasks();
         for (_, running) in self.running.extract_if(.., |_, at| at.task == task && at.node == by) {
@@ -223,7 +221,7 @@ impl Run {
         }
     }
 
-    /// The partial of this task is with these members. Returns attempts at it, which are needless now.
+    /// Records the holders of a task's partial. Returns the attempts to cancel.
     pub fn counted(&mut self, task: u32, holders: &[NodeId], share: WorkerShare) -> Vec<(u32, Running)> {
         let state = &mut self.states[task as usize];
         let is_first = state.holders.is_empty();
@@ -238,7 +236,7 @@ impl Run {
         self.end_attempts(task)
     }
 
-    /// Whoever did it last has done it: what an earlier one did went away with it.
+    /// Credits the task to its latest worker, since any earlier result was lost.
     fn credit(&mut self, task: u32, share: WorkerShare) {
         let bytes = self.cut.slices[task as usize].bytes;
         let before = self.states[task as usize].credited.replace(share.node);
@@ -259,13 +257,13 @@ impl Run {
         of_task.into_iter().filter_map(|number| Some((number, self.running.remove(&number)?))).collect()
     }
 
-    /// Partials are missing again.
+    /// Removes and returns all reduce attempts.
     pub fn end_reducing(&mut self) -> Vec<(u32, Running)> {
         let counting = self.counting_tasks();
         self.running.extract_if(.., |_, running| running.task >= counting).collect()
     }
 
-    /// A holder of a partial is gone, or all are. Whether the task has to be done again.
+    /// Removes one holder of a partial, or all for `None`. Returns whether the task must run again.
     pub fn lose_holder(&mut self, task: u32, node: Option<NodeId>) -> bool {
         let state = &mut self.states[task as usize];
         let had = !state.holders.is_empty();
@@ -287,7 +285,7 @@ impl Run {
         true
     }
 
-    /// All partials, in the order of their tasks, and who holds each besides `node`.
+    /// All partials in task order, and their holders other than `node`.
     pub fn partials(&self, node: NodeId) -> (Vec<BlockName>, Vec<Vec<NodeId>>) {
         let counted = self.states.iter().take(self.cut.slices.len());
         counted
@@ -298,14 +296,14 @@ impl Run {
             .unzip()
     }
 
-    /// Tasks of equal texts have equal partials.
+    /// The tasks that produced this partial: several, if their texts are identical.
     pub fn tasks_of_partial(&self, name: BlockName) -> Vec<u32> {
         let BlockName::Partial(hash) = name else { return Vec::new() };
         let is_of = |(_, state): &(u32, &TaskState)| state.partial == Some(hash);
         (0..).zip(&self.states).filter(is_of).map(|(task, _)| task).collect()
     }
 
-    /// A task that takes longer is slow. It grows each time: some tasks are long.
+    /// The straggler threshold. It doubles with each timeout, since some tasks really are long.
     pub fn task_timeout(&self, task: u32) -> Duration {
         let timeouts = self.states[task as usize].timeouts.min(8);
         if task >= self.counting_tasks() {

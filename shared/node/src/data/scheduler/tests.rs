@@ -6,14 +6,14 @@ use crate::testing::desk::{Desk, node};
 use base::ids::{DocumentId, Hash};
 use words::{Summary, Totals, is_landmark};
 
-/// A leader, node 0, with three workers of one thread each. Everybody holds every block unless it is said otherwise.
+/// A leader, node 0, with three single-threaded workers. By default every member holds every block.
 struct Story {
     desk: Desk,
     scheduler: Scheduler,
     map: HolderMap,
 }
 
-/// Who got which task.
+/// A task and its worker.
 type Given = (u8, Attempt);
 
 impl Story {
@@ -40,7 +40,7 @@ impl Story {
         }
     }
 
-    /// Lets the scheduler give out what it can, and returns to whom.
+    /// Runs the scheduler and returns the new assignments.
     fn give(&mut self) -> Vec<Given> {
         self.scheduler.wake();
         self.scheduler.tick(&mut self.desk.context(), &self.map);
@@ -91,7 +91,7 @@ impl Story {
         self.desk.pass(Duration::from_secs(seconds));
     }
 
-    /// Everybody does what is asked until nothing more is.
+    /// Completes assignments until there are no more.
     fn do_all(&mut self, mut given: Vec<Given>) -> Vec<Given> {
         let mut last = Vec::new();
         while !given.is_empty() {
@@ -109,7 +109,7 @@ impl Story {
     }
 }
 
-/// What a task comes to.
+/// The output of a task.
 fn digest_of(task: u32) -> Hash {
     Hash::of(&task.to_be_bytes())
 }
@@ -350,7 +350,7 @@ fn a_task_waits_for_the_one_member_with_room() {
     story.scheduler.silent.insert(node(2), story.desk.env.now + Duration::from_secs(100_000));
     for (n, has_room) in (0..2 * limits::TASK_FAILURES_MAX).map(|n| (n, true)).chain([(0, false)]) {
         story.pass(10);
-        // The one that has room is not free.
+        // The only member with space is busy.
         let given = story.give();
         if !has_room {
             story.desk.env.full.insert(node(2));
@@ -421,7 +421,7 @@ fn the_only_server_tries_a_range_again_although_there_are_tabs() {
     assert_eq!(tasks(&story.give()), [1]);
 }
 
-/// Whoever is outvoted about a table had counted, too: with its partials, no table is believed any more, be it of another job.
+/// An outvoted reducer also produced partials, which invalidates every table built from them, even in other jobs.
 #[test]
 fn tables_of_partials_that_are_not_believed_any_more_are_no_results() {
     let mut story = Story::new();
@@ -429,7 +429,7 @@ fn tables_of_partials_that_are_not_believed_any_more_are_no_results() {
     let given = story.give();
     assert!(given.iter().all(|(to, _)| *to < 2), "who holds the text counts it: {given:?}");
     given.into_iter().for_each(|order| story.counted(order));
-    // Both put both tables together, and node 1 says something else about the first.
+    // Both members reduce both tables, and node 1 disagrees on the first.
     for order in story.give() {
         match (order.0, order.1.job == jobs[0]) {
             (1, true) => story.reduced_to(order, 1, 7),
@@ -437,7 +437,7 @@ fn tables_of_partials_that_are_not_believed_any_more_are_no_results() {
             _ => story.reduced(order, 1),
         }
     }
-    // The two others are asked, of whom one leaves: that decides it.
+    // The other two are asked. One of them leaves, which decides the vote.
     for order in story.give().into_iter().filter(|(to, _)| *to == 2) {
         story.reduced(order, 1);
     }

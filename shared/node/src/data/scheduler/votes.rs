@@ -1,7 +1,7 @@
-//! Verified counting: several members do each task, and are believed when most of them come to the same.
+//! Verified counting: several members run each task, and the majority's result is accepted.
 //!
-//! What an honest member comes to is determined by the task, so whoever is outvoted counted wrong: it is named in the log and
-//! gets no more tasks. See [what that protects against](../../../../docs/verified-counting.md).
+//! Tasks are deterministic, so an outvoted member is faulty. It is quarantined through the log and gets no more tasks.
+//! See `docs/verified-counting.md` for the threat model.
 
 use super::assignment::Workers;
 use super::run::{Run, Running, TaskState};
@@ -16,23 +16,23 @@ use base::ids::{Hash, JobId, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Members come back: those who disagree are given so long to find somebody who decides it.
+/// How long a disagreement waits for a tie-breaker to connect.
 const DISAGREEMENT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The same while members are connected that could decide it, and have not answered for a while: they are asked again.
+/// The longer timeout while possible tie-breakers are connected but unresponsive; they are asked again.
 const UNANSWERED_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Who was unable to do a task so often is not waited for, if the others are enough.
+/// After this many failures at a task, a member's vote is no longer awaited.
 const UNABLE_MAX: u32 = 3;
 
-/// An accusation that the log has not taken in for so long is handed to it again.
+/// An uncommitted quarantine is proposed again after this time.
 const ACCUSE_AGAIN_AFTER: Duration = Duration::from_secs(5);
 
-/// What a member says that a task comes to.
+/// A member's result for a task.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Report {
     Output(TaskOutput),
-    /// Nobody can do it. One member alone is not believed that, either.
+    /// The task fails deterministically. This claim needs a majority too.
     Impossible(String),
 }
 
@@ -44,7 +44,7 @@ pub(super) struct ResultVotes {
     reports: BTreeMap<Hash, Report>,
     agreed: Option<Hash>,
     unable: BTreeMap<NodeId, u32>,
-    /// Since when there are several votes, and nobody is left who could decide between them.
+    /// Since when the votes have differed with no tie-breaker available.
     stuck_since: Option<Time>,
 }
 
@@ -60,7 +60,7 @@ impl Report {
             Report::Output(TaskOutput::Counted { digest, partial_bytes, input_bytes, landmarks, .. }) => {
                 let (digest, landmarks) = (*digest, landmarks.clone());
                 let (partial_bytes, input_bytes) = (*partial_bytes, *input_bytes);
-                // How long it took is everybody's own.
+                // Timing differs between members, so it is not compared.
                 (Some(TaskOutput::Counted { digest, partial_bytes, input_bytes, micros: 0, landmarks }), "")
             }
             Report::Output(output) => (Some(output.clone()), ""),
@@ -79,12 +79,12 @@ impl ResultVotes {
         self.agreed.is_some()
     }
 
-    /// Whose opinion is known and still matters.
+    /// Whether the member has voted and the task is still undecided.
     pub fn has_voted(&self, node: NodeId) -> bool {
         !self.is_agreed() && self.cast.contains_key(&node)
     }
 
-    /// Failure domains that have been heard.
+    /// The failure domains that have voted on an undecided task.
     pub fn domains(&self) -> impl Iterator<Item = u64> {
         let open = if self.is_agreed() { None } else { Some(&self.cast) };
         open.into_iter().flatten().map(|(_, vote)| vote.domain)
@@ -95,7 +95,7 @@ impl ResultVotes {
         self.wanted(verify).saturating_sub(self.cast.len())
     }
 
-    /// Where they differ, so many are heard that all who were to be asked at first could be wrong, and still lose.
+    /// On disagreement, collect enough votes to outvote all of the first `verify` members.
     fn wanted(&self, verify: usize) -> usize {
         if self.is_contested() { 2 * verify + 1 } else { verify }
     }
@@ -110,12 +110,12 @@ impl ResultVotes {
         *self.unable.entry(node).or_default() += 1;
     }
 
-    /// Whether this member may still have something to say.
+    /// Whether this member may still vote.
     fn is_awaited(&self, node: NodeId) -> bool {
         !self.cast.contains_key(&node) && self.unable.get(&node).is_none_or(|times| *times < UNABLE_MAX)
     }
 
-    /// Who was not asked has no opinion.
+    /// Records a vote. Returns false if the member was not asked.
     fn hear(&mut self, node: NodeId, domain: u64, report: Report) -> bool {
         let digest = report.digest();
         let is_asked = self.asked.contains(&node);
@@ -127,7 +127,7 @@ impl ResultVotes {
         is_asked
     }
 
-    /// What most agree on, as soon as they do. `others` might still be heard.
+    /// Returns the majority's result when it is first decided. `others`: the number of members that may still vote.
     fn settle(&mut self, verify: usize, others: usize, is_believed: bool) -> Option<Report> {
         if self.is_agreed() {
             return None;
@@ -146,7 +146,7 @@ impl ResultVotes {
         self.reports.get(&digest).cloned()
     }
 
-    /// Whether there are several votes, and have been for long without anybody who could decide between them.
+    /// Whether a disagreement has timed out without a tie-breaker.
     fn is_hopeless(&mut self, verify: usize, others: Others, now: Time) -> bool {
         if self.is_agreed() || !self.is_contested() {
             self.stuck_since = None;
@@ -156,24 +156,23 @@ impl ResultVotes {
         if others.answering == 0 || has_all {
             self.stuck_since.get_or_insert(now);
         }
-        // Being asked again is no answer.
+        // Asking a member again does not reset the timer.
         let is_awaited = others.answering + others.silent > 0 && !has_all;
         let timeout = if is_awaited { UNANSWERED_TIMEOUT } else { DISAGREEMENT_TIMEOUT };
         self.stuck_since.is_some_and(|since| now.since(since) >= timeout)
     }
 
-    /// Those whose opinion is the agreed one.
+    /// The members that voted for the accepted result.
     fn supporters(&self) -> impl Iterator<Item = NodeId> {
         self.cast.iter().filter(|(_, vote)| Some(vote.digest) == self.agreed).map(|(node, _)| *node)
     }
 
-    /// Those who were outvoted.
     fn outvoted(&self) -> Vec<NodeId> {
         let others = self.cast.iter().filter(|(_, vote)| Some(vote.digest) != self.agreed);
         if self.is_agreed() { others.map(|(node, _)| *node).collect() } else { Vec::new() }
     }
 
-    /// A member is not believed any more. Whether what was agreed on has too few others behind it now.
+    /// Discards a member's vote. Returns whether the accepted result lost its majority.
     fn disown(&mut self, node: NodeId, verify: usize) -> bool {
         let had_voted = self.cast.remove(&node).is_some();
         let is_shaken = had_voted && self.is_agreed() && self.supporters().count() < majority(verify);
@@ -183,7 +182,7 @@ impl ResultVotes {
         is_shaken
     }
 
-    /// Nobody has the outcome any more. Where one member is enough, any other may find another.
+    /// Handles the loss of the partial. Without verification, a different result is acceptable next time.
     pub fn lost(&mut self, verify: usize) {
         if verify == 1 {
             let asked = std::mem::take(&mut self.asked);
@@ -192,26 +191,26 @@ impl ResultVotes {
     }
 }
 
-/// Members that may still have something to say about a task.
+/// The members that may still vote on a task.
 #[derive(Clone, Copy, Debug)]
 struct Others {
     answering: usize,
-    /// Nobody waits for them at present.
+    /// Currently skipped as stragglers.
     silent: usize,
 }
 
-/// Of so many that were to be asked. Fewer do not decide, whoever is away.
+/// The minimum number of matching votes, however many members are offline.
 fn majority(verify: usize) -> usize {
     verify / 2 + 1
 }
 
 impl Run {
-    /// Members that do each task.
+    /// The number of members that run each task.
     pub fn verify(&self) -> usize {
         usize::from(self.job.options.verify.max(1))
     }
 
-    /// Whether somebody else has to be asked about this task.
+    /// Whether this task needs another worker.
     pub fn needs(&self, task: u32) -> bool {
         let state = &self.states[task as usize];
         let under_way = self.running.values().filter(|running| running.task == task && !running.slow).count();
@@ -221,7 +220,7 @@ impl Run {
         }
     }
 
-    /// Tasks that members have said something about, and that are not agreed on.
+    /// The tasks that have votes but no accepted result.
     fn undecided(&self) -> Vec<u32> {
         let heard = |(_, state): &(u32, &TaskState)| !state.votes.is_agreed() && !state.votes.cast.is_empty();
         (0..).zip(&self.states).filter(heard).map(|(task, _)| task).collect()
@@ -234,7 +233,7 @@ impl Run {
         Others { answering: answering.len(), silent: silent.len() }
     }
 
-    /// What this member did is not used any more. Returns the attempts that are over with that.
+    /// Discards a member's votes and partials. Returns the attempts to cancel.
     fn disown(&mut self, node: NodeId) -> Vec<(u32, Running)> {
         let of_node = self.running.iter().filter(|(_, running)| running.node == node);
         let mut over: Vec<(u32, Running)> = of_node.map(|(number, at)| (*number, *at)).collect();
@@ -260,7 +259,7 @@ impl Run {
 }
 
 impl Scheduler {
-    /// A member says what a task comes to.
+    /// Handles a member's result for a task.
     pub(super) fn hear(&mut self, context: &mut Context<'_>, from: NodeId, attempt: Attempt, report: Report) {
         let Some(run) = self.runs.get_mut(&attempt.job).filter(|run| run.committing.is_none()) else {
             return;
@@ -281,7 +280,7 @@ impl Scheduler {
         self.settle(context, attempt.job, attempt.task, &workers);
     }
 
-    /// Looks whether those who were heard are enough now: who might have been heard besides them may be gone.
+    /// Re-evaluates undecided tasks, since awaited members may have disconnected.
     pub(super) fn settle_all(&mut self, context: &mut Context<'_>, workers: &Workers) {
         let verified = self.runs.values().filter(|run| run.verify() > 1 && run.committing.is_none());
         let undecided: Vec<(JobId, Vec<u32>)> = verified.map(|run| (run.job.id, run.undecided())).collect();
@@ -295,7 +294,7 @@ impl Scheduler {
     }
 
     fn settle(&mut self, context: &mut Context<'_>, id: JobId, task: u32, workers: &Workers) {
-        // Settling another task may have led to other ranges: this one is no more then.
+        // Settling another task may have reset the ranges and removed this one.
         let is_open = |run: &&mut Run| run.committing.is_none() && (task as usize) < run.states.len();
         let Some(run) = self.runs.get_mut(&id).filter(is_open) else { return };
         let (verify, others) = (run.verify(), run.others(task, workers));
@@ -323,7 +322,7 @@ impl Scheduler {
         }
     }
 
-    /// All whose opinion is the agreed one, and who are there, hold its partial.
+    /// Records the online supporters of the accepted result as holders of its partial.
     fn count_in(&mut self, context: &Context<'_>, id: JobId, task: u32) {
         let Some(run) = self.runs.get_mut(&id).filter(|run| task < run.counting_tasks()) else { return };
         let here = run.states[task as usize].votes.supporters().filter(|node| context.is_online(*node));
@@ -340,7 +339,7 @@ impl Scheduler {
         }
     }
 
-    /// A member was outvoted: from now on nothing that it did or does counts, in any job.
+    /// Proposes to quarantine an outvoted member, and discards its work in all jobs immediately.
     fn accuse(&mut self, context: &mut Context<'_>, node: NodeId, job: JobId) {
         if self.accused.contains_key(&node) || context.state.quarantined.contains(node) {
             return;
@@ -350,7 +349,7 @@ impl Scheduler {
         self.disown(context, node);
     }
 
-    /// It is in the log that this member counted wrong.
+    /// Handles a committed quarantine.
     pub fn quarantined(&mut self, context: &Context<'_>, node: NodeId) {
         self.accused.remove(&node);
         self.disown(context, node);

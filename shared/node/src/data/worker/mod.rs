@@ -1,6 +1,6 @@
-//! Does tasks for the leader: gets their inputs, has the pool compute, keeps what comes out, answers.
+//! The worker: fetches each task's inputs, runs it in the compute pool, stores the output and reports to the leader.
 //!
-//! The leader may be this very node; it is told through the same outbox.
+//! Reports go through the outbox even when this node is the leader.
 
 mod replication;
 #[cfg(test)]
@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
 pub(crate) struct Worker {
-    /// In the order in which they came.
+    /// In arrival order.
     tasks: BTreeMap<u64, Task>,
     tasks_so_far: u64,
     computing: BTreeMap<Ticket, u64>,
@@ -29,14 +29,14 @@ pub(crate) struct Worker {
 
 #[derive(Debug)]
 struct Task {
-    /// Who asked for it: two jobs may count the same text. Nobody any more: what the pool began runs to its end.
+    /// Several jobs may share a task. If none is left, a computation that has started still finishes.
     askers: Vec<(Attempt, NodeId)>,
     function: Function,
     inputs: Vec<BlockName>,
     sources: Vec<Vec<NodeId>>,
     phase: Phase,
     refetches: u32,
-    /// The pool was told to end it.
+    /// The pool was asked to cancel it.
     is_called_off: bool,
 }
 
@@ -53,7 +53,7 @@ impl Worker {
         std::mem::take(&mut self.outbox)
     }
 
-    /// Bytes per second of one thread over the last tasks; 0 before the first.
+    /// A moving average of bytes per second and thread; 0 before the first task.
     pub fn speed(&self) -> u64 {
         self.speed
     }
@@ -87,8 +87,8 @@ impl Worker {
         self.pump(context);
     }
 
-    /// Tasks come from the leader. This node may hear from a new one before it knows that it leads, so a few come from
-    /// whoever claims to lead, until the leader of that term is known.
+    /// Accepts tasks from the leader. They can arrive before this node learns of a new leader, so a few are accepted
+    /// from any node until the leader of their term is known.
     fn is_trusted(&self, context: &Context<'_>, from: NodeId, attempt: Attempt) -> bool {
         if attempt.term == context.term && context.leader.is_some() {
             return context.leader == Some(from);
@@ -154,7 +154,7 @@ impl Worker {
         }
     }
 
-    /// An input is here, or cannot be had.
+    /// Handles the result of fetching an input.
     pub fn fetched(
         &mut self,
         context: &mut Context<'_>,
@@ -193,7 +193,7 @@ impl Worker {
         self.pump(context);
     }
 
-    /// Gives the pool what it can do at once, and one task more, so that no thread waits for this one.
+    /// Submits one more task than the pool has threads, so that no thread idles.
     fn pump(&mut self, context: &mut Context<'_>) {
         let at_once = usize::from(context.profile.threads.max(1)) + 1;
         let ready: Vec<u64> = (self.tasks.iter())
@@ -239,7 +239,7 @@ impl Worker {
             }
             Err(ComputeError::InputMissing(name)) => {
                 blocks.lost(context, name);
-                // Its partial is gone, or the text would not have been read.
+                // Any receipt is stale: with a cached partial, the text would not have been read.
                 if let Some(key) = task.function.key() {
                     blocks.drop_block(context, BlockName::Receipt(key));
                 }
@@ -282,7 +282,7 @@ impl Worker {
         self.answer(task, |attempt| TaskMessage::Failed { attempt, failure: failure.clone() });
     }
 
-    /// What a task waited for and no other does need not come any more.
+    /// Cancels the fetches in `missing` that no remaining task needs.
     fn release(&self, context: &mut Context<'_>, blocks: &mut Blocks, mut missing: BTreeSet<BlockName>) {
         for task in self.tasks.values() {
             if let Phase::Fetching(needed) = &task.phase {
@@ -298,8 +298,7 @@ impl Worker {
         }
     }
 
-    /// What the pool has begun runs to its end, and its partial is kept: it may be asked for again. Only the end of its job
-    /// ends it too.
+    /// Cancels matching attempts. A running computation finishes and is cached, unless its job ends.
     fn cancel(
         &mut self,
         context: &mut Context<'_>,
@@ -330,8 +329,7 @@ impl Worker {
         self.cancel(context, blocks, |attempt, _| attempt.job == job);
     }
 
-    /// What an earlier leader asked for, the present one asks for again if it wants it. What others asked for in its
-    /// name, nobody wants.
+    /// Cancels the tasks of earlier terms, which the new leader reassigns as needed, and those not sent by the leader.
     pub fn leader_changed(&mut self, context: &mut Context<'_>, blocks: &mut Blocks) {
         let (term, leader) = (context.term, context.leader);
         let is_false = |by| leader.is_some_and(|leader| leader != by);
@@ -351,7 +349,7 @@ impl Worker {
         }
     }
 
-    /// A member has answered to a request for a copy; of no interest unless it came from here.
+    /// Handles the response to a copy request. Ignores unknown tickets.
     pub fn copy_answered(
         &mut self,
         context: &mut Context<'_>,
@@ -394,12 +392,12 @@ impl Worker {
 }
 
 impl Task {
-    /// Whose result it is part of; any of them, if it is part of several.
+    /// One of the jobs that requested this task.
     fn job(&self) -> Option<JobId> {
         self.askers.first().map(|(attempt, _)| attempt.job)
     }
 
-    /// The jobs that it is for count on this partial until they end.
+    /// Protects a partial until the requesting jobs end.
     fn claim_partial(&self, context: &Context<'_>, blocks: &mut Blocks, name: BlockName) {
         if !matches!(name, BlockName::Content(_)) {
             for (attempt, _) in &self.askers {
@@ -416,7 +414,7 @@ impl Task {
     }
 }
 
-/// Whether there is space for it.
+/// Registers a task's output blocks. Returns false if they exceed the quota.
 fn note_written(context: &mut Context<'_>, blocks: &mut Blocks, task: &Task, output: &TaskOutput) -> bool {
     match (task.function.key(), output) {
         (Some(key), TaskOutput::Counted { digest, partial_bytes, .. }) => {

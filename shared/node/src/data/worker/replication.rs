@@ -1,4 +1,4 @@
-//! A finished table goes to other members before anybody hears of it.
+//! Replicates a reduced table before it is reported, so that a committed result is already durable.
 
 use crate::compute::{Reduced, TaskOutput};
 use crate::context::Context;
@@ -14,21 +14,21 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 pub(super) struct Replication {
     job: JobId,
     reduced: Box<Reduced>,
-    /// Blocks that lack copies, by their place in the table.
+    /// The indexes of blocks that need more copies.
     queue: VecDeque<usize>,
     holders: Vec<Vec<NodeId>>,
     asked: BTreeMap<Ticket, Asked>,
-    /// Members that did not take a copy. The leader's repair may have more luck with them later.
+    /// Members that failed to take a copy. The leader's repair may retry them later.
     unfit: BTreeSet<NodeId>,
-    /// Blocks that too few hold, and nobody is there to take more; they are tried again at this time.
+    /// Under-replicated blocks with no available target, to be retried at `retry_at`.
     short: Vec<usize>,
     retry_at: Option<Time>,
 }
 
-/// Who has not taken a copy for so long may be frozen: others are asked.
+/// After this time the target may be frozen, and another is chosen.
 const COPY_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Members come back, and make room.
+/// Gives members time to reconnect or free space.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +39,7 @@ struct Asked {
 }
 
 impl Replication {
-    /// This node holds the whole table.
+    /// Requires the whole table in the local store.
     pub fn new(context: &Context<'_>, job: JobId, reduced: Box<Reduced>) -> Replication {
         let queue = (0..reduced.table.len()).collect();
         let holders = vec![vec![context.me]; reduced.table.len()];
@@ -57,7 +57,7 @@ impl Replication {
 
     pub fn pump(&mut self, context: &mut Context<'_>) {
         let ((all, copies), me) = (placement::keepers(context), context.me);
-        // What is here is a source in any case, and a copy if this node keeps it.
+        // The local block is always a source, but counts as a replica only if this node is a keeper.
         let counts = |node: &NodeId| *node != me || all.iter().any(|place| place.node == *node);
         while self.asked.len() < limits::TABLE_COPIES_IN_FLIGHT_MAX
             && let Some(block) = self.queue.pop_front()
@@ -84,7 +84,7 @@ impl Replication {
         }
     }
 
-    /// Whether the answer was for here.
+    /// Returns whether the ticket belongs to this replication.
     pub fn answered(&mut self, from: NodeId, ticket: Ticket, result: &Result<(), BlockRefusal>) -> bool {
         let Some(asked) = self.asked.get(&ticket).copied().filter(|asked| asked.node == from) else {
             return false;
@@ -102,7 +102,7 @@ impl Replication {
         self.queue.push_back(asked.block);
     }
 
-    /// Whether there is anything to do again: something was late, or lost with a member, or is tried once more.
+    /// Requeues blocks after a timeout, a disconnect or the retry delay. Returns whether there are any.
     pub fn expire(&mut self, context: &Context<'_>) -> bool {
         let is_retry = self.retry_at.is_some_and(|at| at <= context.now);
         if is_retry {
@@ -126,7 +126,7 @@ impl Replication {
         self.asked.values().map(|asked| asked.until).chain(self.retry_at).min()
     }
 
-    /// The result, once every block has all the copies that can be had.
+    /// The result, once every block is sufficiently replicated.
     pub fn take_output(&mut self) -> Option<TaskOutput> {
         let done = self.queue.is_empty() && self.asked.is_empty() && self.short.is_empty();
         done.then(|| TaskOutput::Reduced(std::mem::take(&mut self.reduced)))

@@ -30,7 +30,7 @@ fn text(n: u32) -> BlockName {
     BlockName::Content(Hash::of(&n.to_be_bytes()))
 }
 
-/// To count these texts; the first one says which task it is.
+/// A task that counts these texts, identified by the first.
 fn assign(attempt: Attempt, texts: &[u32]) -> TaskMessage {
     let key = Hash::of(&texts[0].to_le_bytes());
     TaskMessage::Assign {
@@ -181,7 +181,7 @@ fn count(story: &mut Story, holds_text: bool) -> (JobId, BlockName) {
     (job, receipts[0])
 }
 
-/// The pool answers to what it was given last.
+/// Completes the pool's latest task.
 fn computed(story: &mut Story, result: Result<TaskOutput, ComputeError>) {
     let ticket = story.desk.ready.compute.pop().expect("a task for the pool").ticket;
     story.worker.computed(&mut story.desk.context(), &mut story.blocks, ticket, result);

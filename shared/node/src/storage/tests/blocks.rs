@@ -1,4 +1,4 @@
-//! Blocks.
+//! The block store under crashes, corruption and format changes.
 
 use crate::block::{BlockError, BlockName};
 use crate::storage::{BlockStore, CopiedFile, MemoryDisk, StorageError};
@@ -9,7 +9,7 @@ use redb::{Database, ReadableTable as _, TableDefinition};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// What the files of a store lie on.
+/// The simulated files of a store.
 #[derive(Default)]
 struct Disks {
     index: MemoryDisk,
@@ -198,7 +198,7 @@ fn an_acknowledged_block_survives_a_crash() {
         for (name, bytes) in &blocks[..3] {
             store.put(*name, bytes).unwrap();
         }
-        // The power goes before the bytes are durable, or after, but before the rows are.
+        // The power fails before the data is durable, or between the data and the index.
         let stalled = if seed % 2 == 0 { &disks.data } else { &disks.index };
         stalled.stall_syncs();
         assert!(store.put(blocks[3].0, &blocks[3].1).is_err());
@@ -307,7 +307,7 @@ fn bytes_that_are_no_longer_in_the_file_are_not_listed() {
     assert_eq!(store.get(second.0, 0, u32::MAX).unwrap().0, second.1);
 }
 
-/// Whatever rots: no panic, no wrong bytes, and what cannot be read is said to be so.
+/// Arbitrary corruption causes errors, but never a panic or wrong data.
 #[test]
 fn a_store_full_of_flipped_bits_gives_right_bytes_or_an_error() {
     let wrong: Vec<u64> = (0..60).filter(|seed| !survives_flipped_bits(*seed)).collect();

@@ -1,4 +1,4 @@
-//! One sync fails. From then on the system shows what the disk does not have, until the power fails: all that was acknowledged is there.
+//! After a failed sync the page cache differs from the disk. Acknowledged writes must still survive a power failure.
 
 use super::blocks::block;
 use super::log::random_operation;
@@ -92,7 +92,7 @@ fn blocks_survive(files: &Files, failing: u64) {
             Ok(()) => _ = acknowledged.insert(name, bytes),
             Err(_) => {
                 failures += 1;
-                // A client tries again. What it sent looks as if it were there.
+                // A client retries, while its data appears to be stored already.
                 if rng.below(2) == 0 && open.put(name, &bytes).is_ok() {
                     acknowledged.insert(name, bytes);
                 }
@@ -142,7 +142,7 @@ fn a_log_survives_a_failed_sync() {
 fn log_survives(failing: u64, rng: &mut Rng) {
     let disk = MemoryDisk::new();
     disk.fail_one_sync_after(failing, rng.fork());
-    // What has been acknowledged, and what it would be with the write that has not.
+    // The acknowledged state, and the state that includes the unacknowledged write.
     let (mut known, mut attempted) = (Stored::default(), None);
     let mut store: Option<LogStore> = None;
     for step in 0..60 {

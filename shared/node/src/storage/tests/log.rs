@@ -1,4 +1,4 @@
-//! The log: cut off, rotten, written anew.
+//! The log store under torn writes, corruption and compaction.
 
 use crate::PersistOp;
 use crate::storage::{LogStore, MemoryDisk, StorageError};
@@ -198,7 +198,7 @@ fn a_log_that_rotted_is_refused() {
     assert!(matches!(error, StorageError::Damaged(_)), "{error}");
 }
 
-/// The last record was acknowledged, the ones before it were too; whichever rots, the log must not go on as if it were shorter.
+/// All records were acknowledged, so corruption in any of them must not be mistaken for the end of the log.
 #[test]
 fn a_rotten_record_is_not_taken_for_one_that_was_cut_off() {
     for rotten in ["first", "second", "third"] {
@@ -222,7 +222,7 @@ fn a_rotten_record_is_not_taken_for_one_that_was_cut_off() {
     }
 }
 
-/// A disk that loses a sector that it said it had: nothing but what follows gives it away.
+/// The disk loses a synced sector, which only the following record reveals.
 #[test]
 fn a_hole_in_the_middle_is_not_taken_for_the_end() {
     let disk = MemoryDisk::new();
@@ -247,7 +247,7 @@ fn a_crash_while_the_log_is_written_anew_leaves_the_old_or_the_new_one() {
         let (mut log, _, _) = open_log(&disk);
         log.apply(&[append(&entries)]).unwrap();
         let mut present = None;
-        // With an odd number of compactions the new generation stands behind the old one, else before it.
+        // After an odd number of compactions the new generation follows the old one; otherwise it precedes it.
         for round in 0..=rng.below(4) {
             present = Some(snapshot(3 + round, vec![round as u8; 70_000]));
             let (snapshot, first_kept) = (present.clone().unwrap(), Index::new(2));
@@ -297,7 +297,7 @@ fn a_log_whose_front_is_gone_is_no_new_log() {
     assert!(matches!(opened, Err(StorageError::Damaged(_))), "{opened:?}");
 }
 
-/// Of the two slots one may be as old as it likes: what was appended since counts.
+/// One slot may be arbitrarily stale without losing later appends.
 #[test]
 fn a_slot_that_the_disk_did_not_write_costs_nothing() {
     for slot in [0, 4096] {
@@ -339,7 +339,7 @@ fn a_log_of_a_later_format_is_refused() {
     assert_eq!(error, StorageError::OtherFormat { theirs: 9, ours: 1 });
 }
 
-/// Whatever a file holds: no panic, and memory for what is there at most.
+/// Arbitrary content causes no panic, and no allocation beyond the file's size.
 #[test]
 fn a_log_full_of_flipped_bits_opens_as_it_was_or_not_at_all() {
     let mut refused = 0;

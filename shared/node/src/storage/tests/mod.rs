@@ -1,4 +1,4 @@
-//! Stores against a disk that loses, tears and rots.
+//! Tests the stores on a disk that loses, tears and corrupts writes.
 
 mod blocks;
 mod failed_syncs;

@@ -36,7 +36,7 @@ impl Story {
         Story::with(Blocks::new(BTreeMap::new(), limits::UNBOUNDED, desk.env.now), desk)
     }
 
-    /// From when on its intervals count.
+    /// Start its timers.
     fn with(blocks: Blocks, desk: Desk) -> Story {
         let mut story = Story { desk, blocks };
         story.blocks.tick(&mut story.desk.context());
@@ -63,7 +63,7 @@ impl Story {
         }
     }
 
-    /// The worker gets these bytes from one source, which takes `time` for each answer: how much each of them has.
+    /// Fetches these bytes from a source that takes `time` per response. Returns the response sizes.
     fn fetch_in_ranges(&mut self, bytes: &[u8], time: Duration) -> Vec<usize> {
         self.fetch(content(bytes), &[1], User::Worker);
         let (mut ranges, mut at) = (Vec::new(), 0);
@@ -91,7 +91,7 @@ impl Story {
         self.desk.sent().into_iter().map(|(_, message, _)| block(message)).collect()
     }
 
-    /// The store carries out what was asked of it last.
+    /// Completes the latest store operation.
     fn store(&mut self, result: Result<BlockOutcome, BlockError>) {
         let ticket = match self.desk.ready.blocks.pop() {
             Some(BlockOp::Put { ticket, .. } | BlockOp::Get { ticket, .. }) => ticket,
@@ -104,13 +104,13 @@ impl Story {
         self.blocks.status()
     }
 
-    /// What is collected when so much time has passed.
+    /// The blocks that are garbage-collected after this much time.
     fn sweep(&mut self, after: Duration) -> Vec<BlockName> {
         self.desk.pass(after);
         self.blocks.tick(&mut self.desk.context());
         let names = self.desk.ready.blocks.drain(..).flat_map(|operation| match operation {
             BlockOp::Delete { names } => names,
-            // Of the scrub.
+            // Issued by the scrub.
             BlockOp::Get { bytes_max: 0, .. } => Vec::new(),
             other => panic!("{other:?}"),
         });

@@ -1,4 +1,4 @@
-//! A store that has no room says so, and takes blocks again when it has.
+//! A full store reports that it is full, and accepts blocks again once it has space.
 
 use super::*;
 use crate::data::blocks::placement::{self, Copies};
@@ -10,7 +10,7 @@ fn bounded(bytes_max: u64) -> Story {
     Story { blocks: Blocks::new(BTreeMap::new(), bytes_max, desk.env.now), desk }
 }
 
-/// A member puts a block of so many bytes here. Whether it is refused as too much.
+/// A peer puts a block of this size. Returns whether it is refused for lack of space.
 fn is_refused(story: &mut Story, bytes: usize) -> bool {
     let block = vec![bytes as u8; bytes];
     story.hear(1, put(Ticket(9), Hash::of(&block)), &block);
@@ -55,7 +55,7 @@ fn partials_that_nobody_uses_make_room_for_texts_and_others_stay() {
     assert!(matches!(story.desk.ready.blocks.last(), Some(BlockOp::Put { name, .. }) if *name == partial(9)));
 }
 
-/// Whether the leader, which hears how this node is, gives it one of four copies.
+/// Whether the leader, given this node's status, places one of four copies on it.
 fn is_chosen(story: &mut Story) -> bool {
     let status = NodeStatus { store: story.status(), ..NodeStatus::default() };
     gossip::note_room(&mut story.desk.env, node(0), &status);
@@ -64,7 +64,7 @@ fn is_chosen(story: &mut Story) -> bool {
     placement::choose(Hash::of(SMALL), &places, &[], copies).contains(&node(0))
 }
 
-/// Else a count would wait for space for its result, and its partials for the end of the count.
+/// Otherwise a job would deadlock: its result waits for space that its partials free only when it ends.
 #[test]
 fn a_member_that_is_full_of_partials_takes_texts_and_results() {
     let partial_bytes = limits::CHUNK_BYTES_MAX as u64;

@@ -1,4 +1,4 @@
-//! What is held is read again and again, and what is found damaged is told.
+//! Blocks are scrubbed repeatedly, and damage is reported.
 
 use super::*;
 use crate::data::blocks::damage::{BLOCKS_KNOWN_MAX, Damage};
@@ -8,7 +8,7 @@ fn hold(story: &mut Story, name: BlockName, bytes: u64) {
     story.blocks.claim(&story.desk.context(), name, TO_COME);
 }
 
-/// What the scrub reads next, this long after it was given the former; `None` if it does not read yet.
+/// The block that the scrub reads this long after the previous one, if any.
 fn scrubs(story: &mut Story, after: Duration) -> Option<BlockName> {
     story.desk.pass(after);
     story.blocks.tick(&mut story.desk.context());
