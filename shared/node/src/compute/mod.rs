@@ -1,25 +1,23 @@
 //! The map and reduce tasks of a job. They are pure functions: the same inputs and options give the same bytes on every
 //! member, so results can be cached, recomputed and compared.
 
-mod count;
 #[cfg(any(test, feature = "mutations"))]
 pub mod faulty;
 mod partials;
 mod plan;
 mod reduce;
-mod sequences;
 #[cfg(test)]
 mod tests;
-mod words;
 
 use crate::block::{BlockError, BlockName, BlockRef};
 use crate::state_machine::{JobKind, JobOptions};
-use ::words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 use base::ids::Hash;
+use base::limits;
 use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 pub(crate) use plan::plan;
 use serde::{Deserialize, Serialize};
+use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Function {
@@ -168,7 +166,7 @@ pub fn run(
         check_key(kind, mode, key, inputs)?;
         match counted_before(key, blocks) {
             Some(output) => Ok(output),
-            None => count::count(kind, mode, key, inputs, blocks, clock),
+            None => count_blocks(kind, mode, key, inputs, blocks, clock),
         }
     };
     match function {
@@ -247,4 +245,45 @@ impl Receipt {
 
 fn impossible(error: CountError) -> ComputeError {
     ComputeError::Impossible(error.to_string())
+}
+
+fn count_blocks(
+    kind: JobKind,
+    mode: Mode,
+    key: Hash,
+    inputs: &[BlockName],
+    blocks: &mut dyn Blocks,
+    clock: &dyn Fn() -> Time,
+) -> Result<TaskOutput, ComputeError> {
+    let (mut input_bytes, mut micros) = (0, 0);
+    let mut run = plan(kind).run(mode);
+    for &name in inputs {
+        let mut counted = Ok(());
+        blocks.stream(name, &mut |piece| {
+            input_bytes += piece.len() as u64;
+            let started = clock();
+            if counted.is_ok() {
+                counted = run.count(piece);
+            }
+            micros += clock().since(started).as_micros() as u64;
+        })?;
+        // Report a counting error only after the block has been verified.
+        counted.map_err(impossible)?;
+    }
+    let started = clock();
+    let plan::Counted { table, edges } = run.finish().map_err(impossible)?;
+    let (partial, landmarks) = partials::store(&table, edges);
+    micros += clock().since(started).as_micros() as u64;
+    if partial.len() > limits::PARTIAL_BYTES_MAX {
+        return Err(ComputeError::Impossible(format!(
+            "a partial count takes {} bytes, more than the limit of {}",
+            partial.len(),
+            limits::PARTIAL_BYTES_MAX
+        )));
+    }
+    let digest = Hash::of(&partial);
+    let receipt = Receipt { partial: digest, partial_bytes: partial.len() as u64, input_bytes };
+    let sealed = receipt.seal();
+    blocks.write_last(vec![(BlockName::Partial(digest), partial), (BlockName::Receipt(key), sealed)])?;
+    Ok(receipt.output(micros.max(1), landmarks))
 }

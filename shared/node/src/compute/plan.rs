@@ -3,12 +3,13 @@
 //! A text is split into tasks. **Running** a task gives a partial: a table, plus the unfinished input at both edges.
 //! **Joining** partials counts the items that span their boundaries. Merging the tables is the same for every kind.
 
-use super::sequences::SequencePlan;
-use super::words::WordPlan;
 use super::{ComputeError, impossible};
 use crate::block::BlockName;
 use crate::state_machine::JobKind;
-use words::{CountError, Mode, Table};
+use base::limits;
+use words::{
+    CountError, EdgeMerger, Mode, NgramCounter, NgramEdges, NgramLength, Partial, Table, ThreadCounter,
+};
 
 pub(crate) trait Plan {
     /// The maximum input size of a task.
@@ -57,5 +58,249 @@ pub(crate) fn plan(kind: JobKind) -> Box<dyn Plan> {
     match kind {
         JobKind::Words => Box::new(WordPlan),
         JobKind::Sequences(length) => Box::new(SequencePlan(length)),
+    }
+}
+
+pub(super) struct WordPlan;
+
+impl Plan for WordPlan {
+    fn task_bytes_max(&self) -> u64 {
+        limits::TASK_BYTES
+    }
+
+    fn mark(&self) -> Vec<u8> {
+        Vec::new()
+    }
+
+    fn run(&self, mode: Mode) -> Box<dyn Run> {
+        Box::new(Stretch::new(mode, limits::COUNTING_BYTES_MAX))
+    }
+
+    fn join(&self, mode: Mode) -> Box<dyn Join> {
+        Box::new(Joint { mode, seam: EdgeMerger::new(mode), partials: 0 })
+    }
+}
+
+/// Counts words in bounded memory: above `bytes_max`, the counter spills into a much smaller sorted table. Spilling
+/// costs time but does not change the partial.
+pub(super) struct Stretch {
+    mode: Mode,
+    bytes_max: usize,
+    lane: ThreadCounter,
+    seam: EdgeMerger,
+    pieces: u64,
+    before: Vec<Partial>,
+}
+
+impl Stretch {
+    pub fn new(mode: Mode, bytes_max: usize) -> Stretch {
+        let (lane, seam) = (ThreadCounter::new(mode), EdgeMerger::new(mode));
+        Stretch { mode, bytes_max, lane, seam, pieces: 0, before: Vec::new() }
+    }
+
+    fn end(&mut self) {
+        let lane = std::mem::replace(&mut self.lane, ThreadCounter::new(self.mode));
+        let seam = std::mem::replace(&mut self.seam, EdgeMerger::new(self.mode));
+        self.before.push(seam.into_partial(vec![lane]));
+        self.pieces = 0;
+    }
+
+    pub fn into_partial(mut self) -> Result<Partial, CountError> {
+        self.end();
+        match <[Partial; 1]>::try_from(self.before) {
+            Ok([only]) => Ok(only),
+            Err(runs) => Partial::join_all(self.mode, runs),
+        }
+    }
+}
+
+impl Run for Stretch {
+    fn count(&mut self, piece: &[u8]) -> Result<(), CountError> {
+        if self.lane.memory_bytes() > self.bytes_max {
+            self.end();
+        }
+        let counted = self.lane.count(piece).and_then(|edges| self.seam.add(self.pieces, edges));
+        self.pieces += 1;
+        counted
+    }
+
+    fn finish(self: Box<Self>) -> Result<Counted, CountError> {
+        let partial = self.into_partial()?;
+        Ok(Counted { edges: partial.encode_edges(), table: partial.into_table() })
+    }
+}
+
+struct Joint {
+    mode: Mode,
+    seam: EdgeMerger,
+    partials: u64,
+}
+
+impl Join for Joint {
+    fn add(&mut self, edges: &[u8]) -> Option<Result<(), CountError>> {
+        match Partial::decode_edges(edges) {
+            Ok((mode, edges, [])) if mode == self.mode => {
+                self.partials += 1;
+                Some(self.seam.add(self.partials - 1, edges))
+            }
+            _ => None,
+        }
+    }
+
+    fn finish(self: Box<Self>) -> Result<Table, CountError> {
+        Ok(self.seam.finish_part(Vec::new()))
+    }
+}
+
+pub(super) struct SequencePlan(pub NgramLength);
+
+impl SequencePlan {
+    fn begin(&self, mode: Mode) -> Counting {
+        Counting {
+            mode,
+            length: self.0,
+            sequences: NgramCounter::new(mode, self.0, limits::COUNTING_BYTES_MAX),
+        }
+    }
+}
+
+impl Plan for SequencePlan {
+    fn task_bytes_max(&self) -> u64 {
+        limits::NGRAM_TASK_BYTES
+    }
+
+    fn mark(&self) -> Vec<u8> {
+        vec![b's', self.0.get()]
+    }
+
+    fn run(&self, mode: Mode) -> Box<dyn Run> {
+        Box::new(self.begin(mode))
+    }
+
+    fn join(&self, mode: Mode) -> Box<dyn Join> {
+        Box::new(self.begin(mode))
+    }
+}
+
+struct Counting {
+    mode: Mode,
+    length: NgramLength,
+    sequences: NgramCounter,
+}
+
+impl Run for Counting {
+    fn count(&mut self, piece: &[u8]) -> Result<(), CountError> {
+        self.sequences.count(piece)
+    }
+
+    fn finish(self: Box<Self>) -> Result<Counted, CountError> {
+        let (table, edges) = self.sequences.finish();
+        Ok(Counted { table, edges: edges.encode(self.mode) })
+    }
+}
+
+impl Join for Counting {
+    fn add(&mut self, edges: &[u8]) -> Option<Result<(), CountError>> {
+        let (mode, edges) = NgramEdges::decode(self.length, edges).ok()?;
+        (mode == self.mode).then(|| self.sequences.join(edges))
+    }
+
+    fn finish(self: Box<Self>) -> Result<Table, CountError> {
+        self.sequences.close()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::block::BlockName;
+    use crate::compute::tests::{Store, cut_text, numbered, with_cut_words};
+    use crate::compute::{ComputeError, Function, TaskOutput, run, task_key};
+    use crate::state_machine::{JobKind, JobOptions, JobResult};
+    use base::time::Time;
+    use words::{Summary, WordRange};
+
+    const OPTIONS: JobOptions = JobOptions { mode: Mode::Words, top: 5, verify: 1 };
+
+    fn function_output(
+        store: &mut Store,
+        function: &Function,
+        inputs: &[BlockName],
+    ) -> Result<TaskOutput, ComputeError> {
+        run(function, inputs, store, &|| Time::ZERO)
+    }
+
+    #[test]
+    fn texts_counted_in_tasks_and_ranges_give_the_table_of_the_whole() {
+        let text = with_cut_words(&numbered(3000));
+        let halves = text.split_at(text.len() / 3);
+        let texts = [halves.0, "", halves.1, "two words", "one\n"];
+        for length in (2..=NgramLength::MAX).filter_map(NgramLength::new) {
+            let kind = JobKind::Sequences(length);
+            let tables = texts.map(|text| {
+                let mut sequences = NgramCounter::new(Mode::Words, length, usize::MAX);
+                sequences.count(text.as_bytes()).unwrap();
+                sequences.close().unwrap()
+            });
+            let whole = Table::merge(Mode::Words, &tables);
+            let mut store = Store::default();
+            let (mut inputs, mut documents, mut places) = (Vec::new(), Vec::new(), Vec::new());
+            for text in texts {
+                let blocks = cut_text(text.as_bytes(), 50, 60).into_iter().map(|piece| store.put(piece));
+                let blocks: Vec<_> = blocks.collect();
+                let before = inputs.len();
+                for blocks in blocks.chunks(30) {
+                    let function = Function::count(kind, Mode::Words, task_key(kind, Mode::Words, blocks));
+                    let names: Vec<BlockName> = blocks.iter().copied().map(BlockName::Content).collect();
+                    match function_output(&mut store, &function, &names) {
+                        Ok(TaskOutput::Counted { digest, landmarks, .. }) => {
+                            inputs.push(BlockName::Partial(digest));
+                            places.extend(landmarks.into_iter().map(|place| place.word));
+                        }
+                        other => panic!("{other:?}"),
+                    }
+                }
+                documents.push((inputs.len() - before) as u32);
+            }
+            places.sort_unstable();
+            places.dedup();
+            let mut result = JobResult::default();
+            for range in WordRange::cut_at(places.into_iter().step_by(20)) {
+                let from = range.from.clone();
+                let function = Function::reduce(kind, OPTIONS, documents.clone(), range);
+                match function_output(&mut store, &function, &inputs) {
+                    Ok(TaskOutput::Reduced(reduced)) => {
+                        result.append(from, reduced.summary, reduced.documents, reduced.table, OPTIONS.top);
+                    }
+                    other => panic!("{other:?}"),
+                }
+            }
+            assert!(result.ranges.len() > 3, "{} ranges", result.ranges.len());
+            let mut bytes = store.bytes(&result.table);
+            bytes.extend(whole.totals().end_of_table());
+            assert!(bytes == whole.as_bytes(), "{length:?}");
+            assert_eq!(result.summary, Summary::of(&whole, 5));
+            assert_eq!(result.documents, tables.each_ref().map(Table::totals));
+        }
+    }
+
+    #[test]
+    fn partials_of_another_kind_are_not_put_together() {
+        let mut store = Store::default();
+        let block = store.put(b"one two three\n");
+        let [two, three] = [2, 3].map(|words| JobKind::of_sequence(words).unwrap());
+        let mut partial = |kind| {
+            let function = Function::count(kind, Mode::Words, task_key(kind, Mode::Words, [&block]));
+            match function_output(&mut store, &function, &[BlockName::Content(block)]) {
+                Ok(TaskOutput::Counted { digest, .. }) => BlockName::Partial(digest),
+                other => panic!("{other:?}"),
+            }
+        };
+        let partials = [JobKind::Words, three].map(&mut partial);
+        for (kind, partial) in [(two, partials[0]), (two, partials[1]), (JobKind::Words, partials[1])] {
+            let function = Function::reduce(kind, OPTIONS, vec![1], WordRange::default());
+            let refused = function_output(&mut store, &function, &[partial]);
+            assert_eq!(refused, Err(ComputeError::InputMissing(partial)), "{kind:?}");
+        }
     }
 }
