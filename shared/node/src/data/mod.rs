@@ -5,19 +5,19 @@
 
 pub(super) mod blocks;
 mod incomplete;
-mod reports;
 mod results;
 mod scheduler;
 pub(super) mod tasks;
 mod uploads;
 mod worker;
 
-use super::api::Request;
-use super::context::Context;
-use super::contract::{
+use crate::api::Request;
+use crate::compute::TaskOutput;
+use crate::context::Context;
+use crate::contract::{
     BlockError, BlockName, BlockOutcome, ComputeError, Deadline, DeadlineReason, RequestId, Ticket,
 };
-use crate::compute::TaskOutput;
+use crate::program::Level;
 use crate::state_machine::{Change, JobState};
 use crate::wire::peer::{
     BlockMessage, BlockRefusal, IncompleteText, JobProgress, Manifest, PeerMessage, StoreStatus, TaskMessage,
@@ -420,5 +420,48 @@ impl TextPlane {
     /// Leader only: the progress of running jobs, for gossip and local clients.
     pub fn progress(&self) -> Vec<JobProgress> {
         self.leading.as_ref().map(|leading| leading.scheduler.progress()).unwrap_or_default()
+    }
+}
+
+impl TextPlane {
+    fn hear_report(&mut self, context: &Context<'_>, from: NodeId, report: Report) {
+        if let Some(leading) = &mut self.leading {
+            leading.retention.hear(context, from, report);
+        }
+    }
+
+    /// As the leader: sends the list of incomplete texts to all members, if it changed or a member joined.
+    fn tell_incomplete(&mut self, context: &mut Context<'_>, texts: Vec<IncompleteText>) {
+        let is_new = texts != self.incomplete;
+        self.set_incomplete(texts);
+        let Some(leading) = &mut self.leading else { return };
+        if context.state.programs.level() < Level::RETENTION || (leading.has_told && !is_new) {
+            return;
+        }
+        leading.has_told = true;
+        let message = PeerMessage::Block(BlockMessage::Incomplete { texts: self.incomplete.clone() });
+        context.peers.keys().for_each(|peer| context.control(*peer, &message));
+    }
+
+    /// Reports to the leader how much space this store lacks, and which results are being read here.
+    fn report(&mut self, context: &mut Context<'_>) {
+        let report = self.reporter.report(context, self.blocks.lacking_bytes());
+        match (report, context.leader) {
+            (Some(report), Some(leader)) if leader == context.me => self.hear_report(context, leader, report),
+            (Some(report), Some(leader)) if context.is_online(leader) => {
+                context.control(leader, &PeerMessage::Block(report.message()));
+            }
+            _ => {}
+        }
+    }
+
+    /// Texts with parts that no connected member has, as far as this node knows.
+    pub fn incomplete(&self) -> &[IncompleteText] {
+        &self.incomplete
+    }
+
+    fn set_incomplete(&mut self, texts: Vec<IncompleteText>) {
+        self.is_news |= self.incomplete != texts;
+        self.incomplete = texts;
     }
 }

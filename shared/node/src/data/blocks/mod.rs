@@ -3,7 +3,6 @@
 //! All access to the store passes through here, so the inventory always matches what the store has acknowledged.
 
 mod collection;
-mod damage;
 mod fetching;
 pub(crate) mod holdings;
 mod inventory;
@@ -28,13 +27,12 @@ use base::limits;
 use base::time::Time;
 use bytes::Bytes;
 use collection::Collection;
-use damage::Damage;
 use fetching::{Fetches, Step};
 use holdings::Announcer;
 use inventory::Inventory;
 use operations::{Operation, Purpose};
 use room::Room;
-use scrub::Scrub;
+use scrub::{Damage, Scrub};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 #[derive(Debug)]

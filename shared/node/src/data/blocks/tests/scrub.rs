@@ -1,7 +1,7 @@
 //! Blocks are scrubbed repeatedly, and damage is reported.
 
 use super::*;
-use crate::data::blocks::damage::{BLOCKS_KNOWN_MAX, Damage};
+use crate::data::blocks::scrub::{BLOCKS_KNOWN_MAX, Damage};
 
 fn hold(story: &mut Story, name: BlockName, bytes: u64) {
     story.blocks.written(name, bytes, story.desk.env.now);
