@@ -2,13 +2,13 @@
 
 use super::autopilot::{Candidate, Facts, Link, decide};
 use super::leaving::Leavers;
-use super::level::Ripening;
 use super::second_disk::SecondDisk;
 use super::standing;
 use crate::config::Mutation;
 use crate::consensus::Consensus;
 use crate::context::{Env, Submission};
-use crate::program::Level;
+use crate::contract::{Ready, RelayNotice};
+use crate::program::{Level, Program};
 use crate::state_machine::{Command, MemberRecord};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Kind, NodeId};
@@ -317,5 +317,67 @@ fn record_of(profile: &Profile) -> MemberRecord {
         kind: profile.kind,
         http: profile.http.clone(),
         domain: profile.domain,
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Ripening {
+    /// The versions that this leader has seen, including those of members now offline.
+    seen: BTreeMap<NodeId, Program>,
+    /// Since when all members have supported the next level.
+    since: Option<Time>,
+}
+
+impl Ripening {
+    /// Returns the next level once all members have supported it for a while; without delay if nothing is stored yet.
+    pub fn look(&mut self, env: &Env) -> Option<Level> {
+        let state = env.machine.state();
+        let online = env.peers.iter().chain([(&env.me, &env.profile)]);
+        self.seen.extend(online.map(|(node, profile)| (*node, profile.program.clone())));
+        let mut members = env.membership.members();
+        members.extend(env.settled.members());
+        self.seen.retain(|node, _| members.contains(node));
+        let next = state.programs.level().next();
+        let speaks = |node: &NodeId| {
+            self.seen
+                .get(node)
+                .or_else(|| state.programs.get(*node))
+                .is_some_and(|program| program.speaks(next))
+        };
+        if !members.iter().all(speaks) {
+            self.since = None;
+            return None;
+        }
+        let since = *self.since.get_or_insert(env.now);
+        (state.is_unused() || env.now.since(since) >= env.config.autopilot.raise_after).then_some(next)
+    }
+}
+
+/// The block list that this leader last sent to the relay, which disconnects and rejects the nodes on it.
+#[derive(Debug, Default)]
+pub(crate) struct Blocking(Option<BTreeSet<NodeId>>);
+
+impl Blocking {
+    /// Sends the list again, in case the relay was restarted.
+    pub fn tell_again(&mut self) {
+        self.0 = None;
+    }
+
+    pub fn look(&mut self, env: &Env, ready: &mut Ready) {
+        if env.leader != Some(env.me) {
+            self.0 = None;
+            return;
+        }
+        // A voter is blocked only once its demotion is committed, which may need its vote.
+        let is_needed = |node: &NodeId| env.membership.is_voter(*node) || env.settled.is_voter(*node);
+        let blocked = || {
+            let blocked = env.machine.state().policies.blocked().map(|(node, _)| node);
+            blocked.filter(|node| !is_needed(node) && *node != env.me)
+        };
+        if self.0.as_ref().is_none_or(|told| !told.iter().copied().eq(blocked())) {
+            let blocked: BTreeSet<NodeId> = blocked().collect();
+            ready.to_relay.push(RelayNotice::Block(blocked.clone()));
+            self.0 = Some(blocked);
+        }
     }
 }

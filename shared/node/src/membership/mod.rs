@@ -1,11 +1,9 @@
 //! Cluster membership: bootstrap, choosing voters, leadership transfer, shutdown and takeover.
 
 pub(super) mod autopilot;
-pub(super) mod blocking;
 pub(super) mod bootstrap;
 pub(super) mod leader;
 pub(super) mod leaving;
-mod level;
 pub(super) mod machines;
 pub(super) mod reservation;
 mod second_disk;
