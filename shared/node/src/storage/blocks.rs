@@ -6,10 +6,9 @@
 //! On opening and after any index error, the index file is rebuilt from the rows known to be durable. Data from a failed
 //! sync is written again, because the page cache may show it although it never reached the disk.
 
-use super::earlier;
 use super::index::{Index, PLACES};
 use super::space::Space;
-use super::{CopyOnWrite, IndexFile, READ_BYTES, ReadBuffer, StorageError, guarded};
+use super::{CopyOnWrite, IndexFile, StorageError, earlier, guarded};
 use crate::block::{BlockError, BlockName};
 use base::ids::Hash;
 use base::limits;
@@ -17,6 +16,7 @@ use bytes::Bytes;
 use redb::{Database, ReadableTable as _, StorageBackend};
 use std::collections::BTreeMap;
 use std::io;
+use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use twox_hash::xxhash3_128;
 
@@ -383,5 +383,34 @@ pub(super) fn name_of(key: &NameKey) -> Option<BlockName> {
         3 => Some(BlockName::Partial(Hash::from_bytes(hash))),
         4 => Some(BlockName::Receipt(Hash::from_bytes(hash))),
         _ => None,
+    }
+}
+
+/// The size of one read: small enough to still be in the CPU cache when it is counted.
+pub const READ_BYTES: usize = 128 << 10;
+
+/// A page-aligned buffer. Large allocations start 16 bytes into a page, which makes copying from the page cache 4.5
+/// times slower on Zen 3: 0.16 s instead of 0.035 for 400 MB.
+#[derive(Debug)]
+#[repr(align(4096))]
+pub struct ReadBuffer([u8; READ_BYTES]);
+
+impl ReadBuffer {
+    pub fn new() -> Box<ReadBuffer> {
+        Box::new(ReadBuffer([0; READ_BYTES]))
+    }
+}
+
+impl Deref for ReadBuffer {
+    type Target = [u8; READ_BYTES];
+
+    fn deref(&self) -> &[u8; READ_BYTES] {
+        &self.0
+    }
+}
+
+impl DerefMut for ReadBuffer {
+    fn deref_mut(&mut self) -> &mut [u8; READ_BYTES] {
+        &mut self.0
     }
 }

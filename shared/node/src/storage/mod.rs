@@ -9,22 +9,19 @@ mod blocks;
 mod copy_on_write;
 mod earlier;
 mod index;
-mod index_file;
 mod journal;
 mod log;
 mod memory;
-mod read_buffer;
 mod space;
 
 #[cfg(test)]
 mod tests;
 
-pub use blocks::BlockStore;
+pub use blocks::{BlockStore, READ_BYTES, ReadBuffer};
 pub use copy_on_write::CopyOnWrite;
-pub use index_file::{CopiedFile, IndexFile};
+pub use index::{CopiedFile, IndexFile};
 pub use log::LogStore;
 pub use memory::{MemoryBackend, MemoryDisk, MemoryName};
-pub use read_buffer::{READ_BYTES, ReadBuffer};
 
 use crate::block::BlockError;
 use redb::{Database, DatabaseError, ReadableTable as _, StorageBackend, TableDefinition};
