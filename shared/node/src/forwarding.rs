@@ -62,11 +62,11 @@ impl<T: Serialize> Batches<T> {
         let line = (ticket, what);
         let bytes = codec::encoded_bytes(&line);
         let batches = self.0.entry(to).or_default();
-        let has_room = |batch: &&mut Batch<T>| {
+        let has_space = |batch: &&mut Batch<T>| {
             batch.lines.len() < limits::FORWARD_BATCH_MAX
                 && batch.bytes + bytes <= limits::FORWARD_BATCH_BYTES
         };
-        match batches.last_mut().filter(has_room) {
+        match batches.last_mut().filter(has_space) {
             Some(batch) => {
                 batch.bytes += bytes;
                 batch.lines.push(line);

@@ -362,6 +362,6 @@ fn anchored_and_odd(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
 pub(crate) fn seats(servers: usize, able: usize) -> usize {
     let servers = servers.min(limits::VOTERS_MAX);
     let tabs_max = if servers >= ANCHORING_SERVERS { servers - 1 } else { limits::VOTERS_MAX };
-    let room = (servers + tabs_max).min(limits::VOTERS_MAX).min(able);
-    if room.is_multiple_of(2) { room.saturating_sub(1) } else { room }
+    let seats = (servers + tabs_max).min(limits::VOTERS_MAX).min(able);
+    if seats.is_multiple_of(2) { seats.saturating_sub(1) } else { seats }
 }

@@ -82,7 +82,7 @@ impl Gossip {
             // The first status is the baseline: earlier damage is not reported.
             let before = self.statuses.insert(node, status).unwrap_or(status);
             timeline::look_at_store(env, node, before.store, status.store, ready);
-            note_room(env, node, &status);
+            note_full(env, node, &status);
         }
     }
 
@@ -95,7 +95,7 @@ impl Gossip {
         let own = own_status(env, consensus, text);
         let before = self.statuses.insert(env.me, own).unwrap_or_default();
         timeline::look_at_store(env, env.me, before.store, own.store, ready);
-        note_room(env, env.me, &own);
+        note_full(env, env.me, &own);
         self.statuses.retain(|node, _| env.is_online(*node) || env.membership.contains(*node));
         env.full.retain(|node| self.statuses.contains_key(node));
         let is_unresponsive = |heard_at| env.now.since(heard_at) >= limits::UNRESPONSIVE_AFTER;
@@ -209,7 +209,7 @@ pub(crate) fn own_status(env: &Env, consensus: &Consensus, text: &TextPlane) -> 
     }
 }
 
-pub(crate) fn note_room(env: &mut Env, node: NodeId, status: &NodeStatus) {
+pub(crate) fn note_full(env: &mut Env, node: NodeId, status: &NodeStatus) {
     if status.store.is_full() {
         env.full.insert(node);
     } else {

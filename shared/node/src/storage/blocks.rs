@@ -154,7 +154,7 @@ impl BlockStore {
         if result.is_err() {
             self.contents().left.extend(std::mem::take(&mut written).into_values());
             // Return the space in case the disk is full. If this fails, it is reused or truncated later.
-            let _stays_longer = self.give_room_back();
+            let _stays_longer = self.truncate_free_tail();
         }
         result.map(|()| written)
     }
@@ -188,7 +188,7 @@ impl BlockStore {
         if written.is_empty() { Ok(()) } else { Ok(self.file.sync_data()?) }
     }
 
-    fn give_room_back(&self) -> Result<(), StorageError> {
+    fn truncate_free_tail(&self) -> Result<(), StorageError> {
         let mut contents = self.contents();
         let end_before = contents.space.end();
         contents.reclaim();
@@ -261,7 +261,7 @@ impl BlockStore {
                 contents.left.extend(removed);
             }
         }
-        self.give_room_back()
+        self.truncate_free_tail()
     }
 
     /// Returns false on a checksum mismatch.

@@ -79,7 +79,7 @@ fn delete(context: &mut Context<'_>, inventory: &mut Inventory, names: Vec<Block
 }
 
 /// Evicts the least recently used partials to free `bytes`. Returns whether any was deleted.
-pub(super) fn make_room(context: &mut Context<'_>, inventory: &mut Inventory, bytes: u64) -> bool {
+pub(super) fn evict_partials(context: &mut Context<'_>, inventory: &mut Inventory, bytes: u64) -> bool {
     let names = least_used(spare(context.state, context.now, inventory).collect(), bytes);
     delete(context, inventory, names)
 }

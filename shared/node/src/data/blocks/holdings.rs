@@ -234,17 +234,17 @@ fn held(context: &Context<'_>, inventory: &Inventory, manifest: Manifest) -> (Ma
 
 fn batches(told: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, Bytes)>> {
     let mut batches: Vec<Vec<(Manifest, Bytes)>> = Vec::new();
-    let mut room = 0usize;
+    let mut bytes_left = 0usize;
     for (manifest, bits) in told {
         let bytes = bits.len() + 16;
         match batches.last_mut() {
-            Some(batch) if room >= bytes => batch.push((manifest, bits)),
+            Some(batch) if bytes_left >= bytes => batch.push((manifest, bits)),
             _ => {
                 batches.push(vec![(manifest, bits)]);
-                room = ANNOUNCEMENT_BYTES;
+                bytes_left = ANNOUNCEMENT_BYTES;
             }
         }
-        room = room.saturating_sub(bytes);
+        bytes_left = bytes_left.saturating_sub(bytes);
     }
     batches
 }

@@ -2,6 +2,7 @@
 //!
 //! All access to the store passes through here, so the inventory always matches what the store has acknowledged.
 
+mod capacity;
 mod collection;
 mod fetching;
 pub(crate) mod holdings;
@@ -9,7 +10,6 @@ mod inventory;
 mod operations;
 pub(crate) mod placement;
 pub(crate) mod repair;
-mod room;
 mod scrub;
 mod serving;
 #[cfg(test)]
@@ -26,12 +26,12 @@ use base::ids::{Hash, JobId, NodeId, UploadId};
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
+use capacity::Capacity;
 use collection::Collection;
 use fetching::{Fetches, Step};
 use holdings::Announcer;
 use inventory::Inventory;
 use operations::{Operation, Purpose};
-use room::Room;
 use scrub::{Damage, Scrub};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -45,7 +45,7 @@ pub(crate) struct Blocks {
     fetches: Fetches,
     collection: Collection,
     scrub: Scrub,
-    room: Room,
+    capacity: Capacity,
     damage: Damage,
     events: VecDeque<BlockEvent>,
 }
@@ -71,7 +71,7 @@ impl Blocks {
             fetches: Fetches::default(),
             collection: Collection::default(),
             scrub: Scrub::default(),
-            room: Room::new(bytes_max),
+            capacity: Capacity::new(bytes_max),
             damage: Damage::default(),
             events: VecDeque::new(),
         }
@@ -136,9 +136,9 @@ impl Blocks {
             self.written(name, bytes, context.now);
         }
         self.trim_partials(context, 0);
-        if !new.is_empty() && self.room.lacks(self.inventory.content_bytes(), 0) > 0 {
+        if !new.is_empty() && self.capacity.shortfall(self.inventory.content_bytes(), 0) > 0 {
             let new_bytes = blocks().filter(|(name, _)| new.contains(name)).map(|(_, bytes)| bytes).sum();
-            self.room.refuse(new_bytes, context.now);
+            self.capacity.refuse(new_bytes, context.now);
             for name in &new {
                 self.inventory.remove(*name);
             }
@@ -336,9 +336,9 @@ impl Blocks {
             self.follow(context, Some((name, step)));
         }
         if self.collection.sweep(context, &mut self.inventory) {
-            self.room.open();
+            self.capacity.open();
         }
-        self.room.tick(context.now);
+        self.capacity.tick(context.now);
         let is_idle = self.operations.is_empty();
         if let Some(name) = self.scrub.next(context, &self.inventory, is_idle) {
             self.verify(context, name);
@@ -351,13 +351,13 @@ impl Blocks {
             scrubbed_at: self.scrub.passed_at(),
             damaged: self.damage.blocks(),
             repaired: self.damage.blocks_mended(),
-            room: self.room.bytes(self.inventory.content_bytes()),
+            room: self.capacity.bytes(self.inventory.content_bytes()),
         }
     }
 
     /// Bytes that deleting results should free here.
     pub fn lacking_bytes(&self) -> u64 {
-        self.room.wanted(self.inventory.content_bytes())
+        self.capacity.bytes_to_free(self.inventory.content_bytes())
     }
 
     pub fn deadline(&self) -> Option<Time> {
@@ -366,7 +366,7 @@ impl Blocks {
             self.announcer.deadline(),
             self.collection.deadline(),
             self.scrub.deadline(&self.inventory),
-            self.room.deadline(),
+            self.capacity.deadline(),
         ];
         deadlines.into_iter().flatten().min()
     }

@@ -40,27 +40,27 @@ impl Operation {
 impl Blocks {
     pub(super) fn put(&mut self, context: &mut Context<'_>, name: BlockName, bytes: Bytes, purpose: Purpose) {
         let length = bytes.len() as u64;
-        if !self.has_room(context, name, length) {
+        if !self.has_space(context, name, length) {
             return self.done(context, Operation { name, bytes: length, purpose }, Err(BlockError::Full));
         }
-        self.room.coming(length);
+        self.capacity.begin_write(length);
         let ticket = self.start(context, name, length, purpose);
         context.block(BlockOp::Put { ticket, name, bytes });
     }
 
     /// Partials are exempt from the quota: running jobs need them, and they are evicted later.
-    fn has_room(&mut self, context: &mut Context<'_>, name: BlockName, bytes: u64) -> bool {
+    fn has_space(&mut self, context: &mut Context<'_>, name: BlockName, bytes: u64) -> bool {
         self.trim_partials(context, bytes);
         let is_bounded = matches!(name, BlockName::Content(_));
-        let fits = !is_bounded || self.room.lacks(self.inventory.content_bytes(), bytes) == 0;
-        fits && !self.room.is_closed()
+        let fits = !is_bounded || self.capacity.shortfall(self.inventory.content_bytes(), bytes) == 0;
+        fits && !self.capacity.is_closed()
     }
 
     /// Evicts unused partials until `more_bytes` fit within the quota.
     pub(super) fn trim_partials(&mut self, context: &mut Context<'_>, more_bytes: u64) {
-        let excess = self.room.lacks(self.inventory.bytes(), more_bytes);
+        let excess = self.capacity.shortfall(self.inventory.bytes(), more_bytes);
         if excess > 0 {
-            collection::make_room(context, &mut self.inventory, excess);
+            collection::evict_partials(context, &mut self.inventory, excess);
         }
     }
 
@@ -102,12 +102,12 @@ impl Blocks {
             self.served_bytes -= operation.bytes;
         }
         if operation.is_put() {
-            self.room.came(operation.bytes);
+            self.capacity.end_write(operation.bytes);
             match &result {
                 Err(BlockError::Full) => self.was_full(context, operation.bytes),
-                Err(BlockError::Failed(_)) => self.room.close(context.now, false),
+                Err(BlockError::Failed(_)) => self.capacity.close(context.now, false),
                 // A hash mismatch is not the store's fault.
-                Ok(_) | Err(BlockError::Damaged | BlockError::Missing) => self.room.open(),
+                Ok(_) | Err(BlockError::Damaged | BlockError::Missing) => self.capacity.open(),
             }
         }
         self.done(context, operation, result);
@@ -115,10 +115,10 @@ impl Blocks {
 
     /// Handles a full disk: evicts partials if possible, and otherwise suspends writes for a while.
     pub fn was_full(&mut self, context: &mut Context<'_>, bytes: u64) {
-        if collection::make_room(context, &mut self.inventory, bytes) {
-            self.room.open();
+        if collection::evict_partials(context, &mut self.inventory, bytes) {
+            self.capacity.open();
         } else {
-            self.room.close(context.now, true);
+            self.capacity.close(context.now, true);
         }
     }
 

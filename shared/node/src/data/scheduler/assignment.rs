@@ -33,12 +33,12 @@ pub(super) type Workers = BTreeMap<NodeId, WorkerSlots>;
 
 impl WorkerSlots {
     /// There is one more slot than threads, so that fetching overlaps with counting.
-    pub fn room(&self) -> u32 {
+    pub fn free_slots(&self) -> u32 {
         if self.stuck || !self.is_trusted { 0 } else { (self.threads + 1).saturating_sub(self.load) }
     }
 
     pub fn is_idle(&self) -> bool {
-        self.room() > 0 && self.load < self.threads
+        self.free_slots() > 0 && self.load < self.threads
     }
 }
 
@@ -49,7 +49,7 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
     for &task in run.waiting.iter().filter(ready).take(TASKS_COMPARED) {
         let Some(local) = local_blocks(run, map, workers, task) else { continue };
         let best = candidates(run, workers, task, |_| true)
-            .filter(|(_, worker)| worker.room() > 0)
+            .filter(|(_, worker)| worker.free_slots() > 0)
             .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker));
         let Some((node, worker)) = best else { continue };
         let blocks = run.slice(task).map_or(0, |slice| slice.blocks.len() as u32);
@@ -178,7 +178,7 @@ fn suitability(
         !worker.is_full,
         blocks,
         worker.rank != Rank::HiddenTab,
-        worker.room(),
+        worker.free_slots(),
         key,
     )
 }

@@ -115,7 +115,7 @@ impl Scheduler {
                 self.runs.range(first..).chain(self.runs.range(..first)).map(|(id, _)| *id).collect();
             let mut is_over = true;
             for id in ids {
-                if !workers.values().any(|worker| worker.room() > 0) {
+                if !workers.values().any(|worker| worker.free_slots() > 0) {
                     self.turn = Some(id);
                     return;
                 }
@@ -296,8 +296,9 @@ impl Scheduler {
         self.awake = true;
         run.take_back(attempt.number);
         // Keep retrying while another member has space, or eviction can free some.
-        let has_room = |place: &Place| !place.is_full && place.node != from;
-        let is_there_more = results::can_make_way(context) || placement::places(context).iter().any(has_room);
+        let has_space = |place: &Place| !place.is_full && place.node != from;
+        let is_there_more =
+            results::can_make_way(context) || placement::places(context).iter().any(has_space);
         let goes_on = failure == TaskFailure::Full && is_there_more;
         let (mut blamed, mut failures) = (attempt.task, 1);
         let reason = match failure {

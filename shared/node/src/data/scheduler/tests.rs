@@ -348,11 +348,11 @@ fn a_task_waits_for_the_one_member_with_room() {
     story.job(1, 1, &[0, 1]);
     story.desk.env.full = [0, 1].map(node).into();
     story.scheduler.silent.insert(node(2), story.desk.env.now + Duration::from_secs(100_000));
-    for (n, has_room) in (0..2 * limits::TASK_FAILURES_MAX).map(|n| (n, true)).chain([(0, false)]) {
+    for (n, has_space) in (0..2 * limits::TASK_FAILURES_MAX).map(|n| (n, true)).chain([(0, false)]) {
         story.pass(10);
         // The only member with space is busy.
         let given = story.give();
-        if !has_room {
+        if !has_space {
             story.desk.env.full.insert(node(2));
         }
         assert_eq!(story.submitted(), [], "failure {n}");

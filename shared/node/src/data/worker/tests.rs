@@ -188,7 +188,7 @@ fn computed(story: &mut Story, result: Result<TaskOutput, ComputeError>) {
 }
 
 #[test]
-fn what_the_pool_wrote_for_a_running_job_is_no_spare_room() {
+fn what_the_pool_wrote_for_a_running_job_is_no_spare_space() {
     let mut story = Story::new();
     count(&mut story, true);
     let output = TaskOutput::Counted {
@@ -206,7 +206,7 @@ fn what_the_pool_wrote_for_a_running_job_is_no_spare_room() {
 }
 
 #[test]
-fn a_pool_that_finds_no_room_closes_the_store() {
+fn a_pool_that_finds_no_space_closes_the_store() {
     let mut story = Story::new();
     count(&mut story, true);
     let status = |story: &Story| story.blocks.status();

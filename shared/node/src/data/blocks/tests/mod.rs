@@ -1,4 +1,4 @@
-mod room;
+mod capacity;
 mod scrub;
 
 use super::*;
@@ -408,7 +408,7 @@ fn partials_of_a_running_job_stay_until_it_ends() {
     }
     story.blocks.claim(&story.desk.context(), claimed, Manifest::Partials(job));
     assert_eq!(story.sweep(limits::PARTIAL_AGE_MAX), [other]);
-    assert!(!collection::make_room(&mut story.desk.context(), &mut story.blocks.inventory, 1));
+    assert!(!collection::evict_partials(&mut story.desk.context(), &mut story.blocks.inventory, 1));
 
     story.desk.apply(Command::CancelJob { id: job });
     story.blocks.applied(&story.desk.context(), &[Change::JobEnded(job)]);

@@ -8,10 +8,10 @@ const DELAY_MIN: Duration = Duration::from_secs(5);
 const DELAY_MAX: Duration = Duration::from_secs(120);
 
 #[derive(Debug)]
-pub(super) struct Room {
+pub(super) struct Capacity {
     bytes_max: u64,
     /// Writes in flight.
-    coming_bytes: u64,
+    pending_bytes: u64,
     closed_until: Option<Time>,
     delay: Duration,
     /// It was closed because the disk is full, not because it failed.
@@ -28,11 +28,11 @@ const RETRIED_WITHIN: Duration = Duration::from_secs(30);
 const SPARE_SHARE_MIN: u64 = 16;
 const SPARE_SHARE: u64 = 8;
 
-impl Room {
-    pub fn new(bytes_max: u64) -> Room {
-        Room {
+impl Capacity {
+    pub fn new(bytes_max: u64) -> Capacity {
+        Capacity {
             bytes_max,
-            coming_bytes: 0,
+            pending_bytes: 0,
             closed_until: None,
             delay: DELAY_MIN,
             is_full: false,
@@ -41,21 +41,21 @@ impl Room {
     }
 
     /// The bytes that must be freed before `more_bytes` fit.
-    pub fn lacks(&self, held_bytes: u64, more_bytes: u64) -> u64 {
-        (held_bytes + self.coming_bytes).saturating_add(more_bytes).saturating_sub(self.bytes_max)
+    pub fn shortfall(&self, held_bytes: u64, more_bytes: u64) -> u64 {
+        (held_bytes + self.pending_bytes).saturating_add(more_bytes).saturating_sub(self.bytes_max)
     }
 
     pub fn is_closed(&self) -> bool {
         self.closed_until.is_some()
     }
 
-    pub fn coming(&mut self, bytes: u64) {
-        self.coming_bytes += bytes;
+    pub fn begin_write(&mut self, bytes: u64) {
+        self.pending_bytes += bytes;
     }
 
     /// Called whether or not the write succeeded.
-    pub fn came(&mut self, bytes: u64) {
-        self.coming_bytes -= bytes;
+    pub fn end_write(&mut self, bytes: u64) {
+        self.pending_bytes -= bytes;
     }
 
     /// Suspends writes, because the disk is full or has failed.
@@ -91,12 +91,12 @@ impl Room {
         match self.bytes_max {
             _ if self.is_closed() => Some(0),
             limits::UNBOUNDED => None,
-            max => Some(max.saturating_sub(content_bytes + self.coming_bytes)),
+            max => Some(max.saturating_sub(content_bytes + self.pending_bytes)),
         }
     }
 
     /// Bytes that deleting results should free.
-    pub fn wanted(&self, content_bytes: u64) -> u64 {
+    pub fn bytes_to_free(&self, content_bytes: u64) -> u64 {
         let Some(bytes) = self.bytes(content_bytes).filter(|_| !self.is_closed() || self.is_full) else {
             return 0;
         };

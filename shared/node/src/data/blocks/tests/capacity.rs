@@ -38,7 +38,7 @@ fn no_more_is_taken_than_the_bound_says() {
 }
 
 #[test]
-fn partials_that_nobody_uses_make_room_for_texts_and_others_stay() {
+fn partials_that_nobody_uses_make_space_for_texts_and_others_stay() {
     let mut story = bounded(1000);
     let partial = |n: u8| BlockName::Partial(Hash::of(&[n]));
     for n in 0..4 {
@@ -58,7 +58,7 @@ fn partials_that_nobody_uses_make_room_for_texts_and_others_stay() {
 /// Whether the leader, given this node's status, places one of four copies on it.
 fn is_chosen(story: &mut Story) -> bool {
     let status = NodeStatus { store: story.status(), ..NodeStatus::default() };
-    gossip::note_room(&mut story.desk.env, node(0), &status);
+    gossip::note_full(&mut story.desk.env, node(0), &status);
     let places = placement::places(&story.desk.context());
     let copies = Copies { min: 1, wanted: 4, on_voters: [0, 0] };
     placement::choose(Hash::of(SMALL), &places, &[], copies).contains(&node(0))
@@ -111,7 +111,7 @@ fn a_store_asks_for_space_before_it_is_full_and_not_because_it_fails() {
         story.store(Err(error));
         story.answered();
         assert_eq!(story.blocks.lacking_bytes(), lacking);
-        story.blocks.room.open();
+        story.blocks.capacity.open();
     }
 }
 
@@ -143,7 +143,7 @@ fn a_full_disk_is_left_alone_for_longer_each_time_until_it_takes_something() {
         assert_eq!(story.answered().len(), 1);
         assert_eq!(story.status().room, Some(0));
         assert!(story.status().is_full() && is_refused(&mut story, bytes), "and left alone");
-        let until = story.blocks.room.deadline().expect("a next try");
+        let until = story.blocks.capacity.deadline().expect("a next try");
         waits.push(until.since(story.desk.env.now).as_micros() / 1_000_000);
         story.desk.env.now = until;
         story.blocks.tick(&mut story.desk.context());
@@ -155,6 +155,6 @@ fn a_full_disk_is_left_alone_for_longer_each_time_until_it_takes_something() {
     story.answered();
     assert!(!is_refused(&mut story, 11));
     story.store(Err(BlockError::Full));
-    let until = story.blocks.room.deadline().expect("a next try");
+    let until = story.blocks.capacity.deadline().expect("a next try");
     assert_eq!(until.since(story.desk.env.now), Duration::from_secs(5), "from the beginning");
 }

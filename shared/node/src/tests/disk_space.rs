@@ -18,7 +18,7 @@ fn is_known_to_be_full(cluster: &Cluster, node: NodeId) -> bool {
 }
 
 #[test]
-fn texts_go_to_those_who_have_room() {
+fn texts_go_to_those_who_have_space() {
     let (mut cluster, nodes) = with_servers(501, 4);
     let full = *nodes.iter().find(|node| Some(**node) != cluster.leader()).unwrap();
     cluster.fill(full, true);
@@ -34,7 +34,7 @@ fn texts_go_to_those_who_have_room() {
 }
 
 #[test]
-fn when_nobody_has_room_the_client_is_told_and_nothing_is_lost_and_it_goes_on_when_there_is_some() {
+fn when_nobody_has_space_the_client_is_told_and_nothing_is_lost_and_it_goes_on_when_there_is_some() {
     let (mut cluster, nodes) = with_servers(502, 3);
     let before = upload(&mut cluster, nodes[0], &text_of_words(3, 20_000));
     nodes.iter().for_each(|node| cluster.fill(*node, true));
@@ -58,7 +58,7 @@ fn when_nobody_has_room_the_client_is_told_and_nothing_is_lost_and_it_goes_on_wh
 }
 
 #[test]
-fn a_full_member_is_not_asked_again_and_again_and_gets_its_copies_when_it_has_room() {
+fn a_full_member_is_not_asked_again_and_again_and_gets_its_copies_when_it_has_space() {
     let (mut cluster, nodes) = with_servers(503, 3);
     let full = cluster.follower();
     cluster.fill(full, true);
