@@ -9,7 +9,7 @@ use raft::{HardState, Membership, Payload, Position, Snapshot, SnapshotMeta, Sto
 
 /// The cluster state reconstructed from a stopped node's log.
 #[derive(Clone, Debug, Default)]
-pub struct Knowledge {
+pub struct RecoveredState {
     /// Includes every log entry, since only the leader knew which of the last ones were committed.
     pub machine: StateMachine,
     pub last: Position,
@@ -21,9 +21,9 @@ pub struct Knowledge {
 #[error(transparent)]
 pub struct UnknownState(#[from] ReplicaError);
 
-impl Knowledge {
-    pub fn read(stored: &raft::Stored) -> Result<Knowledge, UnknownState> {
-        let (program, mut known) = (Program::this(), Knowledge::default());
+impl RecoveredState {
+    pub fn read(stored: &raft::Stored) -> Result<RecoveredState, UnknownState> {
+        let (program, mut known) = (Program::this(), RecoveredState::default());
         if let Some(snapshot) = &stored.snapshot {
             apply::install(&mut known.machine, &program, snapshot)?;
             known.last = snapshot.meta.last;
@@ -54,3 +54,6 @@ pub fn founder(me: NodeId, cluster: ClusterId, mut machine: StateMachine, last: 
         PersistOp::Raft(StorageOp::Snapshot(Snapshot { meta, data: machine.snapshot().into() })),
     ]
 }
+
+#[doc(hidden)] // The released name.
+pub type Knowledge = RecoveredState;

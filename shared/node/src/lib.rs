@@ -44,7 +44,10 @@ pub use config::NodeConfig;
 pub use contract::*;
 pub use measures::Measures;
 pub use membership::autopilot::AutopilotConfig;
-pub use observe::standing::{NoVote, Standing};
+pub use observe::voting_status::{NoVote, VotingStatus};
+
+#[doc(hidden)] // The released name.
+pub type Standing = VotingStatus;
 
 use crate::state_machine::{State, StateMachine};
 use crate::wire::peer::OwnView;

@@ -8,6 +8,6 @@ mod key_changes;
 pub(super) mod lost_entries;
 pub(super) mod names;
 pub(super) mod problems;
-pub(super) mod standing;
 pub(super) mod timeline;
 pub(super) mod view;
+pub(super) mod voting_status;

@@ -2,7 +2,7 @@
 //!
 //! A node is a function of its initial state and inputs. [`Recorder`] writes both, and with each input a fingerprint of
 //! all earlier output. [`Reader`] parses the file, [`Replay`] feeds it to a new node and compares the fingerprints, and
-//! [`Teller`] produces a readable transcript.
+//! [`Transcriber`] produces a readable transcript.
 //!
 //! # File format
 //!
@@ -14,12 +14,18 @@
 //! A recording contains texts, values and names. It has no private keys or room secret, which a node never sees.
 
 mod frames;
-mod telling;
 #[cfg(test)]
 mod tests;
+mod transcript;
 
 pub use frames::MAGIC;
-pub use telling::{Teller, Told, Topic};
+pub use transcript::{Topic, Transcriber, TranscriptLine};
+
+#[doc(hidden)] // The released name.
+pub type Told = TranscriptLine;
+
+#[doc(hidden)] // The released name.
+pub type Teller = Transcriber;
 
 use crate::state_machine::STATE_VERSION;
 use crate::wire::PEER_VERSION;
@@ -121,9 +127,9 @@ impl fmt::Debug for Fingerprint {
 }
 
 #[derive(Clone, Debug, Default)]
-struct Fingerprinting(blake3::Hasher);
+struct OutputHasher(blake3::Hasher);
 
-impl Fingerprinting {
+impl OutputHasher {
     fn add(&mut self, ready: &Ready) {
         postcard::to_io(ready, &mut self.0)
             .expect("postcard writes every answer of a node, and a hash takes all");
@@ -142,7 +148,7 @@ fn first_bytes(hash: blake3::Hash) -> [u8; 8] {
 /// Encodes a recording. It does no IO: the caller appends the returned bytes to the file.
 #[derive(Debug)]
 pub struct Recorder {
-    fingerprint: Fingerprinting,
+    fingerprint: OutputHasher,
     bytes: u64,
     bytes_max: u64,
     ended: bool,
@@ -166,7 +172,7 @@ impl Recorder {
         if bytes > bytes_max || start_bytes > start_max {
             return Err(StartError::StoreTooLarge { bytes, bytes_max: bytes_max.min(start_max as u64) });
         }
-        Ok((Recorder { fingerprint: Fingerprinting::default(), bytes, bytes_max, ended: false }, file))
+        Ok((Recorder { fingerprint: OutputHasher::default(), bytes, bytes_max, ended: false }, file))
     }
 
     /// Call this before the node handles `input`. Returns no bytes once the recording has ended.
@@ -324,7 +330,7 @@ impl Reader {
 pub struct Replay {
     node: Node,
     ready: Ready,
-    fingerprint: Fingerprinting,
+    fingerprint: OutputHasher,
     inputs: u64,
 }
 
@@ -341,7 +347,7 @@ pub struct Divergence {
 impl Replay {
     pub fn new(start: Start) -> Result<Replay, NodeError> {
         let node = start.node()?;
-        Ok(Replay { node, ready: Ready::default(), fingerprint: Fingerprinting::default(), inputs: 0 })
+        Ok(Replay { node, ready: Ready::default(), fingerprint: OutputHasher::default(), inputs: 0 })
     }
 
     /// Checks that the output so far matches the recording.

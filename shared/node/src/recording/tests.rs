@@ -264,7 +264,7 @@ fn a_transcript_tells_the_story_by_names() {
     let mut reader = Reader::default();
     reader.push(&file);
     let begin = reader.start().unwrap().unwrap();
-    let mut teller = Teller::default();
+    let mut teller = Transcriber::default();
     teller.meet(begin.me, &begin.profile);
     let mut replay = Replay::new(begin).unwrap();
     let mut told = Vec::new();
@@ -273,9 +273,9 @@ fn a_transcript_tells_the_story_by_names() {
         told.extend(teller.output(replay.step(at, input)));
         told.extend(teller.standing(&replay.inspect()));
     }
-    let news: Vec<&str> =
+    let notable: Vec<&str> =
         told.iter().filter(|told| !told.is_routine).map(|told| told.text.as_str()).collect();
-    let story = news.join("\n");
+    let story = notable.join("\n");
     for line in ["founds cluster", "== leader in term 2, Amber Otter leads", "OpenUpload", "13 bytes"] {
         assert!(story.contains(line), "no \"{line}\" in\n{story}");
     }

@@ -2,7 +2,7 @@
 
 use super::requests::add_document;
 use crate::api::{Consistency, Reply, Request};
-use crate::founding::{Knowledge, founder};
+use crate::founding::{RecoveredState, founder};
 use crate::state_machine::KeyChange;
 use crate::testing::Cluster;
 use crate::{NodeConfig, PersistOp};
@@ -36,7 +36,7 @@ fn one_survivor_goes_on_with_what_it_knows_and_others_join_it() {
     nodes.iter().for_each(|node| cluster.crash(*node));
 
     cluster.edit_disk(survivor, |disk| {
-        let Knowledge { machine, last, membership } = Knowledge::read(disk).unwrap();
+        let RecoveredState { machine, last, membership } = RecoveredState::read(disk).unwrap();
         assert_eq!(membership.all_voters(), nodes.iter().copied().collect());
         let [PersistOp::Cluster(_), raft @ ..] =
             founder(survivor, base::ids::ClusterId::from_bytes([9; 10]), machine, last)

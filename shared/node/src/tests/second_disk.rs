@@ -3,7 +3,7 @@
 use super::keys::put;
 use super::requests::add_document;
 use crate::api::trouble::ONE_SERVER_VOTES;
-use crate::founding::Knowledge;
+use crate::founding::RecoveredState;
 use crate::state_machine::Condition;
 use crate::testing::Cluster;
 use base::ids::{Kind, NodeId};
@@ -33,7 +33,7 @@ fn what_a_lone_voter_acknowledges_outlives_its_disk() {
         cluster.wipe(voter);
         cluster.crash(other);
         let mut left = None;
-        cluster.edit_disk(other, |disk| left = Knowledge::read(disk).ok());
+        cluster.edit_disk(other, |disk| left = RecoveredState::read(disk).ok());
         let left = left.expect("a log that this program can read").machine;
         assert!(left.state().documents.values().any(|document| document.name == "kept"), "seed {seed}");
     }

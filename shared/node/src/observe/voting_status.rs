@@ -9,7 +9,7 @@ use base::time::Duration;
 
 /// A member's part in consensus. All members replicate the log and run tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum VotingStatus {
     Leads,
     Votes,
     Helps(NoVote),
@@ -35,13 +35,13 @@ pub enum NoVote {
     Enough { servers: usize, tabs: usize },
 }
 
-impl Standing {
-    pub fn of(member: &MemberView, view: &ClusterView) -> Standing {
+impl VotingStatus {
+    pub fn of(member: &MemberView, view: &ClusterView) -> VotingStatus {
         match member.role {
-            RoleView::Leader => Standing::Leads,
-            RoleView::Follower | RoleView::Candidate => Standing::Votes,
-            RoleView::Joining => Standing::Helps(NoVote::New),
-            RoleView::Learner => Standing::Helps(no_vote(member, &view.members)),
+            RoleView::Leader => VotingStatus::Leads,
+            RoleView::Follower | RoleView::Candidate => VotingStatus::Votes,
+            RoleView::Joining => VotingStatus::Helps(NoVote::New),
+            RoleView::Learner => VotingStatus::Helps(no_vote(member, &view.members)),
         }
     }
 }

@@ -2,14 +2,14 @@
 
 use crate::api::{Reply, Request};
 use crate::testing::Cluster;
-use crate::{NoVote, Standing};
+use crate::{NoVote, VotingStatus};
 use base::ids::{Kind, NodeId};
 use base::time::Duration;
 
-fn standing(cluster: &mut Cluster, node: NodeId) -> Standing {
+fn voting_status(cluster: &mut Cluster, node: NodeId) -> VotingStatus {
     let Ok(Reply::Cluster(view)) = cluster.ask(node, Request::Cluster) else { panic!("no view") };
     let member = view.members.iter().find(|member| member.node == node).expect("it knows itself");
-    Standing::of(member, &view)
+    VotingStatus::of(member, &view)
 }
 
 #[test]
@@ -22,26 +22,30 @@ fn every_reason_has_its_time() {
         node
     };
     let server = join(&mut cluster, Kind::Server, true);
-    assert_eq!(standing(&mut cluster, server), Standing::Leads);
+    assert_eq!(voting_status(&mut cluster, server), VotingStatus::Leads);
     let tab = join(&mut cluster, Kind::Tab, true);
-    assert_eq!(standing(&mut cluster, tab), Standing::Helps(NoVote::TooFew));
+    assert_eq!(voting_status(&mut cluster, tab), VotingStatus::Helps(NoVote::TooFew));
     let phone = join(&mut cluster, Kind::Tab, false);
-    assert_eq!(standing(&mut cluster, phone), Standing::Helps(NoVote::NoDisk));
-    assert_eq!(standing(&mut cluster, tab), Standing::Helps(NoVote::TooFew), "a phone is no help to it");
+    assert_eq!(voting_status(&mut cluster, phone), VotingStatus::Helps(NoVote::NoDisk));
+    assert_eq!(
+        voting_status(&mut cluster, tab),
+        VotingStatus::Helps(NoVote::TooFew),
+        "a phone is no help to it"
+    );
 
     let second = join(&mut cluster, Kind::Tab, true);
-    assert_eq!([tab, second].map(|tab| standing(&mut cluster, tab)), [Standing::Votes; 2]);
+    assert_eq!([tab, second].map(|tab| voting_status(&mut cluster, tab)), [VotingStatus::Votes; 2]);
     let third = join(&mut cluster, Kind::Tab, true);
-    let enough = Standing::Helps(NoVote::Enough { servers: 1, tabs: 2 });
-    assert_eq!(standing(&mut cluster, third), enough);
+    let enough = VotingStatus::Helps(NoVote::Enough { servers: 1, tabs: 2 });
+    assert_eq!(voting_status(&mut cluster, third), enough);
 
     cluster.show(second, |profile| profile.hidden = true);
     cluster.run_for(Duration::from_secs(10));
-    assert_eq!(standing(&mut cluster, third), Standing::Votes);
-    assert_eq!(standing(&mut cluster, second), Standing::Helps(NoVote::Hidden));
+    assert_eq!(voting_status(&mut cluster, third), VotingStatus::Votes);
+    assert_eq!(voting_status(&mut cluster, second), VotingStatus::Helps(NoVote::Hidden));
 
     let newcomer = cluster.start(Kind::Tab);
-    assert_eq!(standing(&mut cluster, newcomer), Standing::Helps(NoVote::New));
+    assert_eq!(voting_status(&mut cluster, newcomer), VotingStatus::Helps(NoVote::New));
 }
 
 #[test]
@@ -52,8 +56,8 @@ fn nobody_stays_new() {
         let nodes: Vec<NodeId> = kinds.into_iter().map(|kind| cluster.start(kind)).collect();
         cluster.run_for(Duration::from_secs(10));
         for node in nodes {
-            let standing = standing(&mut cluster, node);
-            assert_ne!(standing, Standing::Helps(NoVote::New), "{servers} servers, {tabs} tabs");
+            let voting_status = voting_status(&mut cluster, node);
+            assert_ne!(voting_status, VotingStatus::Helps(NoVote::New), "{servers} servers, {tabs} tabs");
         }
     }
 }

@@ -55,51 +55,51 @@ impl Topic {
 
 /// One line of a transcript.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct TranscriptLine {
     pub topic: Topic,
     /// Frequent and rarely interesting, like a heartbeat.
     pub is_routine: bool,
     pub text: String,
 }
 
-impl Told {
-    fn news(topic: Topic, text: impl Into<String>) -> Told {
-        Told { topic, is_routine: false, text: text.into() }
+impl TranscriptLine {
+    fn notable(topic: Topic, text: impl Into<String>) -> TranscriptLine {
+        TranscriptLine { topic, is_routine: false, text: text.into() }
     }
 
-    fn routine(topic: Topic, text: impl Into<String>) -> Told {
-        Told { topic, is_routine: true, text: text.into() }
+    fn routine(topic: Topic, text: impl Into<String>) -> TranscriptLine {
+        TranscriptLine { topic, is_routine: true, text: text.into() }
     }
 
-    fn map(self, text: impl FnOnce(String) -> String) -> Told {
-        Told { text: text(self.text), ..self }
+    fn map(self, text: impl FnOnce(String) -> String) -> TranscriptLine {
+        TranscriptLine { text: text(self.text), ..self }
     }
 
-    fn and(self, next: Told) -> Told {
+    fn and(self, next: TranscriptLine) -> TranscriptLine {
         let topic = if self.is_routine { next.topic } else { self.topic };
         let is_routine = self.is_routine && next.is_routine;
-        Told { topic, is_routine, text: format!("{}; {}", self.text, next.text) }
+        TranscriptLine { topic, is_routine, text: format!("{}; {}", self.text, next.text) }
     }
 }
 
 /// Describes one node's inputs and outputs. It learns member names from the profiles that it sees.
 #[derive(Debug, Default)]
-pub struct Teller {
+pub struct Transcriber {
     names: BTreeMap<NodeId, String>,
     /// Names by the id prefix that `Debug` prints.
     starts: BTreeMap<String, String>,
-    standing: Option<Standing>,
+    standing: Option<RaftState>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-struct Standing {
+struct RaftState {
     role: Role,
     term: raft::Term,
     leader: Option<NodeId>,
     commit: raft::Index,
 }
 
-impl Teller {
+impl Transcriber {
     pub fn meet(&mut self, node: NodeId, profile: &Profile) {
         if !profile.name.is_empty() {
             let name: String = profile.name.chars().take(limits::MEMBER_NAME_BYTES_MAX).collect();
@@ -118,20 +118,23 @@ impl Teller {
     }
 
     /// Describes an input.
-    pub fn input(&mut self, input: &Input) -> Told {
-        let told = self.came_in(input);
-        told.map(|text| self.with_names(&text))
+    pub fn input(&mut self, input: &Input) -> TranscriptLine {
+        let described = self.describe_input(input);
+        described.map(|text| self.with_names(&text))
     }
 
     /// Describes an output. A message to several peers becomes one line.
-    pub fn output(&self, ready: &Ready) -> Vec<Told> {
-        self.went_out(ready).into_iter().map(|told| told.map(|text| self.with_names(&text))).collect()
+    pub fn output(&self, ready: &Ready) -> Vec<TranscriptLine> {
+        self.describe_output(ready)
+            .into_iter()
+            .map(|described| described.map(|text| self.with_names(&text)))
+            .collect()
     }
 
     /// Describes the node's Raft state, if it has changed.
-    pub fn standing(&mut self, seen: &Inspection) -> Option<Told> {
+    pub fn standing(&mut self, seen: &Inspection) -> Option<TranscriptLine> {
         let raft::Status { role, term, leader, commit, .. } = seen.raft;
-        let now = Standing { role, term, leader, commit };
+        let now = RaftState { role, term, leader, commit };
         let before = self.standing.replace(now.clone());
         if before.as_ref() == Some(&now) {
             return None;
@@ -139,48 +142,59 @@ impl Teller {
         let leads =
             leader.map_or_else(|| "nobody leads".to_owned(), |leader| format!("{} leads", self.name(leader)));
         let text = format!("== {} in term {term}, {leads}, committed to {commit}", role_name(role));
-        let only_commit = before.is_some_and(|before| Standing { commit, ..before } == now);
-        Some(Told { topic: Topic::Raft, is_routine: only_commit, text })
+        let only_commit = before.is_some_and(|before| RaftState { commit, ..before } == now);
+        Some(TranscriptLine { topic: Topic::Raft, is_routine: only_commit, text })
     }
 
     /// Replaces the id prefixes in `Debug` output with names.
     fn with_names(&self, text: &str) -> String {
         let is_border = |c: char| !c.is_ascii_alphanumeric();
-        let mut told = String::with_capacity(text.len());
+        let mut described = String::with_capacity(text.len());
         for piece in text.split_inclusive(is_border) {
             let word = piece.trim_end_matches(is_border);
-            told.push_str(self.starts.get(word).map_or(word, String::as_str));
-            told.push_str(&piece[word.len()..]);
+            described.push_str(self.starts.get(word).map_or(word, String::as_str));
+            described.push_str(&piece[word.len()..]);
         }
-        told
+        described
     }
 
-    fn came_in(&mut self, input: &Input) -> Told {
+    fn describe_input(&mut self, input: &Input) -> TranscriptLine {
         match input {
             Input::Connected(welcome) => {
                 welcome.present.iter().for_each(|peer| self.meet(peer.node, &peer.profile));
                 let present = self.list(welcome.present.iter().map(|peer| peer.node));
                 let role = if welcome.founder { "founds" } else { "enters" };
-                Told::news(Topic::Members, format!("{role} cluster {}; present: {present}", welcome.cluster))
+                TranscriptLine::notable(
+                    Topic::Members,
+                    format!("{role} cluster {}; present: {present}", welcome.cluster),
+                )
             }
-            Input::Founded => Told::news(Topic::Members, "the room is this cluster's"),
-            Input::Reserved => Told::news(Topic::Members, "the room is reserved for this cluster"),
-            Input::Disconnected => Told::news(Topic::Members, "the connection to the relay is gone"),
+            Input::Founded => TranscriptLine::notable(Topic::Members, "the room is this cluster's"),
+            Input::Reserved => {
+                TranscriptLine::notable(Topic::Members, "the room is reserved for this cluster")
+            }
+            Input::Disconnected => {
+                TranscriptLine::notable(Topic::Members, "the connection to the relay is gone")
+            }
             Input::Presence(presence) => self.presence(presence),
             Input::Frames(frames) => {
-                let told = frames.iter().map(|(from, frame)| {
+                let described = frames.iter().map(|(from, frame)| {
                     self.frame(frame).map(|text| format!("<- {}: {text}", self.name(*from)))
                 });
-                told.reduce(Told::and).unwrap_or_else(|| Told::routine(Topic::Raft, "no frames"))
+                described
+                    .reduce(TranscriptLine::and)
+                    .unwrap_or_else(|| TranscriptLine::routine(Topic::Raft, "no frames"))
             }
             Input::Requests(requests) => {
                 let texts: Vec<String> =
                     requests.iter().map(|(id, request)| request_text(*id, request)).collect();
-                Told::news(Topic::Requests, texts.join("; "))
+                TranscriptLine::notable(Topic::Requests, texts.join("; "))
             }
-            Input::Abandoned { id } => Told::news(Topic::Requests, format!("request {} is given up", id.0)),
+            Input::Abandoned { id } => {
+                TranscriptLine::notable(Topic::Requests, format!("request {} is given up", id.0))
+            }
             Input::Persisted(sequence) => {
-                Told::routine(Topic::Raft, format!("write {} is durable", sequence.0))
+                TranscriptLine::routine(Topic::Raft, format!("write {} is durable", sequence.0))
             }
             Input::Block { result, .. } => {
                 let outcome = match result {
@@ -188,28 +202,30 @@ impl Teller {
                     Ok(BlockOutcome::Data { bytes, total }) => format!("{} of {total} bytes", bytes.len()),
                     Err(error) => error.to_string(),
                 };
-                Told::news(Topic::Blocks, format!("the store: {outcome}"))
+                TranscriptLine::notable(Topic::Blocks, format!("the store: {outcome}"))
             }
             Input::Computed { result, .. } => {
-                Told::news(Topic::Tasks, format!("the pool: {}", short(result)))
+                TranscriptLine::notable(Topic::Tasks, format!("the pool: {}", short(result)))
             }
-            Input::Profile(profile) => Told::news(Topic::Members, format!("own profile: {}", short(profile))),
-            Input::Leaving(true) => Told::news(Topic::Members, "may be gone any moment"),
-            Input::Leaving(false) => Told::news(Topic::Members, "stays after all"),
-            Input::Deadline => Told::routine(Topic::Time, "the deadline has come"),
-            Input::Woke => Told::news(Topic::Time, "stood still until now"),
+            Input::Profile(profile) => {
+                TranscriptLine::notable(Topic::Members, format!("own profile: {}", short(profile)))
+            }
+            Input::Leaving(true) => TranscriptLine::notable(Topic::Members, "may be gone any moment"),
+            Input::Leaving(false) => TranscriptLine::notable(Topic::Members, "stays after all"),
+            Input::Deadline => TranscriptLine::routine(Topic::Time, "the deadline has come"),
+            Input::Woke => TranscriptLine::notable(Topic::Time, "stood still until now"),
             Input::Disk { free } => {
-                Told::routine(Topic::Blocks, format!("{free} bytes are free on the disk"))
+                TranscriptLine::routine(Topic::Blocks, format!("{free} bytes are free on the disk"))
             }
             Input::Succeeded { cluster, by } => {
                 let text =
                     format!("cluster {cluster} takes the place of the former one, by {}", self.name(*by));
-                Told::news(Topic::Members, text)
+                TranscriptLine::notable(Topic::Members, text)
             }
         }
     }
 
-    fn presence(&mut self, presence: &Presence) -> Told {
+    fn presence(&mut self, presence: &Presence) -> TranscriptLine {
         let text = match presence {
             Presence::Joined(Peer { node, profile }) => {
                 self.meet(*node, profile);
@@ -222,23 +238,26 @@ impl Teller {
             }
             Presence::Left(node) => format!("{} has gone", self.name(*node)),
         };
-        Told::news(Topic::Members, text)
+        TranscriptLine::notable(Topic::Members, text)
     }
 
-    fn frame(&self, frame: &Frame) -> Told {
+    fn frame(&self, frame: &Frame) -> TranscriptLine {
         match PeerMessage::from_frame(frame) {
-            Err(error) => Told::news(Topic::Members, format!("a frame of {} bytes: {error}", frame.bytes())),
+            Err(error) => TranscriptLine::notable(
+                Topic::Members,
+                format!("a frame of {} bytes: {error}", frame.bytes()),
+            ),
             Ok(PeerMessage::Raft(message)) => raft_message(&message),
-            Ok(PeerMessage::Proposal(proposal)) => Told::news(Topic::Requests, short(&proposal)),
+            Ok(PeerMessage::Proposal(proposal)) => TranscriptLine::notable(Topic::Requests, short(&proposal)),
             Ok(PeerMessage::Block(BlockMessage::Heard { .. })) => {
-                Told::routine(Topic::Blocks, "holdings heard")
+                TranscriptLine::routine(Topic::Blocks, "holdings heard")
             }
             Ok(PeerMessage::Block(message)) => {
                 let bulk =
                     if frame.bulk.is_empty() { "" } else { &format!(" and {} bytes", frame.bulk.len()) };
-                Told::news(Topic::Blocks, short(&message) + bulk)
+                TranscriptLine::notable(Topic::Blocks, short(&message) + bulk)
             }
-            Ok(PeerMessage::Task(message)) => Told::news(Topic::Tasks, short(&message)),
+            Ok(PeerMessage::Task(message)) => TranscriptLine::notable(Topic::Tasks, short(&message)),
             Ok(PeerMessage::Gossip(message)) => {
                 let text = match message {
                     Gossip::Status(_) => "its status",
@@ -250,12 +269,12 @@ impl Teller {
                     Gossip::Answer(..) => "how it sees the cluster",
                     Gossip::LostEntries(_) => "who has lost log entries",
                 };
-                Told::routine(Topic::Gossip, text)
+                TranscriptLine::routine(Topic::Gossip, text)
             }
         }
     }
 
-    fn went_out(&self, ready: &Ready) -> Vec<Told> {
+    fn describe_output(&self, ready: &Ready) -> Vec<TranscriptLine> {
         let Ready {
             send_now,
             persist,
@@ -268,31 +287,37 @@ impl Teller {
             events,
             deadline,
         } = ready;
-        let mut told = self.sent(send_now, "->");
+        let mut described = self.sent(send_now, "->");
         let writes = persist.iter().flat_map(|persist| &persist.operations);
-        told.extend(
-            writes.map(|operation| Told::news(Topic::Raft, format!("writes {}", self.written(operation)))),
-        );
-        told.extend(self.sent(send_after_persist, if persist.is_some() { "-> once written," } else { "->" }));
-        told.extend(
-            to_relay
-                .iter()
-                .map(|notice| Told::news(Topic::Members, format!("tells the relay: {}", short(notice)))),
-        );
-        told.extend(blocks.iter().map(block_operation));
-        told.extend(
-            compute.iter().map(|task| Told::news(Topic::Tasks, format!("has the pool do {}", short(task)))),
+        described.extend(writes.map(|operation| {
+            TranscriptLine::notable(Topic::Raft, format!("writes {}", self.written(operation)))
+        }));
+        described
+            .extend(self.sent(send_after_persist, if persist.is_some() { "-> once written," } else { "->" }));
+        described.extend(to_relay.iter().map(|notice| {
+            TranscriptLine::notable(Topic::Members, format!("tells the relay: {}", short(notice)))
+        }));
+        described.extend(blocks.iter().map(block_operation));
+        described.extend(
+            compute.iter().map(|task| {
+                TranscriptLine::notable(Topic::Tasks, format!("has the pool do {}", short(task)))
+            }),
         );
         let called_off = call_off.iter();
-        told.extend(called_off.map(|task| Told::news(Topic::Tasks, format!("calls off task {}", task.0))));
-        told.extend(replies.iter().map(|(id, result)| {
-            Told::news(Topic::Requests, format!("answers request {}: {}", id.0, short(result)))
+        described.extend(
+            called_off
+                .map(|task| TranscriptLine::notable(Topic::Tasks, format!("calls off task {}", task.0))),
+        );
+        described.extend(replies.iter().map(|(id, result)| {
+            TranscriptLine::notable(Topic::Requests, format!("answers request {}: {}", id.0, short(result)))
         }));
-        told.extend(events.iter().map(event));
-        told.extend(deadline.iter().filter(|deadline| deadline.reason != DeadlineReason::Gossip).map(
-            |deadline| Told::routine(Topic::Time, format!("wants to be woken for {:?}", deadline.reason)),
+        described.extend(events.iter().map(event));
+        described.extend(deadline.iter().filter(|deadline| deadline.reason != DeadlineReason::Gossip).map(
+            |deadline| {
+                TranscriptLine::routine(Topic::Time, format!("wants to be woken for {:?}", deadline.reason))
+            },
         ));
-        told
+        described
     }
 
     fn written(&self, operation: &PersistOp) -> String {
@@ -312,18 +337,19 @@ impl Teller {
         }
     }
 
-    fn sent(&self, messages: &[Outgoing], arrow: &str) -> Vec<Told> {
-        let mut told: Vec<(Told, Vec<NodeId>)> = Vec::new();
+    fn sent(&self, messages: &[Outgoing], arrow: &str) -> Vec<TranscriptLine> {
+        let mut described: Vec<(TranscriptLine, Vec<NodeId>)> = Vec::new();
         for Outgoing { to, class: _, frame } in messages {
             let line = self.frame(frame);
-            match told.iter_mut().find(|(known, _)| *known == line) {
+            match described.iter_mut().find(|(known, _)| *known == line) {
                 Some((_, receivers)) => receivers.push(*to),
-                None => told.push((line, vec![*to])),
+                None => described.push((line, vec![*to])),
             }
         }
-        let line =
-            |(told, to): (Told, Vec<NodeId>)| told.map(|text| format!("{arrow} {}: {text}", self.list(to)));
-        told.into_iter().map(line).collect()
+        let line = |(described, to): (TranscriptLine, Vec<NodeId>)| {
+            described.map(|text| format!("{arrow} {}: {text}", self.list(to)))
+        };
+        described.into_iter().map(line).collect()
     }
 }
 
@@ -337,14 +363,17 @@ fn role_name(role: Role) -> &'static str {
     }
 }
 
-fn raft_message(message: &raft::Message) -> Told {
+fn raft_message(message: &raft::Message) -> TranscriptLine {
     use raft::Message;
     let text = match message {
         Message::Heartbeat { term, commit, .. } => {
-            return Told::routine(Topic::Raft, format!("heartbeat of term {term}, commit {commit}"));
+            return TranscriptLine::routine(
+                Topic::Raft,
+                format!("heartbeat of term {term}, commit {commit}"),
+            );
         }
         Message::HeartbeatResponse { term, .. } => {
-            return Told::routine(Topic::Raft, format!("heartbeat heard, term {term}"));
+            return TranscriptLine::routine(Topic::Raft, format!("heartbeat heard, term {term}"));
         }
         Message::PreVote { term, last, .. } => format!("would you vote for me in term {term}? log to {last}"),
         Message::Vote { term, last, .. } => format!("vote for me in term {term}! log to {last}"),
@@ -362,7 +391,7 @@ fn raft_message(message: &raft::Message) -> Told {
         }
         other => short(other),
     };
-    Told::news(Topic::Raft, text)
+    TranscriptLine::notable(Topic::Raft, text)
 }
 
 fn entry_list(entries: &[Entry]) -> String {
@@ -385,7 +414,7 @@ fn entry(entry: &Entry) -> String {
     format!("{} ({says})", entry.position())
 }
 
-fn block_operation(operation: &BlockOp) -> Told {
+fn block_operation(operation: &BlockOp) -> TranscriptLine {
     let text = match operation {
         BlockOp::Put { name, bytes, .. } => {
             format!("stores {name:?}, {} bytes", bytes.len())
@@ -395,17 +424,17 @@ fn block_operation(operation: &BlockOp) -> Told {
         }
         BlockOp::Delete { names } => format!("deletes {} blocks", names.len()),
     };
-    Told::news(Topic::Blocks, text)
+    TranscriptLine::notable(Topic::Blocks, text)
 }
 
-fn event(event: &Event) -> Told {
+fn event(event: &Event) -> TranscriptLine {
     match event {
-        Event::Cluster(_) => Told::routine(Topic::Gossip, "shows the cluster"),
-        Event::Progress(_) => Told::routine(Topic::Gossip, "shows progress"),
+        Event::Cluster(_) => TranscriptLine::routine(Topic::Gossip, "shows the cluster"),
+        Event::Progress(_) => TranscriptLine::routine(Topic::Gossip, "shows progress"),
         Event::Happened(happening) => {
-            Told::news(Topic::Members, format!("tells: {}", short(&happening.what)))
+            TranscriptLine::notable(Topic::Members, format!("tells: {}", short(&happening.what)))
         }
-        other => Told::news(Topic::Requests, format!("tells: {}", short(other))),
+        other => TranscriptLine::notable(Topic::Requests, format!("tells: {}", short(other))),
     }
 }
 
