@@ -14,7 +14,7 @@ fn failure(code: ErrorCode, message: impl Into<String>, hint: impl Into<String>)
 }
 
 /// A timeout, explained by the current diagnosis.
-fn out_of_time(env: &Env, fate: &str) -> RequestError {
+fn timed_out(env: &Env, fate: &str) -> RequestError {
     let is_in_the_way = |trouble: &&Trouble| !trouble.code().is_about_texts();
     if env.reservation.is_withheld(env.now) {
         let message = format!(
@@ -65,17 +65,17 @@ pub(super) fn no_majority(trouble: &Trouble) -> Option<RequestError> {
 }
 
 /// A write that was sent to a leader may still commit, so it must not be reported as failed.
-pub(super) fn write_out_of_time(env: &Env, handed_on: bool) -> RequestError {
+pub(super) fn write_timed_out(env: &Env, handed_on: bool) -> RequestError {
     if !handed_on {
-        return out_of_time(env, " Nothing was changed.");
+        return timed_out(env, " Nothing was changed.");
     }
-    let error = out_of_time(env, MAY_HAPPEN);
+    let error = timed_out(env, MAY_HAPPEN);
     let code = if error.code == ErrorCode::Timeout { error.code } else { ErrorCode::UnknownOutcome };
     RequestError { code, ..error }
 }
 
-pub(super) fn read_out_of_time(env: &Env) -> RequestError {
-    out_of_time(env, "")
+pub(super) fn read_timed_out(env: &Env) -> RequestError {
+    timed_out(env, "")
 }
 
 pub(super) fn rejected(rejection: Rejection) -> RequestError {
@@ -139,7 +139,7 @@ pub(super) fn not_known_to_all() -> RequestError {
 }
 
 /// Names the members that are not known to support `level`.
-pub(super) fn not_spoken_by_all(env: &Env, level: Level) -> RequestError {
+pub(super) fn unsupported_level(env: &Env, level: Level) -> RequestError {
     let state = env.machine.state();
     let speaks = |node: &NodeId| {
         let program = env.profile_of(*node).map(|profile| &profile.program);
@@ -253,8 +253,8 @@ pub(super) fn too_few_to_verify(wanted: usize, here: usize) -> RequestError {
     )
 }
 
-pub(super) fn move_out_of_time(env: &Env) -> RequestError {
-    out_of_time(env, MAY_HAPPEN)
+pub(super) fn transfer_timed_out(env: &Env) -> RequestError {
+    timed_out(env, MAY_HAPPEN)
 }
 
 pub(super) fn invited_do_not_vote() -> RequestError {
@@ -265,7 +265,7 @@ pub(super) fn invited_do_not_vote() -> RequestError {
     )
 }
 
-pub(super) fn removal_out_of_time(env: &Env, node: NodeId) -> RequestError {
+pub(super) fn removal_timed_out(env: &Env, node: NodeId) -> RequestError {
     let majority = env.trouble.as_ref().and_then(no_majority);
     if env.membership.voters.contains(&node) {
         return majority.unwrap_or_else(|| {
@@ -276,5 +276,5 @@ pub(super) fn removal_out_of_time(env: &Env, node: NodeId) -> RequestError {
             )
         });
     }
-    move_out_of_time(env)
+    transfer_timed_out(env)
 }

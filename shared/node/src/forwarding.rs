@@ -27,7 +27,7 @@ impl Forwarding {
         self.verdicts.add(requester.node, requester.ticket, verdict);
     }
 
-    pub fn let_go(&mut self, leaver: NodeId) {
+    pub fn release(&mut self, leaver: NodeId) {
         self.released.push(leaver);
     }
 

@@ -39,16 +39,16 @@ impl Node {
             Input::Abandoned { id } => self.abandoned(id, ready),
             Input::Persisted(sequence) => self.consensus.persisted(self.env.now, sequence),
             Input::Block { ticket, result } => {
-                self.text.block_done(&mut self.env.context(ready), ticket, result);
+                self.data.block_done(&mut self.env.context(ready), ticket, result);
             }
             Input::Computed { ticket, result } => {
-                self.text.computed(&mut self.env.context(ready), ticket, result);
+                self.data.computed(&mut self.env.context(ready), ticket, result);
             }
             Input::Profile(profile) => self.profile(profile, ready),
             Input::Disk { free } => self.gossip.disk_free = Some(free),
             Input::Leaving(leaving) => {
                 self.leaving(leaving);
-                self.membership_requests.tell_leaving(&mut self.env, ready);
+                self.membership_requests.announce_leaving(&mut self.env, ready);
             }
             Input::Deadline => {}
             Input::Woke => self.woke(),
@@ -58,7 +58,7 @@ impl Node {
     }
 
     fn connected(&mut self, welcome: Welcome, ready: &mut Ready) {
-        self.display.touch();
+        self.view_publisher.touch();
         let bootstrap = self.bootstrap.welcome(&welcome, &mut self.env, &mut self.consensus, ready);
         if let Err(error) = bootstrap {
             self.refuse(error);
@@ -66,9 +66,9 @@ impl Node {
         }
         self.connected = true;
         self.env.reservation.welcome(welcome.reserved);
-        self.blocking.tell_again();
+        self.blocking.resend();
         self.refused = None;
-        let before = self.before_the_cut.take();
+        let before = self.peers_before_disconnect.take();
         // Peers found on the first connection are not reported as having joined.
         let is_first = before.is_none();
         self.env.peers.extend(before.into_iter().flatten());
@@ -99,15 +99,15 @@ impl Node {
     /// Does not report the peers to Raft as lost: this node is the one cut off, and campaigning would be disruptive.
     fn disconnected(&mut self, ready: &mut Ready) {
         self.connected = false;
-        self.display.touch();
+        self.view_publisher.touch();
         self.bootstrap.disconnected();
         self.takeover.reset();
         let peers = std::mem::take(&mut self.env.peers);
         self.proposals.disconnected(&self.env);
         for peer in peers.keys() {
-            self.text.peer_left(&mut self.env.context(ready), *peer);
+            self.data.peer_left(&mut self.env.context(ready), *peer);
         }
-        self.before_the_cut.get_or_insert_default().extend(peers);
+        self.peers_before_disconnect.get_or_insert_default().extend(peers);
     }
 
     fn presence(&mut self, presence: Presence, ready: &mut Ready) {
@@ -121,12 +121,12 @@ impl Node {
         }
     }
 
-    fn joined(&mut self, node: NodeId, profile: Profile, is_news: bool, ready: &mut Ready) {
+    fn joined(&mut self, node: NodeId, profile: Profile, should_report: bool, ready: &mut Ready) {
         let is_new = !self.env.peers.contains_key(&node);
         if is_new && self.env.peers.len() >= limits::ROOM_MEMBERS_MAX {
             return;
         }
-        self.display.touch();
+        self.view_publisher.touch();
         self.duties.run_soon(self.env.now);
         self.env.peers.insert(node, within_limits(profile));
         self.env.present_since.entry(node).or_insert(self.env.now);
@@ -134,8 +134,8 @@ impl Node {
             return;
         }
         self.consensus.peer_back(self.env.now, node);
-        self.text.peer_joined(&mut self.env.context(ready), node);
-        if is_news {
+        self.data.peer_joined(&mut self.env.context(ready), node);
+        if should_report {
             self.timeline.joined(&self.env, node, ready);
         }
     }
@@ -146,12 +146,12 @@ impl Node {
             return;
         }
         self.env.present_since.remove(&node);
-        self.display.touch();
+        self.view_publisher.touch();
         self.duties.run_soon(self.env.now);
         self.timeline.left(&self.env, node, name, ready);
         self.consensus.raft.peer_lost(self.env.now, node);
         self.proposals.peer_left(node, self.env.now);
-        self.text.peer_left(&mut self.env.context(ready), node);
+        self.data.peer_left(&mut self.env.context(ready), node);
     }
 
     /// Handles a peer's frame. Invalid frames are counted and dropped.
@@ -176,10 +176,10 @@ impl Node {
             }
             PeerMessage::Proposal(proposal) => self.proposal(from, proposal),
             PeerMessage::Block(message) => {
-                self.text.block_message(&mut self.env.context(ready), from, message, frame.bulk);
+                self.data.block_message(&mut self.env.context(ready), from, message, frame.bulk);
             }
             PeerMessage::Task(message) => {
-                self.text.task_message(&mut self.env.context(ready), from, message);
+                self.data.task_message(&mut self.env.context(ready), from, message);
             }
             PeerMessage::Gossip(Gossip::Ask(ticket)) => {
                 let answer = PeerMessage::Gossip(Gossip::Answer(ticket, self.own_view()));
@@ -189,7 +189,7 @@ impl Node {
                 self.inquiries.answered(&self.env, from, ticket, view);
             }
             PeerMessage::Gossip(message) => {
-                self.display.touch();
+                self.view_publisher.touch();
                 self.gossip.message(&mut self.env, from, message, ready);
             }
         }
@@ -202,7 +202,7 @@ impl Node {
             }
             Proposal::Answer(verdicts) => {
                 for (ticket, verdict) in verdicts {
-                    self.proposals.judged(from, ticket, verdict, self.env.now);
+                    self.proposals.receive_verdict(from, ticket, verdict, self.env.now);
                 }
             }
             Proposal::MayLeave => self.membership_requests.released(from),
@@ -287,7 +287,7 @@ impl Node {
             other => match self.refuses_text(&other) {
                 Some(error) => Err(error),
                 None => {
-                    self.text.request(&mut self.env.context(ready), id, other);
+                    self.data.request(&mut self.env.context(ready), id, other);
                     Ok(())
                 }
             },
@@ -314,7 +314,7 @@ impl Node {
         self.requests.abandon(id);
         self.membership_requests.abandon(id);
         self.inquiries.abandon(id);
-        self.text.abandoned(&mut self.env.context(ready), id);
+        self.data.abandoned(&mut self.env.context(ready), id);
     }
 
     fn profile(&mut self, profile: Profile, ready: &mut Ready) {
@@ -322,15 +322,15 @@ impl Node {
         let voters = voters.clone();
         self.env.profile = within_limits(Profile { level, votes, voters, ..profile });
         self.duties.run_soon(self.env.now);
-        self.display.touch();
+        self.view_publisher.touch();
         ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
     }
 
     /// Restarts timeouts after a suspension, during which this node could not receive responses.
     fn woke(&mut self) {
-        self.display.touch();
+        self.view_publisher.touch();
         self.consensus.raft.woke(self.env.now);
-        self.text.woke(self.env.now);
+        self.data.woke(self.env.now);
         self.takeover.reset();
     }
 
@@ -341,7 +341,7 @@ impl Node {
         if self.cluster() == Some(cluster) {
             return;
         }
-        self.display.touch();
+        self.view_publisher.touch();
         let begun = self.takeover.decided(cluster, by, &mut self.env, &mut self.consensus, ready);
         if let Err(error) = begun {
             self.halted = true;
@@ -354,7 +354,7 @@ impl Node {
             self.env.profile.level = Level::FIRST;
             ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
         } else {
-            timeline::founded_anew(&self.env, by, ready);
+            timeline::taken_over(&self.env, by, ready);
         }
         self.state_changed(ready);
     }

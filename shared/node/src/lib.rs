@@ -59,7 +59,7 @@ use base::time::Time;
 use consensus::Consensus;
 use consensus::clock::ClusterClock;
 use context::{Env, Peers, Tickets};
-use data::TextPlane;
+use data::DataPlane;
 use forwarding::Forwarding;
 use membership::bootstrap::Bootstrap;
 use membership::leader::{Blocking, LeaderDuties};
@@ -67,11 +67,11 @@ use membership::reservation::Reservation;
 use membership::takeover::Takeover;
 use membership::transfer::MembershipRequests;
 use observe::diagnosis::{self, CommitWatchdog};
-use observe::each::Inquiries;
 use observe::gossip::{self, Gossip};
+use observe::inquiries::Inquiries;
 use observe::names::LoggedMembers;
 use observe::timeline::Timeline;
-use observe::view::{self, Display, ViewInputs};
+use observe::view::{self, ViewInputs, ViewPublisher};
 use proposals::Proposals;
 use proposals::at_leader::LeaderRequests;
 use raft::Index;
@@ -83,7 +83,7 @@ pub struct Node {
     env: Env,
     connected: bool,
     /// The peers at the time this node lost its connection; `None` before it first connects.
-    before_the_cut: Option<Peers>,
+    peers_before_disconnect: Option<Peers>,
     /// The reason why this node cannot join its room.
     refused: Option<String>,
     /// Set after a fatal error, such as an unreadable log entry. All further input is ignored.
@@ -102,8 +102,8 @@ pub struct Node {
     inquiries: Inquiries,
     timeline: Timeline,
     watchdog: CommitWatchdog,
-    display: Display,
-    text: TextPlane,
+    view_publisher: ViewPublisher,
+    data: DataPlane,
 }
 
 /// The reason why a node cannot start from its stored state.
@@ -139,7 +139,7 @@ impl Node {
         profile.voters = consensus.status().membership.voters.clone();
         profile.votes = profile.voters.contains(&me);
         consensus.raft.set_priority(inputs::priority_of(&profile));
-        let text = TextPlane::new(stored.blocks, config.store_bytes_max, now);
+        let data = DataPlane::new(stored.blocks, config.store_bytes_max, now);
         let membership = consensus.status().membership.clone();
         let env = Env {
             now,
@@ -172,7 +172,7 @@ impl Node {
         Ok(Node {
             env,
             connected: false,
-            before_the_cut: None,
+            peers_before_disconnect: None,
             refused: None,
             halted: false,
             frames_ignored: 0,
@@ -189,8 +189,8 @@ impl Node {
             inquiries: Inquiries::default(),
             timeline: Timeline::new(membership),
             watchdog: CommitWatchdog::default(),
-            display: Display::default(),
-            text,
+            view_publisher: ViewPublisher::default(),
+            data,
         })
     }
 
@@ -248,10 +248,10 @@ impl Node {
     fn advance(&mut self, ready: &mut Ready) {
         self.consensus.raft.set_priority(self.priority());
         self.duties.advance(&mut self.env, &mut self.consensus);
-        if self.text.tick(&mut self.env.context(ready)) {
-            self.display.touch();
+        if self.data.tick(&mut self.env.context(ready)) {
+            self.view_publisher.touch();
         }
-        self.gossip.advance(&mut self.env, &self.consensus, &self.text, ready);
+        self.gossip.advance(&mut self.env, &self.consensus, &self.data, ready);
         self.inquiries.advance(self.env.now, ready);
         if let Some(cluster) =
             self.bootstrap.cluster().filter(|_| self.connected && self.bootstrap.is_confirmed())
@@ -263,20 +263,20 @@ impl Node {
     fn show(&mut self, ready: &mut Ready) {
         self.bootstrap.announce(&self.consensus, ready);
         self.env.reservation.ask(self.env.now, ready);
-        self.blocking.look(&self.env, ready);
-        self.announce_standing(ready);
-        self.timeline.look(&self.env, self.connected, ready);
-        self.watchdog.look(self.env.now, self.consensus.status());
+        self.blocking.update(&self.env, ready);
+        self.announce_profile(ready);
+        self.timeline.update(&self.env, self.connected, ready);
+        self.watchdog.update(self.env.now, self.consensus.status());
         let now = self.env.now;
-        if self.display.is_due(now) {
+        if self.view_publisher.is_due(now) {
             self.env.trouble = self.diagnosis();
             let view = self.cluster_view();
-            self.display.show(view, now + self.env.config.view_interval, ready);
+            self.view_publisher.show(view, now + self.env.config.view_interval, ready);
         }
     }
 
     /// Sends the level and voters to the relay, which rejects outdated programs and keeps the room for durable voters.
-    fn announce_standing(&mut self, ready: &mut Ready) {
+    fn announce_profile(&mut self, ready: &mut Ready) {
         let level = self.env.machine.state().programs.level().max(self.env.profile.level);
         let Env { membership, profile, me, .. } = &mut self.env;
         if self.connected && (level, &membership.voters) != (profile.level, &profile.voters) {
@@ -296,7 +296,7 @@ impl Node {
     fn own_view(&self) -> OwnView {
         OwnView {
             leader: self.env.leader,
-            status: gossip::own_status(&self.env, &self.consensus, &self.text),
+            status: gossip::own_status(&self.env, &self.consensus, &self.data),
             trouble: self.diagnosis().map(|trouble| trouble.to_string()).unwrap_or_default(),
         }
     }
@@ -311,12 +311,12 @@ impl Node {
             connected: self.connected,
             refused: self.refused.as_deref(),
             raft,
-            own: gossip::own_status(&self.env, &self.consensus, &self.text),
+            own: gossip::own_status(&self.env, &self.consensus, &self.data),
             statuses: self.gossip.statuses(),
             machines: self.gossip.machines(),
             stuck_since: self.watchdog.stuck_since(),
-            turned_away_since: self.proposals.turned_away_since(),
-            incomplete: self.text.incomplete(),
+            busy_since: self.proposals.busy_since(),
+            incomplete: self.data.incomplete(),
         }
     }
 
@@ -329,9 +329,9 @@ impl Node {
             (self.gossip.deadline(), DeadlineReason::Gossip),
             (self.inquiries.deadline(), DeadlineReason::Request),
             (self.takeover.deadline(), DeadlineReason::Autopilot),
-            (self.display.deadline(), DeadlineReason::Gossip),
+            (self.view_publisher.deadline(), DeadlineReason::Gossip),
         ];
         let own = parts.into_iter().filter_map(|(at, reason)| Some(Deadline { at: at?, reason }));
-        own.chain(self.text.deadline()).min_by_key(|deadline| deadline.at)
+        own.chain(self.data.deadline()).min_by_key(|deadline| deadline.at)
     }
 }

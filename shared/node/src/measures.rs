@@ -42,9 +42,9 @@ impl Node {
     /// The metrics as of the latest input. A driver exports them but must not act on them.
     pub fn measures(&self) -> Measures {
         let env = &self.env;
-        let own = gossip::own_status(env, &self.consensus, &self.text);
+        let own = gossip::own_status(env, &self.consensus, &self.data);
         let tally = self.consensus.tally();
-        let texts_lost = self.text.incomplete().iter().filter(|text| text.lost > 0).count();
+        let texts_lost = self.data.incomplete().iter().filter(|text| text.lost > 0).count();
         Measures {
             has_leader: env.leader.is_some(),
             is_leader: env.leader == Some(env.me),
@@ -63,7 +63,7 @@ impl Node {
             store_bytes: own.bytes,
             store: own.store,
             texts_lost: texts_lost as u64,
-            texts_unavailable: (self.text.incomplete().len() - texts_lost) as u64,
+            texts_unavailable: (self.data.incomplete().len() - texts_lost) as u64,
         }
     }
 }

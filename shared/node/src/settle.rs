@@ -26,8 +26,8 @@ impl Node {
         for _ in 0..ROUNDS_MAX {
             self.send_proposals(ready);
             let Some(committed) = self.consensus.collect(self.env.now, ready) else { return };
-            self.display.touch();
-            if let Err(error) = self.take_in(committed, ready) {
+            self.view_publisher.touch();
+            if let Err(error) = self.apply_committed(committed, ready) {
                 self.halted = true;
                 ready.events.push(Event::Fatal(error.to_string()));
                 return;
@@ -52,7 +52,7 @@ impl Node {
         self.membership_requests.advance(&mut self.env, &mut self.consensus, &mut self.duties, ready);
     }
 
-    fn take_in(&mut self, committed: Committed, ready: &mut Ready) -> Result<(), ReplicaError> {
+    fn apply_committed(&mut self, committed: Committed, ready: &mut Ready) -> Result<(), ReplicaError> {
         if committed.state_changed {
             self.state_changed(ready);
         }
@@ -70,13 +70,13 @@ impl Node {
         }
         for outcome in committed.reads {
             if let Some((requester, verdict)) = self.leader_requests.confirmed(outcome) {
-                self.judge(requester, verdict);
+                self.deliver_verdict(requester, verdict);
             }
         }
         self.env.time_applied();
         self.proposals.applied(self.env.now, self.env.applied);
         if !changes.is_empty() {
-            self.text.applied(&mut self.env.context(ready), &changes);
+            self.data.applied(&mut self.env.context(ready), &changes);
             self.requests.applied(&mut self.env.context(ready), &changes);
         }
         if committed.want_snapshot {
@@ -90,7 +90,7 @@ impl Node {
     pub(super) fn state_changed(&mut self, ready: &mut Ready) {
         let status = self.consensus.status();
         self.env.membership = status.membership.clone();
-        if lost_entries::look(&mut self.env, status, ready) {
+        if lost_entries::update(&mut self.env, status, ready) {
             // Such a member must not vote.
             self.duties.run_soon(self.env.now);
         }
@@ -98,16 +98,16 @@ impl Node {
         if (self.env.leader, self.env.term) == (leader, status.term) {
             return;
         }
-        self.display.touch();
+        self.view_publisher.touch();
         let led = self.env.leader == Some(self.env.me);
         (self.env.leader, self.env.term) = (leader, status.term);
         if led {
             for (requester, verdict) in self.leader_requests.leadership_lost() {
-                self.judge(requester, verdict);
+                self.deliver_verdict(requester, verdict);
             }
         }
         self.proposals.leader_changed(&self.env);
-        self.text.leader_changed(&mut self.env.context(ready));
+        self.data.leader_changed(&mut self.env.context(ready));
     }
 
     fn install(&mut self, snapshot: &Snapshot, ready: &mut Ready) -> Result<(), ReplicaError> {
@@ -115,7 +115,7 @@ impl Node {
         self.env.applied = snapshot.meta.last.index;
         self.takeover.installed();
         timeline::applied(&self.env, None, None, &changes, ready);
-        self.text.restored(&mut self.env.context(ready));
+        self.data.restored(&mut self.env.context(ready));
         self.requests.restored(&mut self.env.context(ready), &changes);
         Ok(())
     }
@@ -126,14 +126,14 @@ impl Node {
         timeline::applied(&self.env, Some(applied.at), by, &applied.changes, ready);
         self.timeline.keys_changed(&self.env, applied.at, by, &applied.changes, ready);
         if let Some((requester, verdict)) = self.leader_requests.applied(applied.position, applied.outcome) {
-            self.judge(requester, verdict);
+            self.deliver_verdict(requester, verdict);
         }
         applied.changes
     }
 
-    fn judge(&mut self, requester: Requester, verdict: Verdict) {
+    fn deliver_verdict(&mut self, requester: Requester, verdict: Verdict) {
         if requester.node == self.env.me {
-            self.proposals.judged(requester.node, requester.ticket, verdict, self.env.now);
+            self.proposals.receive_verdict(requester.node, requester.ticket, verdict, self.env.now);
         } else {
             // Send the commit index along: the requester is woken anyway, and may read its own write next.
             self.consensus.raft.announce_commit(requester.node);

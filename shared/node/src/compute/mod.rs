@@ -145,7 +145,7 @@ pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = 
         // The dictionaries are versioned separately.
         hasher.update(mode.recipe().as_bytes());
     }
-    hasher.update(&plan(kind).mark());
+    hasher.update(&plan(kind).key_tag());
     for block in blocks {
         hasher.update(block.as_bytes());
     }

@@ -23,7 +23,7 @@ const DIGEST_BYTES: usize = 32;
 const HEAD_BYTES: usize = DIGEST_BYTES + 4;
 
 #[derive(Serialize, Deserialize)]
-struct Front {
+struct Header {
     totals: Totals,
     /// Encoded by the job's [plan](super::plan::Plan).
     edges: Vec<u8>,
@@ -60,12 +60,12 @@ pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
             next_at = offset + spacing;
         }
     }
-    let front = Front { totals: table.totals(), edges, landmarks: landmarks.clone(), segments };
-    let front = codec::encode(ENCODING_VERSION, &front);
-    let mut stored = BytesMut::with_capacity(HEAD_BYTES + front.len() + bytes.len());
-    stored.put_slice(Hash::of(&front).as_bytes());
-    stored.put_u32_le(u32::try_from(front.len()).expect("a front is smaller than what is counted in it"));
-    stored.put_slice(&front);
+    let header = Header { totals: table.totals(), edges, landmarks: landmarks.clone(), segments };
+    let header = codec::encode(ENCODING_VERSION, &header);
+    let mut stored = BytesMut::with_capacity(HEAD_BYTES + header.len() + bytes.len());
+    stored.put_slice(Hash::of(&header).as_bytes());
+    stored.put_u32_le(u32::try_from(header.len()).expect("a front is smaller than what is counted in it"));
+    stored.put_slice(&header);
     stored.put_slice(bytes);
     (stored.freeze(), landmarks)
 }
@@ -73,18 +73,18 @@ pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
 /// The landmarks of a verified partial.
 pub(super) fn landmarks(stored: &[u8]) -> Option<Vec<Landmark>> {
     let (digest, end) = head(stored)?;
-    Some(front(digest, stored.get(HEAD_BYTES..end)?)?.landmarks)
+    Some(header(digest, stored.get(HEAD_BYTES..end)?)?.landmarks)
 }
 
 /// Returns the header's digest and end offset.
 fn head(stored: &[u8]) -> Option<(Hash, usize)> {
     let (digest, rest) = stored.split_first_chunk::<DIGEST_BYTES>()?;
-    let front_bytes = u32::from_le_bytes(*rest.first_chunk()?) as usize;
-    let fits = front_bytes <= limits::PARTIAL_BYTES_MAX;
-    fits.then_some((Hash::from_bytes(*digest), HEAD_BYTES + front_bytes))
+    let header_bytes = u32::from_le_bytes(*rest.first_chunk()?) as usize;
+    let fits = header_bytes <= limits::PARTIAL_BYTES_MAX;
+    fits.then_some((Hash::from_bytes(*digest), HEAD_BYTES + header_bytes))
 }
 
-fn front(digest: Hash, bytes: &[u8]) -> Option<Front> {
+fn header(digest: Hash, bytes: &[u8]) -> Option<Header> {
     if Hash::of(bytes) != digest {
         return None;
     }
@@ -93,28 +93,31 @@ fn front(digest: Hash, bytes: &[u8]) -> Option<Front> {
 
 /// A partial whose header has been read.
 #[derive(Clone)]
-pub(super) struct Opened {
+pub(super) struct PartialReader {
     name: BlockName,
     segments: Vec<Segment>,
     table_at: u64,
 }
 
-impl Opened {
+impl PartialReader {
     /// Reads the header. Also returns the table's totals and the open edges.
-    pub fn open(name: BlockName, blocks: &mut dyn Blocks) -> Result<(Opened, Totals, Vec<u8>), ComputeError> {
+    pub fn open(
+        name: BlockName,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(PartialReader, Totals, Vec<u8>), ComputeError> {
         let missing = || ComputeError::InputMissing(name);
         let mut stored = blocks.read_part(name, 0, limits::PARTIAL_SEGMENT_BYTES)?;
         let (digest, end) = head(&stored).ok_or_else(missing)?;
         if stored.len() < end {
             stored = blocks.read_part(name, 0, end)?;
         }
-        let front = stored.get(HEAD_BYTES..end).and_then(|bytes| front(digest, bytes));
-        let Front { totals, edges, segments, .. } = front.ok_or_else(missing)?;
-        Ok((Opened { name, segments, table_at: end as u64 }, totals, edges))
+        let header = stored.get(HEAD_BYTES..end).and_then(|bytes| header(digest, bytes));
+        let Header { totals, edges, segments, .. } = header.ok_or_else(missing)?;
+        Ok((PartialReader { name, segments, table_at: end as u64 }, totals, edges))
     }
 
     /// Adds this partial's hyphenated words to `cut`.
-    pub fn add_cut_words(
+    pub fn add_hyphenated_words(
         &self,
         cut: &mut HyphenatedWords,
         blocks: &mut dyn Blocks,
@@ -167,7 +170,7 @@ impl Opened {
 
     /// A cursor over the words in `range`, tagged with `document`.
     pub fn words(self, document: u32, range: &WordRange) -> Words {
-        let Opened { name, segments, table_at } = self;
+        let PartialReader { name, segments, table_at } = self;
         let landmarks = || segments.iter().filter_map(|segment| segment.landmark.as_ref());
         let start = landmarks().take_while(|landmark| landmark.word <= range.from).last();
         let start = start.map(|landmark| landmark.offset);

@@ -16,7 +16,7 @@ pub(crate) trait Plan {
     fn task_bytes_max(&self) -> u64;
 
     /// Distinguishes this kind in task keys, so it must never change. Empty for words.
-    fn mark(&self) -> Vec<u8>;
+    fn key_tag(&self) -> Vec<u8>;
 
     fn run(&self, mode: Mode) -> Box<dyn Run>;
 
@@ -57,7 +57,7 @@ impl dyn Join {
 pub(crate) fn plan(kind: JobKind) -> Box<dyn Plan> {
     match kind {
         JobKind::Words => Box::new(WordPlan),
-        JobKind::Sequences(length) => Box::new(SequencePlan(length)),
+        JobKind::Sequences(length) => Box::new(NgramPlan(length)),
     }
 }
 
@@ -68,58 +68,58 @@ impl Plan for WordPlan {
         limits::TASK_BYTES
     }
 
-    fn mark(&self) -> Vec<u8> {
+    fn key_tag(&self) -> Vec<u8> {
         Vec::new()
     }
 
     fn run(&self, mode: Mode) -> Box<dyn Run> {
-        Box::new(Stretch::new(mode, limits::COUNTING_BYTES_MAX))
+        Box::new(WordRun::new(mode, limits::COUNTING_BYTES_MAX))
     }
 
     fn join(&self, mode: Mode) -> Box<dyn Join> {
-        Box::new(Joint { mode, seam: EdgeMerger::new(mode), partials: 0 })
+        Box::new(WordJoin { mode, merger: EdgeMerger::new(mode), partials: 0 })
     }
 }
 
 /// Counts words in bounded memory: above `bytes_max`, the counter spills into a much smaller sorted table. Spilling
 /// costs time but does not change the partial.
-pub(super) struct Stretch {
+pub(super) struct WordRun {
     mode: Mode,
     bytes_max: usize,
-    lane: ThreadCounter,
-    seam: EdgeMerger,
+    counter: ThreadCounter,
+    merger: EdgeMerger,
     pieces: u64,
-    before: Vec<Partial>,
+    spilled: Vec<Partial>,
 }
 
-impl Stretch {
-    pub fn new(mode: Mode, bytes_max: usize) -> Stretch {
-        let (lane, seam) = (ThreadCounter::new(mode), EdgeMerger::new(mode));
-        Stretch { mode, bytes_max, lane, seam, pieces: 0, before: Vec::new() }
+impl WordRun {
+    pub fn new(mode: Mode, bytes_max: usize) -> WordRun {
+        let (counter, merger) = (ThreadCounter::new(mode), EdgeMerger::new(mode));
+        WordRun { mode, bytes_max, counter, merger, pieces: 0, spilled: Vec::new() }
     }
 
     fn end(&mut self) {
-        let lane = std::mem::replace(&mut self.lane, ThreadCounter::new(self.mode));
-        let seam = std::mem::replace(&mut self.seam, EdgeMerger::new(self.mode));
-        self.before.push(seam.into_partial(vec![lane]));
+        let counter = std::mem::replace(&mut self.counter, ThreadCounter::new(self.mode));
+        let merger = std::mem::replace(&mut self.merger, EdgeMerger::new(self.mode));
+        self.spilled.push(merger.into_partial(vec![counter]));
         self.pieces = 0;
     }
 
     pub fn into_partial(mut self) -> Result<Partial, CountError> {
         self.end();
-        match <[Partial; 1]>::try_from(self.before) {
+        match <[Partial; 1]>::try_from(self.spilled) {
             Ok([only]) => Ok(only),
             Err(runs) => Partial::join_all(self.mode, runs),
         }
     }
 }
 
-impl Run for Stretch {
+impl Run for WordRun {
     fn count(&mut self, piece: &[u8]) -> Result<(), CountError> {
-        if self.lane.memory_bytes() > self.bytes_max {
+        if self.counter.memory_bytes() > self.bytes_max {
             self.end();
         }
-        let counted = self.lane.count(piece).and_then(|edges| self.seam.add(self.pieces, edges));
+        let counted = self.counter.count(piece).and_then(|edges| self.merger.add(self.pieces, edges));
         self.pieces += 1;
         counted
     }
@@ -130,46 +130,42 @@ impl Run for Stretch {
     }
 }
 
-struct Joint {
+struct WordJoin {
     mode: Mode,
-    seam: EdgeMerger,
+    merger: EdgeMerger,
     partials: u64,
 }
 
-impl Join for Joint {
+impl Join for WordJoin {
     fn add(&mut self, edges: &[u8]) -> Option<Result<(), CountError>> {
         match Partial::decode_edges(edges) {
             Ok((mode, edges, [])) if mode == self.mode => {
                 self.partials += 1;
-                Some(self.seam.add(self.partials - 1, edges))
+                Some(self.merger.add(self.partials - 1, edges))
             }
             _ => None,
         }
     }
 
     fn finish(self: Box<Self>) -> Result<Table, CountError> {
-        Ok(self.seam.finish_part(Vec::new()))
+        Ok(self.merger.finish_part(Vec::new()))
     }
 }
 
-pub(super) struct SequencePlan(pub NgramLength);
+pub(super) struct NgramPlan(pub NgramLength);
 
-impl SequencePlan {
-    fn begin(&self, mode: Mode) -> Counting {
-        Counting {
-            mode,
-            length: self.0,
-            sequences: NgramCounter::new(mode, self.0, limits::COUNTING_BYTES_MAX),
-        }
+impl NgramPlan {
+    fn begin(&self, mode: Mode) -> NgramRun {
+        NgramRun { mode, length: self.0, ngrams: NgramCounter::new(mode, self.0, limits::COUNTING_BYTES_MAX) }
     }
 }
 
-impl Plan for SequencePlan {
+impl Plan for NgramPlan {
     fn task_bytes_max(&self) -> u64 {
         limits::NGRAM_TASK_BYTES
     }
 
-    fn mark(&self) -> Vec<u8> {
+    fn key_tag(&self) -> Vec<u8> {
         vec![b's', self.0.get()]
     }
 
@@ -182,31 +178,31 @@ impl Plan for SequencePlan {
     }
 }
 
-struct Counting {
+struct NgramRun {
     mode: Mode,
     length: NgramLength,
-    sequences: NgramCounter,
+    ngrams: NgramCounter,
 }
 
-impl Run for Counting {
+impl Run for NgramRun {
     fn count(&mut self, piece: &[u8]) -> Result<(), CountError> {
-        self.sequences.count(piece)
+        self.ngrams.count(piece)
     }
 
     fn finish(self: Box<Self>) -> Result<Counted, CountError> {
-        let (table, edges) = self.sequences.finish();
+        let (table, edges) = self.ngrams.finish();
         Ok(Counted { table, edges: edges.encode(self.mode) })
     }
 }
 
-impl Join for Counting {
+impl Join for NgramRun {
     fn add(&mut self, edges: &[u8]) -> Option<Result<(), CountError>> {
         let (mode, edges) = NgramEdges::decode(self.length, edges).ok()?;
-        (mode == self.mode).then(|| self.sequences.join(edges))
+        (mode == self.mode).then(|| self.ngrams.join(edges))
     }
 
     fn finish(self: Box<Self>) -> Result<Table, CountError> {
-        self.sequences.close()
+        self.ngrams.close()
     }
 }
 
@@ -238,9 +234,9 @@ mod tests {
         for length in (2..=NgramLength::MAX).filter_map(NgramLength::new) {
             let kind = JobKind::Sequences(length);
             let tables = texts.map(|text| {
-                let mut sequences = NgramCounter::new(Mode::Words, length, usize::MAX);
-                sequences.count(text.as_bytes()).unwrap();
-                sequences.close().unwrap()
+                let mut ngrams = NgramCounter::new(Mode::Words, length, usize::MAX);
+                ngrams.count(text.as_bytes()).unwrap();
+                ngrams.close().unwrap()
             });
             let whole = Table::merge(Mode::Words, &tables);
             let mut store = Store::default();
@@ -248,7 +244,7 @@ mod tests {
             for text in texts {
                 let blocks = cut_text(text.as_bytes(), 50, 60).into_iter().map(|piece| store.put(piece));
                 let blocks: Vec<_> = blocks.collect();
-                let before = inputs.len();
+                let spilled = inputs.len();
                 for blocks in blocks.chunks(30) {
                     let function = Function::count(kind, Mode::Words, task_key(kind, Mode::Words, blocks));
                     let names: Vec<BlockName> = blocks.iter().copied().map(BlockName::Content).collect();
@@ -260,7 +256,7 @@ mod tests {
                         other => panic!("{other:?}"),
                     }
                 }
-                documents.push((inputs.len() - before) as u32);
+                documents.push((inputs.len() - spilled) as u32);
             }
             places.sort_unstable();
             places.dedup();

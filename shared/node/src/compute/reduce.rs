@@ -1,7 +1,7 @@
 //! The reduce step: a streaming k-way merge of partials into one range of the table, with one segment of each in memory.
 
 use super::ComputeError;
-use super::partials::{Opened, Words};
+use super::partials::{PartialReader, Words};
 use super::plan::{Join, plan};
 use super::{Blocks, Reduced, TaskOutput, impossible};
 use crate::block::BlockName;
@@ -25,7 +25,7 @@ pub(super) fn reduce(
     let (mode, plan) = (options.mode, plan(kind));
     let mut streams = Vec::new();
     let mut totals = Vec::with_capacity(documents.len());
-    let mut changes = Changes::default();
+    let mut changes = Dehyphenation::default();
     let mut rest = inputs;
     for (document, &tasks) in (0..).zip(documents) {
         let (names, after) =
@@ -90,7 +90,7 @@ pub(super) fn reduce(
 
 /// Corrections to the counts for words that were hyphenated at a line end.
 #[derive(Default)]
-struct Changes {
+struct Dehyphenation {
     have_pairs: bool,
     /// For each word, the change of its count per document.
     of_words: BTreeMap<Vec<u8>, Vec<(u32, i64)>>,
@@ -98,32 +98,32 @@ struct Changes {
     visited: Vec<(u32, u64)>,
 }
 
-impl Changes {
+impl Dehyphenation {
     /// Finds a document's corrections. Each reducer repeats this over all partials, as such words are rare.
     fn add(
         &mut self,
         document: u32,
-        partials: &[Opened],
-        joints: &Table,
+        partials: &[PartialReader],
+        boundaries: &Table,
         blocks: &mut dyn Blocks,
     ) -> Result<(), ComputeError> {
-        let mut cut = hyphenated_words(joints);
-        partials.iter().try_for_each(|partial| partial.add_cut_words(&mut cut, blocks))?;
+        let mut cut = hyphenated_words(boundaries);
+        partials.iter().try_for_each(|partial| partial.add_hyphenated_words(&mut cut, blocks))?;
         if cut.is_empty() {
             return Ok(());
         }
         self.have_pairs = true;
-        let mut standing = BTreeSet::new();
+        let mut attested = BTreeSet::new();
         for partial in partials {
-            partial.find(cut.wholes(), &mut standing, blocks)?;
+            partial.find(cut.wholes(), &mut attested, blocks)?;
         }
-        let (wholes, mut entries): (BTreeSet<&[u8]>, _) = (cut.wholes().collect(), joints.entries());
+        let (wholes, mut entries): (BTreeSet<&[u8]>, _) = (cut.wholes().collect(), boundaries.entries());
         while let Some(entry) = entries.next_entry() {
             if wholes.contains(entry.word) {
-                standing.insert(entry.word.to_vec());
+                attested.insert(entry.word.to_vec());
             }
         }
-        for (word, change) in cut.changes(&standing) {
+        for (word, change) in cut.changes(&attested) {
             self.of_words.entry(word).or_default().push((document, change));
         }
         Ok(())
@@ -158,7 +158,7 @@ impl Changes {
 /// document's bytes and lines for the first range, and zero for the others.
 fn add_document(
     streams: &mut Vec<Words>,
-    changes: &mut Changes,
+    changes: &mut Dehyphenation,
     document: u32,
     mut join: Box<dyn Join>,
     range: &WordRange,
@@ -177,18 +177,18 @@ fn add_document(
         if !matches!(name, BlockName::Partial(_)) {
             return Err(ComputeError::Impossible("what is put together has to be partials".to_owned()));
         }
-        let (partial, totals, edges) = Opened::open(name, blocks)?;
+        let (partial, totals, edges) = PartialReader::open(name, blocks)?;
         text += totals;
         join.add_of(name, &edges)?;
         partials.push(partial.clone());
         add(partial.words(document, range), blocks)?;
     }
-    let joints = join.finish().map_err(impossible)?;
-    if joints.mode().is_words() {
-        changes.add(document, &partials, &joints, blocks)?;
+    let boundaries = join.finish().map_err(impossible)?;
+    if boundaries.mode().is_words() {
+        changes.add(document, &partials, &boundaries, blocks)?;
     }
-    text += joints.totals();
-    add(Words::of(document, &joints), blocks)?;
+    text += boundaries.totals();
+    add(Words::of(document, &boundaries), blocks)?;
     let (bytes, lines) = if range.is_first() { (text.bytes, text.lines) } else { (0, 0) };
     Ok(Totals { bytes, lines, ..Totals::default() })
 }

@@ -138,7 +138,7 @@ fn a_partial_does_not_depend_on_how_often_its_words_left_the_memory() {
     for mode in Mode::ALL {
         let whole = Partial::of(mode, text.as_bytes()).unwrap();
         for bytes_max in [0, 100_000, usize::MAX] {
-            let mut run = super::plan::Stretch::new(mode, bytes_max);
+            let mut run = super::plan::WordRun::new(mode, bytes_max);
             text.as_bytes().chunks(3001).for_each(|block| plan::Run::count(&mut run, block).unwrap());
             assert_eq!(run.into_partial().unwrap(), whole, "{mode} with {bytes_max} bytes");
         }

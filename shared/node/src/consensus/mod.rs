@@ -161,7 +161,7 @@ impl Consensus {
         if let Some(snapshot) = &committed.install {
             self.tally.skip(snapshot.meta.last.index);
         }
-        self.tally.look(&self.status);
+        self.tally.update(&self.status);
         Some(committed)
     }
 

@@ -11,14 +11,14 @@ pub(crate) struct Tally {
     pub leaders: u64,
     /// The latest term whose leader is counted.
     led: Term,
-    pub committed: Passed,
-    pub applied: Passed,
+    pub committed: EntryCounter,
+    pub applied: EntryCounter,
     pub round_trips: RoundTrips,
 }
 
 /// Counts entries as an index advances, except those loaded at startup or covered by a snapshot.
 #[derive(Debug, Default)]
-pub(crate) struct Passed {
+pub(crate) struct EntryCounter {
     last: Index,
     pub entries: u64,
 }
@@ -44,7 +44,7 @@ impl Tally {
         }
     }
 
-    pub fn look(&mut self, status: &Status) {
+    pub fn update(&mut self, status: &Status) {
         self.committed.reach(status.commit);
         self.applied.reach(status.delivered);
         if status.leader.is_some() && status.term > self.led {
@@ -54,7 +54,7 @@ impl Tally {
     }
 }
 
-impl Passed {
+impl EntryCounter {
     fn reach(&mut self, last: Index) {
         self.entries += last.get().saturating_sub(self.last.get());
         self.last = self.last.max(last);

@@ -12,10 +12,10 @@ use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Batches changes into one scan.
-const LOOK_DELAY: Duration = Duration::from_millis(500);
+const SCAN_DELAY: Duration = Duration::from_millis(500);
 
 /// Offline members are eventually forgotten without an event, so suspects are rescanned.
-const LOOK_AGAIN: Duration = Duration::from_secs(5);
+const RESCAN_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A member that leaves within this time after a text was added may hold unannounced parts of it.
 const REPORTED_WITHIN: Duration = Duration::from_secs(10);
@@ -26,7 +26,7 @@ const TEXTS_MAX: usize = 1_000;
 const MEMBERS_NAMED_MAX: usize = 8;
 
 #[derive(Debug, Default)]
-pub(super) struct Search {
+pub(super) struct LossDetector {
     due: Option<Time>,
     everywhere: bool,
     /// The texts to scan, unless `everywhere` is set.
@@ -37,41 +37,42 @@ pub(super) struct Search {
     heard: BTreeSet<NodeId>,
     /// When members disconnected.
     left: BTreeMap<NodeId, Time>,
-    found: BTreeMap<DocumentId, Found>,
+    found: BTreeMap<DocumentId, MissingBlocks>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Found {
+struct MissingBlocks {
     text: IncompleteText,
     lost: BTreeSet<u32>,
 }
 
-impl Search {
+impl LossDetector {
     /// Starts from the previous leader's findings, which stand until all members have announced their holdings.
-    pub fn begin(known: &[IncompleteText], now: Time) -> Search {
-        let found = known.iter().cloned().map(|text| (text.document, Found { text, lost: BTreeSet::new() }));
-        let mut search = Search { found: found.collect(), ..Search::default() };
-        search.look_everywhere(now);
-        search
+    pub fn begin(known: &[IncompleteText], now: Time) -> LossDetector {
+        let found =
+            known.iter().cloned().map(|text| (text.document, MissingBlocks { text, lost: BTreeSet::new() }));
+        let mut losses = LossDetector { found: found.collect(), ..LossDetector::default() };
+        losses.schedule_full_scan(now);
+        losses
     }
 
-    pub fn look_everywhere(&mut self, now: Time) {
+    pub fn schedule_full_scan(&mut self, now: Time) {
         self.everywhere = true;
-        self.due.get_or_insert(now + LOOK_DELAY);
+        self.due.get_or_insert(now + SCAN_DELAY);
     }
 
-    pub fn look_at(&mut self, document: DocumentId, now: Time) {
+    pub fn schedule_scan(&mut self, document: DocumentId, now: Time) {
         self.changed.insert(document);
-        self.due.get_or_insert(now + LOOK_DELAY);
+        self.due.get_or_insert(now + SCAN_DELAY);
     }
 
-    /// Records a member's announcement. `is_news`: it differs from the previous one.
-    pub fn hear(&mut self, from: NodeId, manifest: Manifest, is_news: bool, now: Time) {
+    /// Records a member's announcement. `has_changed`: it differs from the previous one.
+    pub fn receive(&mut self, from: NodeId, manifest: Manifest, has_changed: bool, now: Time) {
         self.heard.insert(from);
         let Manifest::Document(document) = manifest else { return };
         let is_suspect = self.suspects.get_mut(&document).map(|answered| answered.insert(from)).is_some();
-        if is_news || is_suspect {
-            self.look_at(document, now);
+        if has_changed || is_suspect {
+            self.schedule_scan(document, now);
         }
     }
 
@@ -81,7 +82,7 @@ impl Search {
             answered.remove(&node);
         }
         self.left.insert(node, now);
-        self.look_everywhere(now);
+        self.schedule_full_scan(now);
     }
 
     /// Scans if due, and returns the incomplete texts.
@@ -96,15 +97,15 @@ impl Search {
         let away = expected(context);
         self.left.retain(|node, _| away.contains(node));
         for id in documents {
-            self.look(context, map, id, (&here, &away));
+            self.scan(context, map, id, (&here, &away));
         }
         if !self.suspects.is_empty() {
-            self.due = Some(context.now + LOOK_AGAIN);
+            self.due = Some(context.now + RESCAN_INTERVAL);
         }
         Some(self.found.values().map(|found| found.text.clone()).take(TEXTS_MAX).collect())
     }
 
-    fn look(
+    fn scan(
         &mut self,
         context: &Context<'_>,
         map: &HolderMap,
@@ -146,7 +147,7 @@ impl Search {
             lost: lost.len() as u32,
             members: members.into_iter().take(MEMBERS_NAMED_MAX).collect(),
         };
-        self.found.insert(id, Found { text, lost });
+        self.found.insert(id, MissingBlocks { text, lost });
     }
 
     /// Whether any block in `first..first + blocks` is lost.

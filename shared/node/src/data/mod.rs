@@ -28,7 +28,7 @@ use blocks::holdings::HolderMap;
 use blocks::repair::Repair;
 use blocks::{BlockEvent, Blocks};
 use bytes::Bytes;
-use incomplete::Search;
+use incomplete::LossDetector;
 use results::{Report, Reporter, Retention};
 use scheduler::Scheduler;
 use std::collections::BTreeMap;
@@ -39,28 +39,28 @@ use worker::Worker;
 const ROUNDS_MAX: usize = 64;
 
 #[derive(Debug)]
-pub(super) struct TextPlane {
+pub(super) struct DataPlane {
     blocks: Blocks,
     uploads: Uploads,
     worker: Worker,
     reporter: Reporter,
-    leading: Option<Leading>,
+    leading: Option<LeaderState>,
     threads: u16,
     /// Texts with parts that no connected member has, as the leader knows.
     incomplete: Vec<IncompleteText>,
     /// Whether `incomplete` changed since the last tick.
-    is_news: bool,
+    has_changed: bool,
 }
 
 #[derive(Debug, Default)]
-struct Leading {
+struct LeaderState {
     scheduler: Scheduler,
     holders: HolderMap,
     repair: Repair,
     retention: Retention,
-    search: Search,
+    losses: LossDetector,
     /// All connected members have the list of incomplete texts.
-    has_told: bool,
+    has_broadcast: bool,
 }
 
 /// This node's storage and compute load, for gossip.
@@ -73,9 +73,9 @@ pub(super) struct Load {
     pub store: StoreStatus,
 }
 
-impl TextPlane {
-    pub fn new(stored: BTreeMap<BlockName, u64>, store_bytes_max: u64, now: Time) -> TextPlane {
-        TextPlane {
+impl DataPlane {
+    pub fn new(stored: BTreeMap<BlockName, u64>, store_bytes_max: u64, now: Time) -> DataPlane {
+        DataPlane {
             blocks: Blocks::new(stored, store_bytes_max, now),
             uploads: Uploads::default(),
             worker: Worker::default(),
@@ -83,7 +83,7 @@ impl TextPlane {
             leading: None,
             threads: 1,
             incomplete: Vec::new(),
-            is_news: false,
+            has_changed: false,
         }
     }
 
@@ -122,13 +122,13 @@ impl TextPlane {
             }
             BlockMessage::Holdings { ticket, held } => {
                 if self.leading.is_some() {
-                    self.hear_holdings(context, from, held);
+                    self.receive_holdings(context, from, held);
                     context.control(from, &PeerMessage::Block(BlockMessage::Heard { ticket }));
                 }
             }
-            BlockMessage::Heard { ticket } => self.blocks.announcer.heard(ticket),
+            BlockMessage::Heard { ticket } => self.blocks.announcer.acknowledged(ticket),
             BlockMessage::Results { lacking_bytes, reading } => {
-                self.hear_report(context, from, Report { lacking_bytes, reading });
+                self.receive_report(context, from, Report { lacking_bytes, reading });
             }
             BlockMessage::Incomplete { texts } => {
                 if context.leader == Some(from) {
@@ -154,13 +154,13 @@ impl TextPlane {
         self.uploads.answered(context, &mut self.blocks, from, ticket, result);
     }
 
-    fn hear_holdings(&mut self, context: &Context<'_>, from: NodeId, held: Vec<(Manifest, Bytes)>) {
+    fn receive_holdings(&mut self, context: &Context<'_>, from: NodeId, held: Vec<(Manifest, Bytes)>) {
         let Some(leading) = &mut self.leading else { return };
         for (manifest, bits) in held {
-            let is_news = leading.holders.hear(context.state, from, manifest, &bits);
-            leading.search.hear(from, manifest, is_news, context.now);
+            let has_changed = leading.holders.receive(context.state, from, manifest, &bits);
+            leading.losses.receive(from, manifest, has_changed, context.now);
             if !matches!(manifest, Manifest::Partials(_)) {
-                leading.repair.look_at(manifest, context.now);
+                leading.repair.schedule_scan(manifest, context.now);
             }
         }
         leading.scheduler.wake();
@@ -206,9 +206,9 @@ impl TextPlane {
         self.uploads.peers_changed();
         if let Some(leading) = &mut self.leading {
             leading.scheduler.wake();
-            leading.repair.look_everywhere(context.now);
-            leading.search.look_everywhere(context.now);
-            leading.has_told = false;
+            leading.repair.schedule_full_scan(context.now);
+            leading.losses.schedule_full_scan(context.now);
+            leading.has_broadcast = false;
         }
     }
 
@@ -216,8 +216,8 @@ impl TextPlane {
         self.uploads.peers_changed();
         if let Some(leading) = &mut self.leading {
             leading.scheduler.peer_left(context, peer);
-            leading.repair.look_everywhere(context.now);
-            leading.search.peer_left(peer, context.now);
+            leading.repair.schedule_full_scan(context.now);
+            leading.losses.peer_left(peer, context.now);
         }
     }
 
@@ -230,14 +230,14 @@ impl TextPlane {
                     self.uploads.document_added(context, *id);
                     let manifest = Manifest::Document(*id);
                     if let Some(leading) = &mut self.leading {
-                        leading.repair.look_at(manifest, context.now);
-                        leading.search.look_at(*id, context.now);
+                        leading.repair.schedule_scan(manifest, context.now);
+                        leading.losses.schedule_scan(*id, context.now);
                     }
                 }
                 Change::DocumentRemoved(id) => {
                     if let Some(leading) = &mut self.leading {
                         leading.holders.forget(Manifest::Document(*id));
-                        leading.search.look_at(*id, context.now);
+                        leading.losses.schedule_scan(*id, context.now);
                     }
                 }
                 Change::JobSubmitted(id) => {
@@ -271,7 +271,7 @@ impl TextPlane {
         if let Some(leading) = &mut self.leading {
             leading.scheduler.job_ended(id);
             leading.holders.forget(Manifest::Partials(id));
-            leading.repair.look_at(Manifest::Table(id), context.now);
+            leading.repair.schedule_scan(Manifest::Table(id), context.now);
         }
     }
 
@@ -294,15 +294,16 @@ impl TextPlane {
         }
     }
 
-    /// Handles a change of leader or term. Called before [`TextPlane::applied`] in the same input.
+    /// Handles a change of leader or term. Called before [`DataPlane::applied`] in the same input.
     pub fn leader_changed(&mut self, context: &mut Context<'_>) {
         self.blocks.leader_changed(context);
         self.worker.leader_changed(context, &mut self.blocks);
-        let search = || Search::begin(&self.incomplete, context.now);
-        self.leading = context.is_leader().then(|| Leading { search: search(), ..Leading::default() });
+        let losses = || LossDetector::begin(&self.incomplete, context.now);
+        self.leading =
+            context.is_leader().then(|| LeaderState { losses: losses(), ..LeaderState::default() });
         if let Some(leading) = &mut self.leading {
             leading.scheduler.start(context);
-            leading.repair.look_everywhere(context.now);
+            leading.repair.schedule_full_scan(context.now);
         }
     }
 
@@ -313,16 +314,16 @@ impl TextPlane {
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
         self.report(context);
-        if let Some(Leading { scheduler, holders, repair, retention, search, .. }) = &mut self.leading {
+        if let Some(LeaderState { scheduler, holders, repair, retention, losses, .. }) = &mut self.leading {
             scheduler.tick(context, holders);
             repair.tick(context, &mut self.blocks, holders);
             retention.tick(context, holders);
-            let found = search.tick(context, holders);
-            scheduler.give_up_lost(context, holders, search);
-            found.into_iter().for_each(|texts| self.tell_incomplete(context, texts));
+            let found = losses.tick(context, holders);
+            scheduler.fail_jobs_with_lost_input(context, holders, losses);
+            found.into_iter().for_each(|texts| self.broadcast_incomplete(context, texts));
         }
         self.settle(context);
-        std::mem::take(&mut self.is_news)
+        std::mem::take(&mut self.has_changed)
     }
 
     /// Delivers events and messages between the components, and to the network, until none are left.
@@ -373,10 +374,10 @@ impl TextPlane {
 
     fn announce(&mut self, context: &mut Context<'_>, held: Vec<(Manifest, Bytes)>) {
         match context.leader {
-            Some(leader) if leader == context.me => self.hear_holdings(context, leader, held),
+            Some(leader) if leader == context.me => self.receive_holdings(context, leader, held),
             Some(leader) => {
                 let ticket = context.tickets.next();
-                self.blocks.announcer.told(ticket, &held, context.now);
+                self.blocks.announcer.sent(ticket, &held, context.now);
                 if context.is_online(leader) {
                     context.control(leader, &PeerMessage::Block(BlockMessage::Holdings { ticket, held }));
                 }
@@ -388,11 +389,11 @@ impl TextPlane {
     pub fn deadline(&self) -> Option<Deadline> {
         let scheduler = self.leading.as_ref().and_then(|leading| leading.scheduler.deadline());
         let repair = self.leading.as_ref().and_then(|leading| leading.repair.deadline());
-        let search = self.leading.as_ref().and_then(|leading| leading.search.deadline());
+        let losses = self.leading.as_ref().and_then(|leading| leading.losses.deadline());
         let parts = [
             (scheduler, DeadlineReason::Scheduler),
             (repair, DeadlineReason::Blocks),
-            (search, DeadlineReason::Blocks),
+            (losses, DeadlineReason::Blocks),
             (self.blocks.deadline(), DeadlineReason::Blocks),
             (self.uploads.deadline(), DeadlineReason::Blocks),
             (self.worker.deadline(), DeadlineReason::Blocks),
@@ -423,22 +424,22 @@ impl TextPlane {
     }
 }
 
-impl TextPlane {
-    fn hear_report(&mut self, context: &Context<'_>, from: NodeId, report: Report) {
+impl DataPlane {
+    fn receive_report(&mut self, context: &Context<'_>, from: NodeId, report: Report) {
         if let Some(leading) = &mut self.leading {
-            leading.retention.hear(context, from, report);
+            leading.retention.receive(context, from, report);
         }
     }
 
     /// As the leader: sends the list of incomplete texts to all members, if it changed or a member joined.
-    fn tell_incomplete(&mut self, context: &mut Context<'_>, texts: Vec<IncompleteText>) {
+    fn broadcast_incomplete(&mut self, context: &mut Context<'_>, texts: Vec<IncompleteText>) {
         let is_new = texts != self.incomplete;
         self.set_incomplete(texts);
         let Some(leading) = &mut self.leading else { return };
-        if context.state.programs.level() < Level::RETENTION || (leading.has_told && !is_new) {
+        if context.state.programs.level() < Level::RETENTION || (leading.has_broadcast && !is_new) {
             return;
         }
-        leading.has_told = true;
+        leading.has_broadcast = true;
         let message = PeerMessage::Block(BlockMessage::Incomplete { texts: self.incomplete.clone() });
         context.peers.keys().for_each(|peer| context.control(*peer, &message));
     }
@@ -447,7 +448,9 @@ impl TextPlane {
     fn report(&mut self, context: &mut Context<'_>) {
         let report = self.reporter.report(context, self.blocks.lacking_bytes());
         match (report, context.leader) {
-            (Some(report), Some(leader)) if leader == context.me => self.hear_report(context, leader, report),
+            (Some(report), Some(leader)) if leader == context.me => {
+                self.receive_report(context, leader, report)
+            }
             (Some(report), Some(leader)) if context.is_online(leader) => {
                 context.control(leader, &PeerMessage::Block(report.message()));
             }
@@ -461,7 +464,7 @@ impl TextPlane {
     }
 
     fn set_incomplete(&mut self, texts: Vec<IncompleteText>) {
-        self.is_news |= self.incomplete != texts;
+        self.has_changed |= self.incomplete != texts;
         self.incomplete = texts;
     }
 }

@@ -53,9 +53,9 @@ pub(super) struct Report {
 pub(super) struct Reporter {
     /// When local clients last read each result.
     read_at: BTreeMap<JobId, Time>,
-    told: Report,
-    told_to: Option<NodeId>,
-    told_at: Time,
+    sent: Report,
+    sent_to: Option<NodeId>,
+    sent_at: Time,
 }
 
 impl Reporter {
@@ -74,16 +74,16 @@ impl Reporter {
         self.read_at.retain(|_, at| context.now.since(*at) < READ_ON_WITHIN);
         let leader = context.leader?;
         let report = Report { lacking_bytes, reading: self.read_at.keys().copied().collect() };
-        let is_new = report != self.told || (self.told_to != Some(leader) && report != Report::default());
+        let is_new = report != self.sent || (self.sent_to != Some(leader) && report != Report::default());
         let pause = if is_new { REPORT_INTERVAL } else { REPEAT_INTERVAL };
         let is_due = is_new || report != Report::default();
         if !is_due
-            || context.now.since(self.told_at) < pause
+            || context.now.since(self.sent_at) < pause
             || context.state.programs.level() < Level::RETENTION
         {
             return None;
         }
-        (self.told, self.told_to, self.told_at) = (report.clone(), Some(leader), context.now);
+        (self.sent, self.sent_to, self.sent_at) = (report.clone(), Some(leader), context.now);
         Some(report)
     }
 }
@@ -104,7 +104,12 @@ pub(super) struct Retention {
 }
 
 impl Retention {
-    pub fn hear(&mut self, context: &Context<'_>, node: NodeId, Report { lacking_bytes, reading }: Report) {
+    pub fn receive(
+        &mut self,
+        context: &Context<'_>,
+        node: NodeId,
+        Report { lacking_bytes, reading }: Report,
+    ) {
         if lacking_bytes > 0 && context.membership.contains(node) {
             self.lacking.insert(node, lacking_bytes);
         } else {
@@ -235,7 +240,7 @@ mod tests {
 
         fn report(&mut self, member: u8, lacking_bytes: u64, reading: &[JobId]) {
             let report = Report { lacking_bytes, reading: reading.to_vec() };
-            self.retention.hear(&self.desk.context(), node(member), report);
+            self.retention.receive(&self.desk.context(), node(member), report);
         }
 
         /// The results that the leader evicts for these shortfalls, once earlier evictions have taken effect.

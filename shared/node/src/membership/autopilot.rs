@@ -90,7 +90,7 @@ pub(crate) struct Candidate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Link {
     Online { since: Time },
-    Gone { since: Time },
+    Offline { since: Time },
 }
 
 #[derive(Clone, Debug)]
@@ -158,11 +158,11 @@ impl Facts<'_> {
         self.candidates.get(&node).map(|candidate| candidate.link)
     }
 
-    fn is_gone_for(&self, node: NodeId, patience: Duration) -> bool {
+    fn is_offline_for(&self, node: NodeId, timeout: Duration) -> bool {
         match self.link(node) {
             _ if node == self.leader => false,
             Some(Link::Online { .. }) => false,
-            Some(Link::Gone { since }) => self.now.since(since) >= patience,
+            Some(Link::Offline { since }) => self.now.since(since) >= timeout,
             None => true,
         }
     }
@@ -213,12 +213,12 @@ impl Facts<'_> {
 
     fn is_fit_voter(&self, node: NodeId, config: &NodeConfig) -> bool {
         let is_hasty = config.broken(Mutation::AbsentVotersArePruned);
-        let patience = if is_hasty { Duration::ZERO } else { config.autopilot.dead_voter_after };
+        let timeout = if is_hasty { Duration::ZERO } else { config.autopilot.dead_voter_after };
         let is_observer = self.candidates.get(&node).is_some_and(|candidate| candidate.observer);
         let unfit = is_observer
             || self.is_incomplete(node)
             || self.unwanted.contains(&node)
-            || self.is_gone_for(node, patience);
+            || self.is_offline_for(node, timeout);
         node == self.leader || !unfit
     }
 
@@ -294,7 +294,8 @@ impl Facts<'_> {
 
     fn learners(&self, voters: &BTreeSet<NodeId>, config: &NodeConfig) -> BTreeSet<NodeId> {
         let members = self.membership.voters.iter().chain(&self.membership.learners);
-        let staying = members.filter(|node| !self.is_gone_for(**node, config.autopilot.dead_learner_after));
+        let staying =
+            members.filter(|node| !self.is_offline_for(**node, config.autopilot.dead_learner_after));
         let (here, away): (Vec<NodeId>, Vec<NodeId>) =
             staying.copied().partition(|node| self.is_online(*node));
         let connected = self.candidates.keys().copied().filter(|node| self.is_online(*node));

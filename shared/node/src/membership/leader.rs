@@ -1,9 +1,9 @@
 //! The leader's periodic duties: the autopilot, member records, protocol upgrades, the block list and expiry.
 
 use super::autopilot::{Candidate, Facts, Link, decide};
+use super::leader_rank;
 use super::leaving::Leavers;
 use super::second_disk::SecondDisk;
-use super::standing;
 use crate::config::Mutation;
 use crate::consensus::Consensus;
 use crate::context::{Env, Submission};
@@ -37,7 +37,7 @@ pub(crate) struct LeaderDuties {
     submitted: Vec<(Command, Time)>,
     /// Since when each record has had no matching member.
     orphaned: BTreeMap<NodeId, Time>,
-    ripening: Ripening,
+    level_upgrade: LevelUpgrade,
     second_disk: SecondDisk,
     /// The cluster's level, including a proposed upgrade.
     level: Level,
@@ -99,7 +99,7 @@ impl LeaderDuties {
         // This runs first, so that no node is admitted that lacks a level about to be reached.
         self.keep_records(env);
         self.observe(env, consensus.status());
-        let second_disk = self.second_disk.look(env, consensus.status(), &self.candidates);
+        let second_disk = self.second_disk.update(env, consensus.status(), &self.candidates);
         consensus.raft.set_required_learner(second_disk);
         self.adjust_membership(env, consensus);
         self.expire(env);
@@ -115,14 +115,14 @@ impl LeaderDuties {
         let nodes: BTreeSet<NodeId> = status.membership.members().into_iter().chain(connected).collect();
         let before = std::mem::take(&mut self.candidates);
         for node in nodes {
-            let seen = look_at(node, before.get(&node), env, status);
+            let seen = observe_candidate(node, before.get(&node), env, status);
             self.candidates.insert(node, seen);
         }
     }
 
     fn adjust_membership(&mut self, env: &mut Env, consensus: &mut Consensus) {
         let status = consensus.status();
-        let mut leaving = self.leavers.look(env, status);
+        let mut leaving = self.leavers.update(env, status);
         let policies = &env.machine.state().policies;
         leaving.extend(status.membership.voters.iter().filter(|node| policies.excludes(**node)));
         let hands_over = leaving.contains(&env.me);
@@ -175,7 +175,7 @@ impl LeaderDuties {
             .iter()
             .copied()
             .filter(|voter| fit(*voter))
-            .min_by_key(|node| (standing(env.profile_of(*node)), *node))
+            .min_by_key(|node| (leader_rank(env.profile_of(*node)), *node))
     }
 
     /// Proposes updates to the member records, and retries them until they are applied.
@@ -196,7 +196,7 @@ impl LeaderDuties {
             state.programs.level() >= Level::PROGRAMS || env.config.broken(Mutation::AheadOfLevel);
         let mut wanted: Vec<Command> = records.chain(programs.filter(|_| is_written)).collect();
         wanted.extend(self.forgettable(env).into_iter().map(|node| Command::ForgetMember { node }));
-        if let Some(level) = self.ripening.look(env) {
+        if let Some(level) = self.level_upgrade.update(env) {
             self.level = level;
             wanted.push(Command::RaiseLevel { level });
         }
@@ -259,17 +259,17 @@ impl LeaderDuties {
 }
 
 /// Builds the leader's view of a node, keeping the timestamps from `before`.
-fn look_at(node: NodeId, before: Option<&Candidate>, env: &Env, status: &Status) -> Candidate {
+fn observe_candidate(node: NodeId, before: Option<&Candidate>, env: &Env, status: &Status) -> Candidate {
     let now = env.now;
     let profile = env.profile_of(node);
     let peer = status.peers.get(&node);
     let hears = node == env.me || peer.is_some_and(|peer| peer.active);
     // An unresponsive voter, such as a frozen tab, counts as offline.
-    let is_mute = status.membership.is_voter(node) && !hears;
-    let link = match (before.map(|before| before.link), profile.is_some() && !is_mute) {
-        (Some(link @ Link::Online { .. }), true) | (Some(link @ Link::Gone { .. }), false) => link,
+    let is_unresponsive = status.membership.is_voter(node) && !hears;
+    let link = match (before.map(|before| before.link), profile.is_some() && !is_unresponsive) {
+        (Some(link @ Link::Online { .. }), true) | (Some(link @ Link::Offline { .. }), false) => link,
         (_, true) => Link::Online { since: now },
-        (_, false) => Link::Gone { since: now },
+        (_, false) => Link::Offline { since: now },
     };
     let caught_up = hears && peer.is_none_or(|peer| has_caught_up(peer, env, status));
     let hidden = profile.is_some_and(|profile| profile.hidden);
@@ -321,16 +321,16 @@ fn record_of(profile: &Profile) -> MemberRecord {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Ripening {
+pub(crate) struct LevelUpgrade {
     /// The versions that this leader has seen, including those of members now offline.
     seen: BTreeMap<NodeId, Program>,
     /// Since when all members have supported the next level.
     since: Option<Time>,
 }
 
-impl Ripening {
+impl LevelUpgrade {
     /// Returns the next level once all members have supported it for a while; without delay if nothing is stored yet.
-    pub fn look(&mut self, env: &Env) -> Option<Level> {
+    pub fn update(&mut self, env: &Env) -> Option<Level> {
         let state = env.machine.state();
         let online = env.peers.iter().chain([(&env.me, &env.profile)]);
         self.seen.extend(online.map(|(node, profile)| (*node, profile.program.clone())));
@@ -359,11 +359,11 @@ pub(crate) struct Blocking(Option<BTreeSet<NodeId>>);
 
 impl Blocking {
     /// Sends the list again, in case the relay was restarted.
-    pub fn tell_again(&mut self) {
+    pub fn resend(&mut self) {
         self.0 = None;
     }
 
-    pub fn look(&mut self, env: &Env, ready: &mut Ready) {
+    pub fn update(&mut self, env: &Env, ready: &mut Ready) {
         if env.leader != Some(env.me) {
             self.0 = None;
             return;
@@ -374,7 +374,7 @@ impl Blocking {
             let blocked = env.machine.state().policies.blocked().map(|(node, _)| node);
             blocked.filter(|node| !is_needed(node) && *node != env.me)
         };
-        if self.0.as_ref().is_none_or(|told| !told.iter().copied().eq(blocked())) {
+        if self.0.as_ref().is_none_or(|sent| !sent.iter().copied().eq(blocked())) {
             let blocked: BTreeSet<NodeId> = blocked().collect();
             ready.to_relay.push(RelayNotice::Block(blocked.clone()));
             self.0 = Some(blocked);

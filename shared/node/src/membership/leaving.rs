@@ -2,7 +2,7 @@
 //! up its vote if too many voters are leaving to keep a quorum.
 
 use super::autopilot::majority;
-use super::standing;
+use super::leader_rank;
 use crate::consensus::Consensus;
 use crate::context::Env;
 use crate::wire::session::{Eligibility, Profile};
@@ -42,7 +42,7 @@ impl Leavers {
     }
 
     /// Releases the leavers that the quorum does not need. Returns those that must be demoted first.
-    pub fn look(&mut self, env: &mut Env, status: &Status) -> BTreeSet<NodeId> {
+    pub fn update(&mut self, env: &mut Env, status: &Status) -> BTreeSet<NodeId> {
         let is_back = |node: &NodeId, leaver: &Leaver| {
             env.present_since.get(node).is_some_and(|since| *since > leaver.since)
         };
@@ -56,11 +56,11 @@ impl Leavers {
             is_here && !self.contains(**voter) && !(env.leaving && **voter == env.me)
         };
         let is_enough = voters.iter().filter(stays).count() >= majority(voters.len());
-        let needs_votes = !is_enough && self.somebody_stays(env);
+        let needs_votes = !is_enough && self.has_remaining_candidate(env);
         for (node, leaver) in self.0.iter_mut().filter(|(_, leaver)| leaver.waits) {
             if !needs_votes || !voters.contains(node) {
                 leaver.waits = false;
-                env.forwarding.let_go(*node);
+                env.forwarding.release(*node);
             }
         }
         let is_new = |node: &NodeId| {
@@ -75,7 +75,7 @@ impl Leavers {
     }
 
     /// Whether a member that could vote remains after all leavers have stopped.
-    pub fn somebody_stays(&self, env: &Env) -> bool {
+    pub fn has_remaining_candidate(&self, env: &Env) -> bool {
         let has_disk = |voter: &NodeId| env.profile_of(*voter).is_some_and(|profile| profile.durable);
         let needs_disk = env.membership.voters.iter().any(has_disk);
         let may_vote = |profile: &Profile| {
@@ -94,7 +94,7 @@ impl Leavers {
                 let peer = status.peers.get(voter)?;
                 let is_up_to_date = peer.state == PeerState::Replicate && peer.matched >= status.commit;
                 (peer.active && is_up_to_date)
-                    .then(|| (standing(env.profile_of(*voter)), Reverse(peer.matched), *voter))
+                    .then(|| (leader_rank(env.profile_of(*voter)), Reverse(peer.matched), *voter))
             });
         let ranked: BTreeSet<_> = fit.collect();
         ranked.into_iter().map(|(_, _, voter)| voter).collect()

@@ -14,7 +14,7 @@ use crate::wire::session::Profile;
 use base::ids::Kind;
 
 /// Leader preference, lowest first: members with a disk, then servers before visible tabs before hidden tabs.
-fn standing(profile: Option<&Profile>) -> (bool, bool, bool) {
+fn leader_rank(profile: Option<&Profile>) -> (bool, bool, bool) {
     profile
         .map_or((true, true, false), |profile| (!profile.durable, profile.kind == Kind::Tab, profile.hidden))
 }

@@ -3,7 +3,7 @@
 //! learner.
 
 use super::autopilot::{Candidate, Link};
-use super::standing;
+use super::leader_rank;
 use crate::context::Env;
 use base::ids::NodeId;
 use base::time::{Duration, Time};
@@ -15,21 +15,21 @@ const PAUSE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct SecondDisk {
-    chosen: Option<Debtor>,
+    chosen: Option<SyncLearner>,
     not_before: Time,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Debtor {
+struct SyncLearner {
     node: NodeId,
     /// The end of the log at `since`, which the learner must reach within one autopilot interval.
-    owes: Index,
+    target: Index,
     since: Time,
 }
 
 impl SecondDisk {
     /// The learner to wait for, if there is one.
-    pub fn look(
+    pub fn update(
         &mut self,
         env: &Env,
         status: &Status,
@@ -42,11 +42,11 @@ impl SecondDisk {
         let holds = |node: NodeId| status.peers.get(&node).map_or(Index::ZERO, |peer| peer.matched);
         // Under load no learner is fully caught up, so the chosen one is judged by its target instead.
         let is_there = |node: &NodeId| candidates.get(node).is_some_and(|seen| keeps(seen) && is_awake(seen));
-        let mut chosen = self.chosen.take().filter(|debtor| is_there(&debtor.node));
-        if let Some(debtor) = &mut chosen {
-            if holds(debtor.node) >= debtor.owes {
-                (debtor.owes, debtor.since) = (status.last.index, now);
-            } else if now.since(debtor.since) >= env.config.autopilot.interval {
+        let mut chosen = self.chosen.take().filter(|learner| is_there(&learner.node));
+        if let Some(learner) = &mut chosen {
+            if holds(learner.node) >= learner.target {
+                (learner.target, learner.since) = (status.last.index, now);
+            } else if now.since(learner.since) >= env.config.autopilot.interval {
                 self.not_before = now + PAUSE;
             }
         }
@@ -55,10 +55,10 @@ impl SecondDisk {
         }
         self.chosen = chosen.or_else(|| {
             let learners = status.membership.learners.iter().copied().filter(is_fit);
-            let node = learners.min_by_key(|node| (standing(env.profile_of(*node)), *node))?;
-            Some(Debtor { node, owes: status.last.index, since: now })
+            let node = learners.min_by_key(|node| (leader_rank(env.profile_of(*node)), *node))?;
+            Some(SyncLearner { node, target: status.last.index, since: now })
         });
-        self.chosen.map(|debtor| debtor.node)
+        self.chosen.map(|learner| learner.node)
     }
 }
 

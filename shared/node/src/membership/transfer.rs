@@ -2,7 +2,7 @@
 
 use super::autopilot::majority;
 use super::leader::LeaderDuties;
-use super::standing;
+use super::leader_rank;
 use crate::api::{Reply, RequestError};
 use crate::consensus::Consensus;
 use crate::context::{Env, Submission};
@@ -37,7 +37,7 @@ enum Goal {
     Leader(NodeId),
     Without(NodeId),
     /// Another node leads and, unless this one `returns` soon, the quorum no longer needs its vote.
-    Freedom {
+    Leave {
         returns: bool,
     },
 }
@@ -76,14 +76,14 @@ impl MembershipRequests {
     pub fn leave(&mut self, env: &Env, id: RequestId, returns: bool, ready: &mut Ready) {
         self.released_by = None;
         if env.leader.is_some() {
-            self.begin(env, id, Goal::Freedom { returns });
+            self.begin(env, id, Goal::Leave { returns });
         } else {
             ready.replies.push((id, Ok(Reply::Done)));
         }
     }
 
     /// Notifies the leader once: a closing tab cannot wait for an answer.
-    pub fn tell_leaving(&self, env: &mut Env, ready: &mut Ready) {
+    pub fn announce_leaving(&self, env: &mut Env, ready: &mut Ready) {
         let leader = env.leader.filter(|leader| knows_leavers(env, *leader));
         if let Some(leader) = leader.filter(|_| env.leaving && env.membership.is_voter(env.me)) {
             env.context(ready).control(leader, &PeerMessage::Proposal(Proposal::Leave));
@@ -120,7 +120,7 @@ impl MembershipRequests {
         let is_reached = |goal: Goal| match goal {
             Goal::Leader(to) => env.leader == Some(to),
             Goal::Without(node) => !is_known(env, node),
-            Goal::Freedom { returns } => is_free(env, &status, duties, released_by, returns),
+            Goal::Leave { returns } => is_free(env, &status, duties, released_by, returns),
         };
         let mut reports = Vec::new();
         for (id, ended) in self.open.extract_if(.., |_, open| is_reached(open.goal) || open.expires_at <= now)
@@ -132,8 +132,8 @@ impl MembershipRequests {
             }
             let result = match ended.goal {
                 goal if is_reached(goal) => Ok(Reply::Done),
-                Goal::Leader(_) | Goal::Freedom { .. } => Err(errors::move_out_of_time(env)),
-                Goal::Without(node) => Err(errors::removal_out_of_time(env, node)),
+                Goal::Leader(_) | Goal::Leave { .. } => Err(errors::transfer_timed_out(env)),
+                Goal::Without(node) => Err(errors::removal_timed_out(env, node)),
             };
             ready.replies.push((id, result));
         }
@@ -209,7 +209,7 @@ fn is_free(
     let voters = &env.settled.voters;
     let has_majority = voters.iter().filter(|voter| env.is_online(**voter)).count() >= majority(voters.len());
     let may_be_followed = !status.is_settled() || !duties.leavers.successors(env, status).is_empty();
-    !may_be_followed && (returns || !has_majority || !duties.leavers.somebody_stays(env))
+    !may_be_followed && (returns || !has_majority || !duties.leavers.has_remaining_candidate(env))
 }
 
 fn knows_leavers(env: &Env, leader: NodeId) -> bool {
@@ -222,7 +222,7 @@ impl Goal {
         match self {
             Goal::Leader(to) => Some(Proposal::Transfer { to }),
             Goal::Without(node) => Some(Proposal::RemoveMember { node }),
-            Goal::Freedom { returns } => (!returns).then_some(Proposal::Leave),
+            Goal::Leave { returns } => (!returns).then_some(Proposal::Leave),
         }
     }
 }
@@ -232,5 +232,5 @@ fn best_other_voter(env: &Env) -> Option<NodeId> {
     voters
         .copied()
         .filter(|voter| env.is_online(*voter))
-        .min_by_key(|voter| (standing(env.profile_of(*voter)), *voter))
+        .min_by_key(|voter| (leader_rank(env.profile_of(*voter)), *voter))
 }

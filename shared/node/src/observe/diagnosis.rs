@@ -24,7 +24,7 @@ pub(crate) struct CommitWatchdog {
 }
 
 impl CommitWatchdog {
-    pub fn look(&mut self, now: Time, status: &Status) {
+    pub fn update(&mut self, now: Time, status: &Status) {
         if status.commit > self.commit || status.commit >= status.last.index {
             *self = CommitWatchdog { commit: status.commit, stuck_since: None };
         }
@@ -101,8 +101,9 @@ fn states_differ(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     let own = (env.me, view_inputs.own);
     let others = view_inputs.statuses.iter().map(|(node, status)| (*node, *status));
     // A node that has applied nothing may still show its previous cluster's state.
-    let told = others.filter(|(node, _)| *node != env.me).chain([own]).filter(|(_, told)| told.applied > 0);
-    for (node, status) in told {
+    let reported =
+        others.filter(|(node, _)| *node != env.me).chain([own]).filter(|(_, reported)| reported.applied > 0);
+    for (node, status) in reported {
         let (first, digest) = *seen.entry(status.applied).or_insert((node, status.digest));
         if digest != status.digest {
             let members = [name_of(env, first), name_of(env, node)];
@@ -226,7 +227,7 @@ fn no_progress(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     if let Some(lasting) = lasting(view_inputs.stuck_since) {
         return Some(Trouble::NotCommitting { lasting, lagging: lagging(env, view_inputs.raft) });
     }
-    lasting(view_inputs.turned_away_since).map(|lasting| Trouble::TurnedAway { lasting })
+    lasting(view_inputs.busy_since).map(|lasting| Trouble::TurnedAway { lasting })
 }
 
 /// The voters that have not acknowledged the first uncommitted entry. Only the leader knows them.

@@ -6,7 +6,7 @@ use crate::api::Event;
 use crate::consensus::Consensus;
 use crate::context::Env;
 use crate::contract::Ready;
-use crate::data::TextPlane;
+use crate::data::DataPlane;
 use crate::program::Level;
 use crate::wire::peer::{
     Gossip as Message, JobProgress, LostEntries, MachineStatus, MachineView, NodeStatus, PeerMessage,
@@ -23,14 +23,14 @@ pub(crate) struct Gossip {
     clocks: Clocks,
     pub disk_free: Option<u64>,
     /// The last update, and when it was sent.
-    told: Option<(Told, Time)>,
-    progress_told: Vec<JobProgress>,
-    lost_told: Option<(Vec<(NodeId, LostEntries)>, Time)>,
+    sent: Option<(Update, Time)>,
+    progress_sent: Vec<JobProgress>,
+    lost_sent: Option<(Vec<(NodeId, LostEntries)>, Time)>,
     due: Option<Time>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum Told {
+enum Update {
     ToLeader(NodeId, NodeStatus),
     ToAll(Vec<(NodeId, NodeStatus)>, Vec<(NodeId, MachineView)>),
 }
@@ -81,20 +81,20 @@ impl Gossip {
         if node != env.me && (env.is_online(node) || env.membership.contains(node)) {
             // The first status is the baseline: earlier damage is not reported.
             let before = self.statuses.insert(node, status).unwrap_or(status);
-            timeline::look_at_store(env, node, before.store, status.store, ready);
+            timeline::report_store_changes(env, node, before.store, status.store, ready);
             note_full(env, node, &status);
         }
     }
 
     /// Sends changes at a limited rate, and repeats an unchanged status periodically.
-    pub fn advance(&mut self, env: &mut Env, consensus: &Consensus, text: &TextPlane, ready: &mut Ready) {
+    pub fn advance(&mut self, env: &mut Env, consensus: &Consensus, data: &DataPlane, ready: &mut Ready) {
         if self.due.is_some_and(|due| due > env.now) {
             return;
         }
         self.due = Some(env.now + env.config.gossip_interval);
-        let own = own_status(env, consensus, text);
+        let own = own_status(env, consensus, data);
         let before = self.statuses.insert(env.me, own).unwrap_or_default();
-        timeline::look_at_store(env, env.me, before.store, own.store, ready);
+        timeline::report_store_changes(env, env.me, before.store, own.store, ready);
         note_full(env, env.me, &own);
         self.statuses.retain(|node, _| env.is_online(*node) || env.membership.contains(*node));
         env.full.retain(|node| self.statuses.contains_key(node));
@@ -102,44 +102,44 @@ impl Gossip {
         let peers = consensus.status().peers.iter();
         env.unresponsive =
             peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();
-        self.tell_progress(env, text, ready);
-        self.look_at_machines(env);
-        self.tell_lost_entries(env, ready);
-        let Some(words) = self.words(env) else { return };
+        self.send_progress(env, data, ready);
+        self.update_machines(env);
+        self.send_lost_entries(env, ready);
+        let Some(update) = self.update(env) else { return };
         let idle = env.config.gossip_idle_interval;
-        let is_news =
-            self.told.as_ref().is_none_or(|(told, at)| *told != words || env.now.since(*at) >= idle);
-        if !is_news {
+        let is_due =
+            self.sent.as_ref().is_none_or(|(sent, at)| *sent != update || env.now.since(*at) >= idle);
+        if !is_due {
             return;
         }
-        match &words {
-            Told::ToLeader(leader, status) => {
+        match &update {
+            Update::ToLeader(leader, status) => {
                 env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Status(*status)));
                 if knows_machines(env, *leader) {
                     let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
                     env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
                 }
             }
-            Told::ToAll(statuses, machines) => {
-                to_all(env, Message::Statuses(statuses.clone()), |_, _| true, ready);
-                to_all(env, Message::Machines(machines.clone()), knows_machines, ready);
+            Update::ToAll(statuses, machines) => {
+                broadcast(env, Message::Statuses(statuses.clone()), |_, _| true, ready);
+                broadcast(env, Message::Machines(machines.clone()), knows_machines, ready);
             }
         }
-        self.told = Some((words, env.now));
+        self.sent = Some((update, env.now));
     }
 
-    fn words(&self, env: &Env) -> Option<Told> {
+    fn update(&self, env: &Env) -> Option<Update> {
         let leader = env.leader?;
         if leader == env.me {
             let statuses = self.statuses.iter().map(|(node, status)| (*node, *status)).collect();
             let machines = self.machines.iter().map(|(node, machine)| (*node, *machine)).collect();
-            return Some(Told::ToAll(statuses, machines));
+            return Some(Update::ToAll(statuses, machines));
         }
-        self.statuses.get(&env.me).map(|status| Told::ToLeader(leader, *status))
+        self.statuses.get(&env.me).map(|status| Update::ToLeader(leader, *status))
     }
 
     /// Updates the local free disk space and, on the leader, all clock skews.
-    fn look_at_machines(&mut self, env: &Env) {
+    fn update_machines(&mut self, env: &Env) {
         if env.leader == Some(env.me) {
             let differing = self.clocks.differing(env);
             self.machines.retain(|node, _| *node == env.me || env.peers.contains_key(node));
@@ -158,30 +158,30 @@ impl Gossip {
         self.disk_free.map(|free| free & !((free >> 6).next_power_of_two() - 1))
     }
 
-    fn tell_progress(&mut self, env: &mut Env, text: &TextPlane, ready: &mut Ready) {
-        let progress = if env.leader == Some(env.me) { text.progress() } else { Vec::new() };
-        if progress == self.progress_told {
+    fn send_progress(&mut self, env: &mut Env, data: &DataPlane, ready: &mut Ready) {
+        let progress = if env.leader == Some(env.me) { data.progress() } else { Vec::new() };
+        if progress == self.progress_sent {
             return;
         }
         if env.leader == Some(env.me) {
-            to_all(env, Message::Progress(progress.clone()), |_, _| true, ready);
+            broadcast(env, Message::Progress(progress.clone()), |_, _| true, ready);
             ready.events.push(Event::Progress(progress.clone()));
         }
-        self.progress_told = progress;
+        self.progress_sent = progress;
     }
 
     /// Broadcasts losses when they change, and periodically for members that join later.
-    fn tell_lost_entries(&mut self, env: &mut Env, ready: &mut Ready) {
+    fn send_lost_entries(&mut self, env: &mut Env, ready: &mut Ready) {
         lost_entries::forget(env);
         if env.leader != Some(env.me) {
             return;
         }
         let lost: Vec<_> = env.lost_entries.iter().map(|(node, lost)| (*node, *lost)).collect();
         let idle = env.config.gossip_idle_interval;
-        let is_told = |(told, at): &(Vec<_>, Time)| *told == lost && env.now.since(*at) < idle;
-        if !lost.is_empty() && !self.lost_told.as_ref().is_some_and(is_told) {
-            to_all(env, Message::LostEntries(lost.clone()), knows_machines, ready);
-            self.lost_told = Some((lost, env.now));
+        let was_sent = |(sent, at): &(Vec<_>, Time)| *sent == lost && env.now.since(*at) < idle;
+        if !lost.is_empty() && !self.lost_sent.as_ref().is_some_and(was_sent) {
+            broadcast(env, Message::LostEntries(lost.clone()), knows_machines, ready);
+            self.lost_sent = Some((lost, env.now));
         }
     }
 
@@ -190,9 +190,9 @@ impl Gossip {
     }
 }
 
-pub(crate) fn own_status(env: &Env, consensus: &Consensus, text: &TextPlane) -> NodeStatus {
+pub(crate) fn own_status(env: &Env, consensus: &Consensus, data: &DataPlane) -> NodeStatus {
     let status = consensus.status();
-    let load = text.load();
+    let load = data.load();
     NodeStatus {
         term: status.term.get(),
         last: status.last.index.get(),
@@ -221,7 +221,7 @@ fn knows_machines(env: &Env, node: NodeId) -> bool {
     env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::RETENTION))
 }
 
-fn to_all(env: &mut Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {
+fn broadcast(env: &mut Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {
     let message = PeerMessage::Gossip(message);
     let peers: Vec<NodeId> = env.peers.keys().copied().filter(|peer| knows(env, *peer)).collect();
     for peer in peers {

@@ -1,6 +1,6 @@
 //! The authors of key changes, for the timeline. There may be thousands of changes per second, so it reports them in groups.
 
-use super::timeline::tell as report;
+use super::timeline::report;
 use crate::api::What;
 use crate::contract::Ready;
 use crate::state_machine::{Change, KeyHappened};
@@ -62,7 +62,7 @@ impl KeyChanges {
         }
     }
 
-    pub fn look(&mut self, now: Time, ready: &mut Ready) {
+    pub fn update(&mut self, now: Time, ready: &mut Ready) {
         self.recent.retain(|by, recent| {
             if now.since(recent.reported_at) < recent.pause {
                 return true;

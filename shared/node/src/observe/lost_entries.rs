@@ -15,8 +15,8 @@ use raft::Status;
 const REPORTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// As the leader: records new losses. Returns whether there are any.
-pub(crate) fn look(env: &mut Env, status: &Status, ready: &mut Ready) -> bool {
-    let mut is_news = false;
+pub(crate) fn update(env: &mut Env, status: &Status, ready: &mut Ready) -> bool {
+    let mut has_changed = false;
     for (node, peer) in &status.peers {
         let Some(loss) = peer.loss else { continue };
         let (acknowledged, kept) = (loss.acknowledged.get(), loss.kept.get());
@@ -24,10 +24,10 @@ pub(crate) fn look(env: &mut Env, status: &Status, ready: &mut Ready) -> bool {
         if env.lost_entries.get(node).is_none_or(|known| known.acknowledged != acknowledged) {
             let lost = LostEntries { at: env.stamp(), acknowledged, kept };
             record(env, *node, lost, ready);
-            is_news = true;
+            has_changed = true;
         }
     }
-    is_news
+    has_changed
 }
 
 /// Records the losses that the leader has broadcast.

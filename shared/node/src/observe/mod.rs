@@ -2,8 +2,8 @@
 
 pub(super) mod clocks;
 pub(super) mod diagnosis;
-pub(super) mod each;
 pub(super) mod gossip;
+pub(super) mod inquiries;
 mod key_changes;
 pub(super) mod lost_entries;
 pub(super) mod names;

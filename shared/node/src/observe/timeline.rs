@@ -39,24 +39,24 @@ impl Timeline {
             return;
         }
         let (name, kind) = (name_of(env, node), kind_of(env, node));
-        tell(env.now, What::MemberJoined { node, name, kind }, ready);
+        report(env.now, What::MemberJoined { node, name, kind }, ready);
     }
 
     pub fn left(&mut self, env: &Env, node: NodeId, name: String, ready: &mut Ready) {
         if env.leader == Some(node) {
             self.leader_left_at = Some(env.now);
         }
-        tell(env.now, What::MemberLeft { node, name }, ready);
+        report(env.now, What::MemberLeft { node, name }, ready);
     }
 
     /// Reports the changes since the last call.
-    pub fn look(&mut self, env: &Env, connected: bool, ready: &mut Ready) {
-        self.look_at_leader(env, ready);
-        self.look_at_membership(env, ready);
+    pub fn update(&mut self, env: &Env, connected: bool, ready: &mut Ready) {
+        self.check_leader(env, ready);
+        self.check_membership(env, ready);
         if connected {
-            self.look_at_quorum(env, ready);
+            self.check_quorum(env, ready);
         }
-        self.key_changes.look(env.now, ready);
+        self.key_changes.update(env.now, ready);
     }
 
     pub fn keys_changed(
@@ -72,7 +72,7 @@ impl Timeline {
         }
     }
 
-    fn look_at_leader(&mut self, env: &Env, ready: &mut Ready) {
+    fn check_leader(&mut self, env: &Env, ready: &mut Ready) {
         let now = env.leader.map(|leader| (leader, env.term));
         if now == self.led_by && self.leader_lost_at.is_none() {
             return;
@@ -80,19 +80,19 @@ impl Timeline {
         if let (Some((node, term)), None) = (self.led_by, self.leader_lost_at) {
             self.leader_lost_at = Some(self.leader_left_at.take().unwrap_or(env.now));
             let name = name_of(env, node);
-            tell(env.now, What::LeaderLost { node, name, term: term.get() }, ready);
+            report(env.now, What::LeaderLost { node, name, term: term.get() }, ready);
         }
         if let Some((node, term)) = now {
             let after_micros =
                 self.leader_lost_at.take().map_or(0, |lost| env.now.since(lost).as_micros() as u64);
             let name = name_of(env, node);
-            tell(env.now, What::LeaderElected { node, name, term: term.get(), after_micros }, ready);
+            report(env.now, What::LeaderElected { node, name, term: term.get(), after_micros }, ready);
             self.led_by = now;
             self.leader_left_at = None;
         }
     }
 
-    fn look_at_membership(&mut self, env: &Env, ready: &mut Ready) {
+    fn check_membership(&mut self, env: &Env, ready: &mut Ready) {
         if Arc::ptr_eq(&self.membership, &env.membership) || env.membership.is_joint() {
             return;
         }
@@ -110,32 +110,32 @@ impl Timeline {
                 _ if !after.contains(node) => What::MemberRemoved { node, name: name() },
                 _ => continue,
             };
-            tell(env.now, what, ready);
+            report(env.now, what, ready);
         }
     }
 
-    fn look_at_quorum(&mut self, env: &Env, ready: &mut Ready) {
+    fn check_quorum(&mut self, env: &Env, ready: &mut Ready) {
         let quorum = quorum(env);
         let lost = quorum.online < quorum.needed;
         if lost != self.quorum_lost {
             self.quorum_lost = lost;
-            tell(env.now, if lost { What::QuorumLost } else { What::QuorumRestored }, ready);
+            report(env.now, if lost { What::QuorumLost } else { What::QuorumRestored }, ready);
         }
     }
 }
 
 /// Reports that `by` founded a successor to a lost in-memory cluster.
-pub(crate) fn founded_anew(env: &Env, by: NodeId, ready: &mut Ready) {
-    tell(env.now, What::FoundedAnew { node: by, name: name_of(env, by) }, ready);
+pub(crate) fn taken_over(env: &Env, by: NodeId, ready: &mut Ready) {
+    report(env.now, What::FoundedAnew { node: by, name: name_of(env, by) }, ready);
 }
 
 pub(crate) fn entries_lost(env: &Env, node: NodeId, lost: LostEntries, ready: &mut Ready) {
     let what = What::EntriesLost { node, name: name_of(env, node), entries: lost.count() };
-    tell(lost.at, what, ready);
+    report(lost.at, what, ready);
 }
 
 /// Reports newly damaged or repaired blocks. The counters reset when the member restarts.
-pub(crate) fn look_at_store(
+pub(crate) fn report_store_changes(
     env: &Env,
     node: NodeId,
     before: StoreStatus,
@@ -145,11 +145,11 @@ pub(crate) fn look_at_store(
     let name = || name_of(env, node);
     if after.damaged > before.damaged {
         let blocks = after.damaged - before.damaged;
-        tell(env.now, What::BlocksDamaged { node, name: name(), blocks }, ready);
+        report(env.now, What::BlocksDamaged { node, name: name(), blocks }, ready);
     }
     if after.repaired > before.repaired {
         let blocks = after.repaired - before.repaired;
-        tell(env.now, What::BlocksRepaired { node, name: name(), blocks }, ready);
+        report(env.now, What::BlocksRepaired { node, name: name(), blocks }, ready);
     }
 }
 
@@ -160,23 +160,23 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
     for change in changes {
         let (event, what) = match change {
             Change::Quarantined(node) | Change::Pardoned(node) => {
-                let what = judged(env, *node);
-                at.into_iter().for_each(|at| tell(at, what.clone(), ready));
+                let what = quarantine_event(env, *node);
+                at.into_iter().for_each(|at| report(at, what.clone(), ready));
                 continue;
             }
             Change::PolicyChanged(node) => {
                 let policy = state.policies.get(*node);
                 let what =
                     What::PolicyChanged { node: *node, name: name_of(env, *node), policy, by: by.clone() };
-                at.into_iter().for_each(|at| tell(at, what.clone(), ready));
+                at.into_iter().for_each(|at| report(at, what.clone(), ready));
                 continue;
             }
             Change::Reported(action) => {
-                at.into_iter().for_each(|at| tell(at, reported(env, *action, by.clone()), ready));
+                at.into_iter().for_each(|at| report(at, reported(env, *action, by.clone()), ready));
                 continue;
             }
             Change::LevelRaised(level) => {
-                at.into_iter().for_each(|at| tell(at, What::LevelRaised { level: *level }, ready));
+                at.into_iter().for_each(|at| report(at, What::LevelRaised { level: *level }, ready));
                 continue;
             }
             Change::DocumentAdded(id) => {
@@ -195,7 +195,7 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             }
             Change::JobSubmitted(id) | Change::JobEnded(id) => {
                 let Some(job) = state.jobs.get(id) else { continue };
-                (Event::Job(Box::new(job.clone())), story_of(*id, job, by.clone()))
+                (Event::Job(Box::new(job.clone())), job_event(*id, job, by.clone()))
             }
             Change::ResultDeleted(id) => {
                 let job = state.jobs.get(id).map(|job| Event::Job(Box::new(job.clone())));
@@ -210,7 +210,7 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
         };
         ready.events.push(event);
         if let Some(at) = at {
-            tell(at, what, ready);
+            report(at, what, ready);
         }
     }
 }
@@ -224,7 +224,7 @@ fn reported(env: &Env, action: Action, by: Option<String>) -> What {
     }
 }
 
-fn judged(env: &Env, node: NodeId) -> What {
+fn quarantine_event(env: &Env, node: NodeId) -> What {
     let name = name_of(env, node);
     match env.machine.state().quarantined.get(node) {
         Some(Quarantine { job, .. }) => What::MemberQuarantined { node, name, job },
@@ -232,7 +232,7 @@ fn judged(env: &Env, node: NodeId) -> What {
     }
 }
 
-fn story_of(job_id: JobId, job: &Job, by: Option<String>) -> What {
+fn job_event(job_id: JobId, job: &Job, by: Option<String>) -> What {
     match &job.state {
         JobState::Running => What::JobSubmitted { job: job_id, by },
         JobState::Done(result) => done(job_id, &result.summary.totals, result.micros),
@@ -246,6 +246,6 @@ fn done(job: JobId, totals: &Totals, micros: u64) -> What {
     What::JobDone { job, total: totals.total, unique: totals.unique, micros }
 }
 
-pub(super) fn tell(at: Time, what: What, ready: &mut Ready) {
+pub(super) fn report(at: Time, what: What, ready: &mut Ready) {
     ready.events.push(Event::Happened(Happening { at, what }));
 }

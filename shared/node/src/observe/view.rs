@@ -31,7 +31,7 @@ pub(crate) struct ViewInputs<'a> {
     /// Since when no pending entry has been committed.
     pub stuck_since: Option<Time>,
     /// Since when the leader has been rejecting this node's requests as busy.
-    pub turned_away_since: Option<Time>,
+    pub busy_since: Option<Time>,
     pub incomplete: &'a [IncompleteText],
 }
 
@@ -43,14 +43,14 @@ impl ViewInputs<'_> {
 
 /// Publishes the view when it changes, at a limited rate.
 #[derive(Debug, Default)]
-pub(crate) struct Display {
+pub(crate) struct ViewPublisher {
     shown: Option<ClusterView>,
     due: Option<Time>,
     /// The view may have changed since it was last built.
     stale: bool,
 }
 
-impl Display {
+impl ViewPublisher {
     pub fn touch(&mut self) {
         self.stale = true;
     }

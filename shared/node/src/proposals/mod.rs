@@ -11,7 +11,7 @@ mod session;
 #[cfg(test)]
 mod tests;
 
-pub(super) use operation::{Change, Finished, Question};
+pub(super) use operation::{Change, Finished, Query};
 
 use super::config::Mutation;
 use super::consensus::Consensus;
@@ -24,7 +24,7 @@ use base::codec;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Time;
-use operation::{Operation, Stage, What};
+use operation::{Operation, OperationKind, Stage};
 use raft::Index;
 use session::OwnSession;
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,9 +63,9 @@ impl Proposals {
     }
 
     /// Since when the leader has been rejecting an operation as busy.
-    pub fn turned_away_since(&self) -> Option<Time> {
+    pub fn busy_since(&self) -> Option<Time> {
         let waiting = self.open.values().filter(|operation| matches!(operation.stage, Stage::Waiting { .. }));
-        waiting.filter_map(|operation| operation.turned_away_since).min()
+        waiting.filter_map(|operation| operation.busy_since).min()
     }
 
     /// Whether the open operations have reached their memory limit.
@@ -76,22 +76,22 @@ impl Proposals {
     pub fn write(&mut self, env: &mut Env, submission: Submission) {
         let Submission { command, request } = submission;
         let client = request.and_then(|id| env.clients.get(&id).cloned());
-        self.open(env, What::Write { command, request, client });
+        self.open(env, OperationKind::Write { command, request, client });
     }
 
-    pub fn read(&mut self, env: &mut Env, request: RequestId, question: Question) {
-        self.open(env, What::Read { request, question });
+    pub fn read(&mut self, env: &mut Env, request: RequestId, question: Query) {
+        self.open(env, OperationKind::Read { request, question });
     }
 
     /// Starts a change that a session deduplicates across retries.
     pub fn call(&mut self, env: &mut Env, request: RequestId, change: Change) {
         let client = env.clients.get(&request).cloned();
-        self.open(env, What::Call { request, change, place: None, client });
+        self.open(env, OperationKind::Call { request, change, place: None, client });
     }
 
-    fn open(&mut self, env: &mut Env, what: What) {
+    fn open(&mut self, env: &mut Env, kind: OperationKind) {
         let ticket = env.tickets.next();
-        let operation = Operation::new(what, env);
+        let operation = Operation::new(kind, env);
         self.bytes += operation.bytes();
         if let Some(request) = operation.request() {
             self.by_request.insert(request, ticket);
@@ -113,7 +113,7 @@ impl Proposals {
         if let Some(request) = operation.request() {
             self.by_request.remove(&request);
         }
-        if let What::Call { place: Some(place), .. } = operation.what {
+        if let OperationKind::Call { place: Some(place), .. } = operation.kind {
             self.session.answered(place);
         }
         Some(operation)
@@ -153,30 +153,33 @@ impl Proposals {
                 operation.stage = Stage::Waiting { retry_at: now };
             }
             if matches!(operation.stage, Stage::Waiting { .. }) {
-                look_at(&mut self.due, *ticket, operation, now);
+                reschedule(&mut self.due, *ticket, operation, now);
             }
         }
     }
 
     /// Handles a verdict, but only from the leader that was asked last.
-    pub fn judged(&mut self, from: NodeId, ticket: Ticket, verdict: Verdict, now: Time) {
+    pub fn receive_verdict(&mut self, from: NodeId, ticket: Ticket, verdict: Verdict, now: Time) {
         let Some(operation) = self.open.get_mut(&ticket) else { return };
         if !matches!(operation.stage, Stage::Asked { leader, .. } if leader == from) {
             return;
         }
-        match (verdict, &mut operation.what) {
-            (Verdict::Applied { index, outcome }, What::Write { .. } | What::Call { .. } | What::Open) => {
+        match (verdict, &mut operation.kind) {
+            (
+                Verdict::Applied { index, outcome },
+                OperationKind::Write { .. } | OperationKind::Call { .. } | OperationKind::Open,
+            ) => {
                 if let (
                     Outcome::Rejected(Rejection::NoSession | Rejection::OutOfSequence),
-                    What::Call { place: Some(place), .. },
-                ) = (&outcome, &operation.what)
+                    OperationKind::Call { place: Some(place), .. },
+                ) = (&outcome, &operation.kind)
                 {
                     // A duplicate may have been applied before the session expired, so do not retry in a new one.
-                    self.session.is_gone(*place);
+                    self.session.expired(*place);
                 }
                 operation.stage = Stage::Decided { index, outcome: Some(outcome) };
             }
-            (Verdict::ReadAt { index }, What::Read { .. }) => {
+            (Verdict::ReadAt { index }, OperationKind::Read { .. }) => {
                 operation.stage = Stage::Decided { index, outcome: None };
             }
             (Verdict::Failed(ForwardError::Unknown), _) => operation.stage = Stage::Waiting { retry_at: now },
@@ -184,7 +187,7 @@ impl Proposals {
             (Verdict::Applied { .. } | Verdict::ReadAt { .. }, _) => return,
             (Verdict::Failed(error), _) => operation.refused(error, now),
         }
-        look_at(&mut self.due, ticket, operation, now);
+        reschedule(&mut self.due, ticket, operation, now);
     }
 
     /// Sends due operations to the leader, and returns those that have ended.
@@ -199,7 +202,7 @@ impl Proposals {
         while let Some(ticket) = self.next_due(env.now) {
             let Some(mut operation) = self.open.remove(&ticket) else { continue };
             self.forwarded -= std::mem::take(&mut operation.forwarded);
-            self.hand_on(ticket, &mut operation, env, consensus, leader_requests);
+            self.dispatch(ticket, &mut operation, env, consensus, leader_requests);
             if operation.is_forwarded() {
                 operation.forwarded = operation.bytes();
                 self.forwarded += operation.forwarded;
@@ -218,7 +221,7 @@ impl Proposals {
                 finished.extend(operation.finish(env, applied));
             }
             if self.session.begin_to_open() {
-                self.open(env, What::Open);
+                self.open(env, OperationKind::Open);
             }
         }
         finished
@@ -230,7 +233,7 @@ impl Proposals {
             && let Some(operation) = self.open.get_mut(&ticket)
         {
             operation.stage = Stage::Waiting { retry_at: now };
-            look_at(&mut self.due, ticket, operation, now);
+            reschedule(&mut self.due, ticket, operation, now);
         }
         let (_, ticket) = self.due.first().copied().filter(|(at, _)| *at <= now)?;
         self.due.pop_first();
@@ -239,7 +242,7 @@ impl Proposals {
 
     /// Wakes the calls that wait for a session, whether or not opening it succeeded.
     fn session_opened(&mut self, operation: &Operation, now: Time) {
-        if !matches!(operation.what, What::Open) {
+        if !matches!(operation.kind, OperationKind::Open) {
             return;
         }
         let session = match operation.stage {
@@ -249,12 +252,12 @@ impl Proposals {
         for ticket in self.session.opened(session, now) {
             if let Some(operation) = self.open.get_mut(&ticket) {
                 operation.stage = Stage::Waiting { retry_at: now };
-                look_at(&mut self.due, ticket, operation, now);
+                reschedule(&mut self.due, ticket, operation, now);
             }
         }
     }
 
-    fn hand_on(
+    fn dispatch(
         &mut self,
         ticket: Ticket,
         operation: &mut Operation,
@@ -273,13 +276,13 @@ impl Proposals {
             return;
         }
         let level = env.machine.state().programs.level();
-        let ask = match &mut operation.what {
-            What::Write { command, client, .. } => {
+        let ask = match &mut operation.kind {
+            OperationKind::Write { command, client, .. } => {
                 Ask::Apply(command.clone().sent_by(client.as_ref(), level))
             }
-            What::Read { .. } => Ask::ReadIndex,
-            What::Open => Ask::Apply(Command::OpenSession),
-            What::Call { change, place, client, .. } => {
+            OperationKind::Read { .. } => Ask::ReadIndex,
+            OperationKind::Open => Ask::Apply(Command::OpenSession),
+            OperationKind::Call { change, place, client, .. } => {
                 if place.is_none() && self.session.is_full() {
                     operation.back_off(now);
                     return;
@@ -287,8 +290,7 @@ impl Proposals {
                 if env.config.broken(Mutation::RetryIsAnotherCall) {
                     *place = None;
                 }
-                *place =
-                    place.or_else(|| self.session.take_place(ticket, &env.machine.state().sessions, now));
+                *place = place.or_else(|| self.session.next_call(ticket, &env.machine.state().sessions, now));
                 let Some(place) = *place else {
                     // Parked until a session is open.
                     operation.stage = Stage::Waiting { retry_at: operation.expires_at };
@@ -323,7 +325,7 @@ impl Proposals {
         while let Some((_, ticket)) = self.applying.first().copied().filter(|(index, _)| *index <= applied) {
             self.applying.pop_first();
             if let Some(operation) = self.open.get_mut(&ticket) {
-                look_at(&mut self.due, ticket, operation, now);
+                reschedule(&mut self.due, ticket, operation, now);
             }
         }
     }
@@ -333,7 +335,7 @@ impl Proposals {
     }
 }
 
-fn look_at(due: &mut BTreeSet<(Time, Ticket)>, ticket: Ticket, operation: &mut Operation, now: Time) {
+fn reschedule(due: &mut BTreeSet<(Time, Ticket)>, ticket: Ticket, operation: &mut Operation, now: Time) {
     due.remove(&(operation.due, ticket));
     due.insert((now, ticket));
     operation.due = now;

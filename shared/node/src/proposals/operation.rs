@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 /// A read, to be served once the local state has reached its read index.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Question {
+pub(crate) enum Query {
     Documents,
     Document(DocumentId),
     Jobs,
@@ -39,13 +39,13 @@ const BACK_OFF_MAX: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Operation {
-    pub what: What,
+    pub kind: OperationKind,
     pub stage: Stage,
     /// How often it was sent to a leader.
     pub attempts: u32,
     pub refusals: u32,
     /// Since when it has been rejected as busy.
-    pub turned_away_since: Option<Time>,
+    pub busy_since: Option<Time>,
     pub expires_at: Time,
     /// Its key in the timer queue.
     pub due: Time,
@@ -54,7 +54,7 @@ pub(super) struct Operation {
 }
 
 #[derive(Debug)]
-pub(super) enum What {
+pub(super) enum OperationKind {
     Write {
         command: Command,
         request: Option<RequestId>,
@@ -63,7 +63,7 @@ pub(super) enum What {
     },
     Read {
         request: RequestId,
-        question: Question,
+        question: Query,
     },
     /// A change within a session. The first attempt assigns `place`, and all retries reuse it.
     Call {
@@ -111,19 +111,19 @@ pub(super) enum Stage {
 #[derive(Debug)]
 pub(crate) enum Finished {
     Write { command: Command, request: RequestId, result: Result<(), RequestError> },
-    Read { request: RequestId, question: Question, result: Result<(), RequestError> },
+    Read { request: RequestId, question: Query, result: Result<(), RequestError> },
     Call { request: RequestId, result: Result<Outcome, RequestError> },
 }
 
 impl Operation {
-    pub fn new(what: What, env: &Env) -> Operation {
+    pub fn new(kind: OperationKind, env: &Env) -> Operation {
         let expires_at = env.now + env.config.request_timeout;
         Operation {
-            what,
+            kind,
             stage: Stage::Waiting { retry_at: env.now },
             attempts: 0,
             refusals: 0,
-            turned_away_since: None,
+            busy_since: None,
             expires_at,
             due: env.now,
             forwarded: 0,
@@ -131,17 +131,17 @@ impl Operation {
     }
 
     pub fn request(&self) -> Option<RequestId> {
-        match &self.what {
-            What::Write { request, .. } => *request,
-            What::Read { request, .. } | What::Call { request, .. } => Some(*request),
-            What::Open => None,
+        match &self.kind {
+            OperationKind::Write { request, .. } => *request,
+            OperationKind::Read { request, .. } | OperationKind::Call { request, .. } => Some(*request),
+            OperationKind::Open => None,
         }
     }
 
     pub fn is_for_members(&self) -> bool {
-        match &self.what {
-            What::Write { command, .. } => command.is_for_members(),
-            What::Read { .. } | What::Call { .. } | What::Open => true,
+        match &self.kind {
+            OperationKind::Write { command, .. } => command.is_for_members(),
+            OperationKind::Read { .. } | OperationKind::Call { .. } | OperationKind::Open => true,
         }
     }
 
@@ -157,15 +157,18 @@ impl Operation {
 
     /// Whether this is a client's write whose outcome is still unknown.
     pub fn is_undecided_change(&self) -> bool {
-        let is_change = matches!(self.what, What::Write { request: Some(_), .. } | What::Call { .. });
+        let is_change =
+            matches!(self.kind, OperationKind::Write { request: Some(_), .. } | OperationKind::Call { .. });
         is_change && !matches!(self.stage, Stage::Decided { .. })
     }
 
     /// The payload size, for memory accounting.
     pub fn bytes(&self) -> usize {
-        match &self.what {
-            What::Call { change: Change::Key(change), .. } => change.operation.value().map_or(0, Bytes::len),
-            What::Call { change: Change::Fields(texts), .. } => codec::encoded_bytes(texts),
+        match &self.kind {
+            OperationKind::Call { change: Change::Key(change), .. } => {
+                change.operation.value().map_or(0, Bytes::len)
+            }
+            OperationKind::Call { change: Change::Fields(texts), .. } => codec::encoded_bytes(texts),
             _ => 0,
         }
     }
@@ -193,8 +196,8 @@ impl Operation {
 
     pub fn refused(&mut self, error: ForwardError, now: Time) {
         match error {
-            ForwardError::Busy => drop(self.turned_away_since.get_or_insert(now)),
-            ForwardError::NotLeader { .. } | ForwardError::Unknown => self.turned_away_since = None,
+            ForwardError::Busy => drop(self.busy_since.get_or_insert(now)),
+            ForwardError::NotLeader { .. } | ForwardError::Unknown => self.busy_since = None,
         }
         self.back_off(now);
     }
@@ -207,8 +210,8 @@ impl Operation {
 
     /// The index that must be applied locally before replying. Calls need none, as their outcome is the reply.
     pub fn needs(&self) -> Option<Index> {
-        match (&self.stage, &self.what) {
-            (Stage::Decided { .. }, What::Call { .. } | What::Open) => Some(Index::ZERO),
+        match (&self.stage, &self.kind) {
+            (Stage::Decided { .. }, OperationKind::Call { .. } | OperationKind::Open) => Some(Index::ZERO),
             (Stage::Decided { index, .. }, _) => Some(*index),
             _ => None,
         }
@@ -226,26 +229,26 @@ impl Operation {
             Stage::Decided { outcome, .. } if is_here => Some(outcome),
             _ => None,
         };
-        let out_of_time = || errors::write_out_of_time(env, attempts > 0);
-        match self.what {
-            What::Write { command, request, .. } => {
+        let timed_out = || errors::write_timed_out(env, attempts > 0);
+        match self.kind {
+            OperationKind::Write { command, request, .. } => {
                 let result = match decision.flatten() {
                     Some(outcome) => settle(&command, outcome, attempts),
-                    None => Err(out_of_time()),
+                    None => Err(timed_out()),
                 };
                 Some(Finished::Write { command, request: request?, result })
             }
-            What::Read { request, question } => {
+            OperationKind::Read { request, question } => {
                 let result = match decision {
                     Some(_) => Ok(()),
-                    None => Err(errors::read_out_of_time(env)),
+                    None => Err(errors::read_timed_out(env)),
                 };
                 Some(Finished::Read { request, question, result })
             }
-            What::Call { request, .. } => {
-                Some(Finished::Call { request, result: decision.flatten().ok_or_else(out_of_time) })
+            OperationKind::Call { request, .. } => {
+                Some(Finished::Call { request, result: decision.flatten().ok_or_else(timed_out) })
             }
-            What::Open => None,
+            OperationKind::Open => None,
         }
     }
 }

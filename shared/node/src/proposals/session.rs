@@ -30,7 +30,7 @@ enum State {
 
 impl OwnSession {
     /// Assigns the next sequence number. Without a session, queues `ticket` and returns `None`.
-    pub fn take_place(&mut self, ticket: Ticket, sessions: &Sessions, now: Time) -> Option<Call> {
+    pub fn next_call(&mut self, ticket: Ticket, sessions: &Sessions, now: Time) -> Option<Call> {
         let has_ended = matches!(self.state, State::Open(session) if sessions.has_ended(session));
         if has_ended || now.since(self.used_at) >= limits::SESSION_IDLE_MAX / 2 {
             self.leave();
@@ -77,7 +77,7 @@ impl OwnSession {
         }
     }
 
-    pub fn is_gone(&mut self, call: Call) {
+    pub fn expired(&mut self, call: Call) {
         if self.is_current(call) {
             self.leave();
         }
@@ -115,7 +115,7 @@ mod tests {
     }
 
     fn take(session: &mut OwnSession, now: Time) -> Option<Call> {
-        session.take_place(Ticket(0), &Sessions::default(), now)
+        session.next_call(Ticket(0), &Sessions::default(), now)
     }
 
     #[test]
@@ -125,7 +125,7 @@ mod tests {
             .map(|_| take(&mut session, START).expect("there is a session"))
             .collect();
         assert!(session.is_full());
-        session.is_gone(calls[0]);
+        session.expired(calls[0]);
         assert!(!session.is_full(), "or nobody would ever ask for another");
         assert!(take(&mut session, START).is_none() && session.begin_to_open());
     }
@@ -151,8 +151,8 @@ mod tests {
         let end = START + limits::SESSION_IDLE_MAX;
         apply(end, Command::ExpireKeys);
         let sessions = &state.state().sessions;
-        assert!(session.take_place(Ticket(0), sessions, START).is_none() && session.begin_to_open());
+        assert!(session.next_call(Ticket(0), sessions, START).is_none() && session.begin_to_open());
         session.opened(Some(id.next()), START);
-        assert!(session.take_place(Ticket(0), sessions, START).is_some(), "not seen to begin yet");
+        assert!(session.next_call(Ticket(0), sessions, START).is_some(), "not seen to begin yet");
     }
 }

@@ -42,7 +42,7 @@ impl Story {
     fn session_opens(&mut self) -> Vec<Ticket> {
         self.advance();
         let [opening] = self.asked()[..] else { panic!("a session comes first") };
-        self.judged(node(1), opening, Outcome::Opened(SESSION));
+        self.receive_verdict(node(1), opening, Outcome::Opened(SESSION));
         self.asked()
     }
 
@@ -61,9 +61,9 @@ impl Story {
         asks.collect()
     }
 
-    fn judged(&mut self, from: NodeId, ticket: Ticket, outcome: Outcome) -> usize {
+    fn receive_verdict(&mut self, from: NodeId, ticket: Ticket, outcome: Outcome) -> usize {
         let verdict = Verdict::Applied { index: Index::ZERO, outcome };
-        self.proposals.judged(from, ticket, verdict, self.desk.env.now);
+        self.proposals.receive_verdict(from, ticket, verdict, self.desk.env.now);
         self.advance().len()
     }
 }
@@ -75,8 +75,8 @@ fn only_the_member_that_was_asked_is_believed() {
     story.proposals.write(&mut story.desk.env, Submission { command, request: Some(RequestId(1)) });
     assert_eq!(story.advance().len(), 0, "on its way");
     let ticket = *story.proposals.open.keys().next().expect("just opened");
-    assert_eq!(story.judged(node(2), ticket, Outcome::Done), 0, "a lie");
-    assert_eq!(story.judged(node(1), ticket, Outcome::Done), 1);
+    assert_eq!(story.receive_verdict(node(2), ticket, Outcome::Done), 0, "a lie");
+    assert_eq!(story.receive_verdict(node(1), ticket, Outcome::Done), 1);
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn values_go_to_the_leader_in_portions_and_are_repeated_less_and_less() {
     story.put(CALLS, 0);
     story.advance();
     let [small] = story.asked()[..] else { panic!("what has no value waits for none") };
-    assert_eq!(story.judged(node(1), small, Outcome::Done), 1);
+    assert_eq!(story.receive_verdict(node(1), small, Outcome::Done), 1);
 
     for seconds in [1, 2, 4] {
         story.desk.pass(Duration::from_secs(seconds) - Duration::from_millis(1));
@@ -106,7 +106,7 @@ fn values_go_to_the_leader_in_portions_and_are_repeated_less_and_less() {
     let mut on_their_way = VecDeque::from(portion);
     let mut finished = 0;
     while let Some(ticket) = on_their_way.pop_front() {
-        finished += story.judged(node(1), ticket, Outcome::Done);
+        finished += story.receive_verdict(node(1), ticket, Outcome::Done);
         on_their_way.extend(story.asked());
     }
     assert_eq!(finished as u64, CALLS);
@@ -133,7 +133,7 @@ fn a_call_that_finds_no_session_may_have_happened_and_is_not_made_in_another() {
     story.put(1, 1);
     let [call] = story.session_opens()[..] else { panic!("the call") };
     let verdict = Verdict::Applied { index: Index::ZERO, outcome: Outcome::Rejected(Rejection::NoSession) };
-    story.proposals.judged(node(1), call, verdict, story.desk.env.now);
+    story.proposals.receive_verdict(node(1), call, verdict, story.desk.env.now);
     let finished = story.advance();
     let [Finished::Call { result: Ok(outcome), .. }] = &finished[..] else { panic!("{finished:?}") };
     assert_eq!(
@@ -149,7 +149,7 @@ fn whoever_was_cut_off_begins_another_session() {
     let mut story = Story::new();
     story.put(1, 1);
     let [call] = story.session_opens()[..] else { panic!("the call") };
-    assert_eq!(story.judged(node(1), call, Outcome::Done), 1);
+    assert_eq!(story.receive_verdict(node(1), call, Outcome::Done), 1);
 
     story.put(2, 1);
     assert_eq!((story.advance().len(), story.asked().len()), (0, 1), "the same session");
@@ -167,7 +167,7 @@ fn a_call_under_way_keeps_its_place_when_its_node_is_cut_off() {
     let mut sent = Vec::new();
     for request in 1..=limits::SESSION_ANSWERS_MAX as u64 {
         let [call] = asked[..] else { panic!("the call before") };
-        assert_eq!(story.judged(node(1), call, Outcome::Done), 1);
+        assert_eq!(story.receive_verdict(node(1), call, Outcome::Done), 1);
         story.put(request, 1);
         story.advance();
         sent = story.asks();

@@ -7,7 +7,7 @@ use super::config::Mutation;
 use super::context::{Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
-use super::proposals::{self, Finished, Proposals, Question, is_too_large};
+use super::proposals::{self, Finished, Proposals, Query, is_too_large};
 use crate::state_machine::{Call, Change, Command, Job, JobOptions, JobState, MemberPolicy, State, mode_at};
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
@@ -38,13 +38,13 @@ impl Requests {
         ready: &mut Ready,
     ) -> Option<Request> {
         match request {
-            Request::ListDocuments => proposals.read(env, id, Question::Documents),
-            Request::GetDocument { document } => proposals.read(env, id, Question::Document(document)),
-            Request::ListJobs => proposals.read(env, id, Question::Jobs),
-            Request::GetJob { job } => proposals.read(env, id, Question::Job(job)),
-            Request::AwaitJob { job } => proposals.read(env, id, Question::EndOfJob(job)),
-            Request::TakeState => proposals.read(env, id, Question::State),
-            Request::ListFields { document } => proposals.read(env, id, Question::Fields(document)),
+            Request::ListDocuments => proposals.read(env, id, Query::Documents),
+            Request::GetDocument { document } => proposals.read(env, id, Query::Document(document)),
+            Request::ListJobs => proposals.read(env, id, Query::Jobs),
+            Request::GetJob { job } => proposals.read(env, id, Query::Job(job)),
+            Request::AwaitJob { job } => proposals.read(env, id, Query::EndOfJob(job)),
+            Request::TakeState => proposals.read(env, id, Query::State),
+            Request::ListFields { document } => proposals.read(env, id, Query::Fields(document)),
             Request::SetFields { texts } => {
                 let change = proposals::Change::Fields(texts);
                 match can_be_submitted(env, &change.clone().command(Call::default())) {
@@ -84,10 +84,10 @@ impl Requests {
                 submit(env, proposals, id, Command::Report { action }, ready);
             }
             Request::GetKey { key, consistency } => {
-                self.ask(env, proposals, id, Question::Key(key), consistency, ready);
+                self.ask(env, proposals, id, Query::Key(key), consistency, ready);
             }
             Request::ListKeys { query, consistency } => {
-                self.ask(env, proposals, id, Question::Keys(query), consistency, ready);
+                self.ask(env, proposals, id, Query::Keys(query), consistency, ready);
             }
             Request::ChangeKey { .. } if proposals.is_full() => {
                 ready.replies.push((id, Err(errors::too_much_waiting())));
@@ -100,7 +100,7 @@ impl Requests {
             Request::WatchKeys { prefix, after: Some(after) }
                 if after > env.machine.state().keys.version() =>
             {
-                proposals.read(env, id, Question::Watch { prefix, after });
+                proposals.read(env, id, Query::Watch { prefix, after });
             }
             Request::WatchKeys { prefix, after } => {
                 let mut context = env.context(ready);
@@ -119,7 +119,7 @@ impl Requests {
         env: &mut Env,
         proposals: &mut Proposals,
         id: RequestId,
-        question: Question,
+        question: Query,
         consistency: Consistency,
         ready: &mut Ready,
     ) {
@@ -150,29 +150,29 @@ impl Requests {
         }
     }
 
-    fn answer(&mut self, context: &mut Context<'_>, request: RequestId, question: Question) {
+    fn answer(&mut self, context: &mut Context<'_>, request: RequestId, question: Query) {
         let state = context.state;
         let reply = match question {
-            Question::Documents => Ok(Reply::Documents(state.documents.values().cloned().collect())),
-            Question::Fields(None) => Ok(Reply::Fields(state.fields.all().clone())),
-            Question::Fields(Some(id)) => {
+            Query::Documents => Ok(Reply::Documents(state.documents.values().cloned().collect())),
+            Query::Fields(None) => Ok(Reply::Fields(state.fields.all().clone())),
+            Query::Fields(Some(id)) => {
                 let fields = state.fields.all().get(&id).map(|fields| (id, fields.clone()));
                 Ok(Reply::Fields(fields.into_iter().collect()))
             }
-            Question::Jobs => Ok(Reply::Jobs(state.jobs.values().cloned().collect())),
-            Question::Document(id) => document(state, id),
-            Question::Job(id) => job(state, id),
-            Question::EndOfJob(id) => {
+            Query::Jobs => Ok(Reply::Jobs(state.jobs.values().cloned().collect())),
+            Query::Document(id) => document(state, id),
+            Query::Job(id) => job(state, id),
+            Query::EndOfJob(id) => {
                 if state.jobs.get(&id).is_some_and(is_running) {
                     self.awaiting.insert(request, id);
                     return;
                 }
                 job(state, id)
             }
-            Question::Key(key) => keys::get(context, &key, reading_time(context)),
-            Question::Keys(query) => Ok(keys::list(context, &query)),
-            Question::State => Ok(Reply::State { applied: context.applied, snapshot: state.encode().into() }),
-            Question::Watch { prefix, after } => {
+            Query::Key(key) => keys::get(context, &key, reading_time(context)),
+            Query::Keys(query) => Ok(keys::list(context, &query)),
+            Query::State => Ok(Reply::State { applied: context.applied, snapshot: state.encode().into() }),
+            Query::Watch { prefix, after } => {
                 self.watches.watch(context, request, prefix, Some(after));
                 return;
             }
@@ -212,7 +212,7 @@ fn reading_time(context: &Context<'_>) -> Time {
 /// Checks that all members support the command and that it fits in a log entry.
 fn can_be_submitted(env: &Env, command: &Command) -> Result<(), RequestError> {
     if command.level() > env.machine.state().programs.level() {
-        return Err(errors::not_spoken_by_all(env, command.level()));
+        return Err(errors::unsupported_level(env, command.level()));
     }
     if is_too_large(command) { Err(errors::command_too_large()) } else { Ok(()) }
 }

@@ -6,9 +6,9 @@
 //! On opening and after any index error, the index file is rebuilt from the rows known to be durable. Data from a failed
 //! sync is written again, because the page cache may show it although it never reached the disk.
 
-use super::index::{Index, PLACES};
+use super::index::{EXTENTS, Index};
 use super::space::Space;
-use super::{CopyOnWrite, IndexFile, StorageError, earlier, guarded};
+use super::{CopyOnWrite, IndexFile, StorageError, guarded, legacy};
 use crate::block::{BlockError, BlockName};
 use base::ids::Hash;
 use base::limits;
@@ -37,20 +37,20 @@ pub struct BlockStore {
 
 #[derive(Debug, Default)]
 struct Contents {
-    held: BTreeMap<BlockName, Arc<Place>>,
+    held: BTreeMap<BlockName, Arc<Extent>>,
     /// Extents of deleted blocks. They are freed once no reader holds them.
-    left: Vec<Arc<Place>>,
+    retired: Vec<Arc<Extent>>,
     space: Space,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Extent {
     start: u64,
     length: u64,
     checksum: u128,
 }
 
-type Written = BTreeMap<BlockName, Arc<Place>>;
+type Written = BTreeMap<BlockName, Arc<Extent>>;
 
 impl BlockStore {
     /// Opens the store with its data `file`, and lists the blocks with their lengths.
@@ -69,7 +69,7 @@ impl BlockStore {
                 contents: Mutex::new(contents),
                 buffers: Mutex::default(),
             };
-            earlier::blocks(&former, |name, bytes| {
+            legacy::blocks(&former, |name, bytes| {
                 let written = store.write_missing(&[(name, bytes)])?;
                 store.contents().held.extend(written);
                 Ok(())
@@ -81,7 +81,8 @@ impl BlockStore {
                 Ok(()) | Err(StorageError::Full) => {}
                 Err(error) => return Err(error),
             }
-            let inventory = store.contents().held.iter().map(|(name, place)| (*name, place.length)).collect();
+            let inventory =
+                store.contents().held.iter().map(|(name, extent)| (*name, extent.length)).collect();
             Ok((store, inventory))
         })
     }
@@ -119,21 +120,21 @@ impl BlockStore {
             return Ok(());
         }
         let noted = index.change(|table| {
-            for (name, place) in &written {
-                table.insert(&key_of(*name), place.row())?;
+            for (name, extent) in &written {
+                table.insert(&key_of(*name), extent.row())?;
             }
             Ok(())
         });
         let mut contents = self.contents();
         match noted {
             Ok(()) => {
-                for (name, place) in written {
-                    let replaced = contents.held.insert(name, place);
-                    contents.left.extend(replaced);
+                for (name, extent) in written {
+                    let replaced = contents.held.insert(name, extent);
+                    contents.retired.extend(replaced);
                 }
             }
             // The failed index may refer to these extents. They are reused only after it is rewritten.
-            Err(_) => contents.left.extend(written.into_values()),
+            Err(_) => contents.retired.extend(written.into_values()),
         }
         noted
     }
@@ -152,7 +153,7 @@ impl BlockStore {
         let mut written = Written::new();
         let result = self.write_bytes(blocks, &mut written);
         if result.is_err() {
-            self.contents().left.extend(std::mem::take(&mut written).into_values());
+            self.contents().retired.extend(std::mem::take(&mut written).into_values());
             // Return the space in case the disk is full. If this fails, it is reused or truncated later.
             let _stays_longer = self.truncate_free_tail();
         }
@@ -162,12 +163,12 @@ impl BlockStore {
     fn write_bytes(&self, blocks: &[(BlockName, &[u8])], written: &mut Written) -> Result<(), StorageError> {
         for &(name, bytes) in blocks {
             let (length, checksum) = (bytes.len() as u64, checksum(name, bytes));
-            let is_same = |place: &Arc<Place>| place.length == length && place.checksum == checksum;
+            let is_same = |extent: &Arc<Extent>| extent.length == length && extent.checksum == checksum;
             let is_there = match written.get(&name) {
-                Some(place) => is_same(place),
-                None => self.place_of(name).filter(is_same).is_some_and(|place| {
+                Some(extent) => is_same(extent),
+                None => self.extent_of(name).filter(is_same).is_some_and(|extent| {
                     // An unreadable copy is written again elsewhere.
-                    self.read(name, &place, |_| ()).unwrap_or(false)
+                    self.read(name, &extent, |_| ()).unwrap_or(false)
                 }),
             };
             if is_there {
@@ -178,8 +179,8 @@ impl BlockStore {
                 contents.reclaim();
                 (contents.space.take(length), contents.space.end())
             };
-            let replaced = written.insert(name, Arc::new(Place { start, length, checksum }));
-            self.contents().left.extend(replaced);
+            let replaced = written.insert(name, Arc::new(Extent { start, length, checksum }));
+            self.contents().retired.extend(replaced);
             if end > self.file.len()? {
                 self.file.set_len(end)?;
             }
@@ -216,13 +217,13 @@ impl BlockStore {
     /// Streams a block to `take`, along with its total length. It is verified only at the end: on an error, discard
     /// everything derived from it. A damaged block is removed, as by [`BlockStore::get`].
     pub fn stream(&self, name: BlockName, mut take: impl FnMut(&[u8], usize)) -> Result<(), BlockError> {
-        let place = self.place_of(name).ok_or(BlockError::Missing)?;
-        if self.read(name, &place, |piece| take(piece, place.length as usize))? {
+        let extent = self.extent_of(name).ok_or(BlockError::Missing)?;
+        if self.read(name, &extent, |piece| take(piece, extent.length as usize))? {
             return Ok(());
         }
         let mut index = lock(&self.index);
         // Another thread may already have replaced the damaged copy.
-        if self.place_of(name).is_some_and(|now| Arc::ptr_eq(&now, &place)) {
+        if self.extent_of(name).is_some_and(|now| Arc::ptr_eq(&now, &extent)) {
             // Even if this fails, the caller drops the block from its inventory.
             let _still_there = guarded(|| self.remove_all(&mut index, &[name]));
         }
@@ -231,10 +232,10 @@ impl BlockStore {
 
     /// Reads up to `bytes_max` bytes at `offset` without verification, for callers that check the bytes themselves.
     pub fn get_part(&self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, BlockError> {
-        let place = self.place_of(name).ok_or(BlockError::Missing)?;
-        let mut part = vec![0; place.length.saturating_sub(offset).min(bytes_max as u64) as usize];
+        let extent = self.extent_of(name).ok_or(BlockError::Missing)?;
+        let mut part = vec![0; extent.length.saturating_sub(offset).min(bytes_max as u64) as usize];
         if !part.is_empty() {
-            self.file.read(place.start + offset, &mut part).map_err(StorageError::from)?;
+            self.file.read(extent.start + offset, &mut part).map_err(StorageError::from)?;
         }
         Ok(part.into())
     }
@@ -258,21 +259,21 @@ impl BlockStore {
             let mut contents = self.contents();
             for name in names {
                 let removed = contents.held.remove(name);
-                contents.left.extend(removed);
+                contents.retired.extend(removed);
             }
         }
         self.truncate_free_tail()
     }
 
     /// Returns false on a checksum mismatch.
-    fn read(&self, name: BlockName, place: &Place, take: impl FnMut(&[u8])) -> Result<bool, StorageError> {
+    fn read(&self, name: BlockName, extent: &Extent, take: impl FnMut(&[u8])) -> Result<bool, StorageError> {
         let mut buffer = lock(&self.buffers).pop().unwrap_or_else(ReadBuffer::new);
-        let is_whole = place.read(name, &*self.file, &mut buffer, take);
+        let is_whole = extent.read(name, &*self.file, &mut buffer, take);
         lock(&self.buffers).push(buffer);
         Ok(is_whole?)
     }
 
-    fn place_of(&self, name: BlockName) -> Option<Arc<Place>> {
+    fn extent_of(&self, name: BlockName) -> Option<Arc<Extent>> {
         self.contents().held.get(&name).cloned()
     }
 
@@ -281,7 +282,7 @@ impl BlockStore {
     }
 }
 
-impl Place {
+impl Extent {
     fn read(
         &self,
         name: BlockName,
@@ -314,17 +315,17 @@ impl Contents {
     fn read(index: &Database, file: &dyn StorageBackend) -> Result<Contents, StorageError> {
         let transaction = index.begin_write()?;
         let mut contents = Contents::default();
-        let mut rows: Vec<(BlockName, Place)> = Vec::new();
+        let mut rows: Vec<(BlockName, Extent)> = Vec::new();
         let file_bytes = file.len()?;
-        for row in transaction.open_table(PLACES)?.iter()? {
-            let (key, place) = row?;
-            let (start, length, checksum) = place.value();
-            let place = Place { start, length, checksum };
-            let is_possible = place.end() <= file_bytes && length <= limits::PARTIAL_BYTES_MAX as u64;
-            rows.extend(name_of(key.value()).filter(|_| is_possible).map(|name| (name, place)));
+        for row in transaction.open_table(EXTENTS)?.iter()? {
+            let (key, extent) = row?;
+            let (start, length, checksum) = extent.value();
+            let extent = Extent { start, length, checksum };
+            let is_possible = extent.end() <= file_bytes && length <= limits::PARTIAL_BYTES_MAX as u64;
+            rows.extend(name_of(key.value()).filter(|_| is_possible).map(|name| (name, extent)));
         }
         transaction.abort()?;
-        rows.sort_unstable_by_key(|(_, place)| place.start);
+        rows.sort_unstable_by_key(|(_, extent)| extent.start);
         // Of overlapping rows, at most one is right: verify their checksums.
         let (mut is_doubtful, mut last) = (vec![false; rows.len()], 0);
         for at in 1..rows.len() {
@@ -336,18 +337,18 @@ impl Contents {
             }
         }
         let mut buffer = ReadBuffer::new();
-        for ((name, place), is_doubtful) in rows.into_iter().zip(is_doubtful) {
-            let is_right = !is_doubtful || place.read(name, file, &mut buffer, |_| ()).unwrap_or(false);
-            if is_right && contents.space.claim(place.start, place.length) {
-                contents.held.insert(name, Arc::new(place));
+        for ((name, extent), is_doubtful) in rows.into_iter().zip(is_doubtful) {
+            let is_right = !is_doubtful || extent.read(name, file, &mut buffer, |_| ()).unwrap_or(false);
+            if is_right && contents.space.claim(extent.start, extent.length) {
+                contents.held.insert(name, Arc::new(extent));
             }
         }
         Ok(contents)
     }
 
     fn reclaim(&mut self) {
-        for place in self.left.extract_if(.., |place| Arc::strong_count(place) == 1) {
-            self.space.give_back(place.start, place.length);
+        for extent in self.retired.extract_if(.., |extent| Arc::strong_count(extent) == 1) {
+            self.space.give_back(extent.start, extent.length);
         }
     }
 }

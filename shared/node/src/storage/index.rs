@@ -1,6 +1,6 @@
 //! The block store's index: a `redb` table of extents, in a file that can be replaced atomically.
 
-use super::blocks::{NameKey, Place, key_of};
+use super::blocks::{Extent, NameKey, key_of};
 use super::{CopyOnWrite, StorageError, Tables, guarded, open_database};
 use crate::block::BlockName;
 use redb::{StorageBackend, Table, TableDefinition};
@@ -10,7 +10,7 @@ use std::io;
 use std::sync::Arc;
 
 /// Maps a name to (offset, length, checksum).
-pub(super) const PLACES: TableDefinition<&NameKey, (u64, u64, u128)> = TableDefinition::new("places");
+pub(super) const EXTENTS: TableDefinition<&NameKey, (u64, u64, u128)> = TableDefinition::new("places");
 
 #[derive(Debug)]
 pub(super) struct Index {
@@ -35,15 +35,15 @@ impl Index {
     }
 
     /// Replaces the file by one that has these rows.
-    pub fn rewrite(&mut self, held: &BTreeMap<BlockName, Arc<Place>>) -> Result<(), StorageError> {
+    pub fn rewrite(&mut self, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<(), StorageError> {
         self.database = None;
         let file = CopyOnWrite::default();
         let mut database = open_database(file.clone())?;
         let transaction = database.begin_write()?;
         {
-            let mut table = transaction.open_table(PLACES)?;
-            for (name, place) in held {
-                table.insert(&key_of(*name), place.row())?;
+            let mut table = transaction.open_table(EXTENTS)?;
+            for (name, extent) in held {
+                table.insert(&key_of(*name), extent.row())?;
             }
         }
         transaction.commit()?;
@@ -64,7 +64,7 @@ impl Index {
             self.database.as_ref().ok_or_else(|| io::Error::other("the index has to be rewritten"))?;
         let changed = guarded(|| {
             let transaction = database.begin_write()?;
-            change(&mut transaction.open_table(PLACES)?)?;
+            change(&mut transaction.open_table(EXTENTS)?)?;
             Ok(transaction.commit()?)
         });
         if changed.is_err() {

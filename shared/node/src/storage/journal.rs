@@ -67,7 +67,7 @@ struct Generation {
     number: u64,
     start: u64,
     /// The end of its initial records, which were durable before it was published.
-    founded: u64,
+    base_end: u64,
     /// The old data after it has been cleared, so appends are allowed.
     settled: bool,
 }
@@ -78,24 +78,24 @@ enum NoRecord {
     Unwritten,
     /// The start of a new generation that was never published.
     OfNext,
-    Rotten,
+    Corrupt,
 }
 
 impl Journal {
-    /// Opens the file and calls `see` for each record, in order. An empty file is initialized with the record `first`.
+    /// Opens the file and calls `visit` for each record, in order. An empty file is initialized with the record `first`.
     pub fn open(
         file: impl StorageBackend,
         first: &[u8],
-        see: impl FnMut(&[u8]) -> Result<(), StorageError>,
+        visit: impl FnMut(&[u8]) -> Result<(), StorageError>,
     ) -> Result<Journal, StorageError> {
         let length = file.len()?;
         let slots = read_slots(&file, length)?;
         let newest = slots.iter().flatten().max().copied();
-        let live = newest.unwrap_or(Generation { number: 0, start: FRONT, founded: FRONT, settled: false });
+        let live = newest.unwrap_or(Generation { number: 0, start: FRONT, base_end: FRONT, settled: false });
         let mut journal = Journal {
             file: Box::new(file),
             live,
-            tail: live.founded,
+            tail: live.base_end,
             length,
             record: Vec::new(),
             failed: false,
@@ -103,10 +103,10 @@ impl Journal {
         if newest.is_none() {
             journal.refuse_remains(FRONT + record_bytes(first))?;
             journal.rewrite([first])?;
-            journal.replay(see)?;
+            journal.replay(visit)?;
             return Ok(journal);
         }
-        let (last, end) = journal.read(see)?;
+        let (last, end) = journal.read(visit)?;
         let named_by = if slots[0] == newest { SLOTS[0] } else { SLOTS[1] };
         journal.write_again(last, end, named_by)?;
         journal.settle(end)?;
@@ -134,20 +134,23 @@ impl Journal {
         self.guarded(|journal| {
             let number = journal.live.number + 1;
             let start = if FRONT + bytes <= journal.live.start { FRONT } else { journal.tail };
-            let mut founded = start;
+            let mut base_end = start;
             for body in records {
-                founded = journal.write_record(number, founded, body)?;
+                base_end = journal.write_record(number, base_end, body)?;
             }
             journal.file.sync_data()?;
-            journal.live = Generation { number, start, founded, settled: false };
+            journal.live = Generation { number, start, base_end, settled: false };
             journal.write_slot(SLOTS[0])?;
-            journal.settle(founded)
+            journal.settle(base_end)
         })
     }
 
-    /// Reads all records again, calling `see` for each.
-    pub fn replay(&mut self, see: impl FnMut(&[u8]) -> Result<(), StorageError>) -> Result<(), StorageError> {
-        self.guarded(|journal| match journal.read(see)? {
+    /// Reads all records again, calling `visit` for each.
+    pub fn replay(
+        &mut self,
+        visit: impl FnMut(&[u8]) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
+        self.guarded(|journal| match journal.read(visit)? {
             (_, end) if end == journal.tail => Ok(()),
             (_, end) => Err(damaged(end)),
         })
@@ -155,7 +158,7 @@ impl Journal {
 
     /// The bytes appended to this generation, and its initial size.
     pub fn growth(&self) -> (u64, u64) {
-        (self.tail - self.live.founded, self.live.founded - self.live.start)
+        (self.tail - self.live.base_end, self.live.base_end - self.live.start)
     }
 
     fn guarded(
@@ -232,21 +235,21 @@ impl Journal {
     /// Returns where the last record begins and ends.
     fn read(
         &self,
-        mut see: impl FnMut(&[u8]) -> Result<(), StorageError>,
+        mut visit: impl FnMut(&[u8]) -> Result<(), StorageError>,
     ) -> Result<(u64, u64), StorageError> {
-        let Generation { number, start, founded, settled } = self.live;
+        let Generation { number, start, base_end, settled } = self.live;
         let mut window = self.window();
         let (mut last, mut at) = (start, start);
-        while at < founded || settled {
+        while at < base_end || settled {
             match window.record(number, at)? {
                 Ok(body) => {
-                    see(body)?;
+                    visit(body)?;
                     last = at;
                     at += record_bytes(body);
                     continue;
                 }
-                Err(NoRecord::OfNext) if at >= founded => break,
-                Err(NoRecord::Unwritten) if at >= founded => {}
+                Err(NoRecord::OfNext) if at >= base_end => break,
+                Err(NoRecord::Unwritten) if at >= base_end => {}
                 Err(_) => return Err(damaged(at)),
             }
             match window.has_record_after(number, at)? {
@@ -263,7 +266,7 @@ impl Generation {
         let mut slot = [0; SLOT_BYTES];
         slot[..8].copy_from_slice(&MAGIC);
         slot[8..12].copy_from_slice(&FORMAT.to_le_bytes());
-        for (place, value) in slot[12..36].chunks_mut(8).zip([self.number, self.start, self.founded]) {
+        for (place, value) in slot[12..36].chunks_mut(8).zip([self.number, self.start, self.base_end]) {
             place.copy_from_slice(&value.to_le_bytes());
         }
         slot[36] = self.settled.into();
@@ -278,13 +281,13 @@ impl Generation {
         if slot[..8] == MAGIC && format != FORMAT {
             return Err(StorageError::OtherFormat { theirs: format.into(), ours: FORMAT.into() });
         }
-        let [number, start, founded] = [12, 20, 28].map(|at| u64::from_le_bytes(take(&slot, at)));
-        let generation = Generation { number, start, founded, settled: slot[36] == 1 };
+        let [number, start, base_end] = [12, 20, 28].map(|at| u64::from_le_bytes(take(&slot, at)));
+        let generation = Generation { number, start, base_end, settled: slot[36] == 1 };
         let is_sound = slot == generation.to_slot()
             && number < u64::MAX
             && FRONT <= start
-            && start <= founded
-            && founded <= length;
+            && start <= base_end
+            && base_end <= length;
         Ok(is_sound.then_some(generation))
     }
 }
@@ -337,13 +340,13 @@ impl Window<'_> {
         let (length, check) = (u32::from_le_bytes(take(found, 0)), take::<8>(found, 8));
         if found != header(generation, at, length, &check) {
             let is_of_next = found == header(generation + 1, at, length, &check);
-            return Ok(Err(if is_of_next { NoRecord::OfNext } else { doubt(at, found) }));
+            return Ok(Err(if is_of_next { NoRecord::OfNext } else { classify_failure(at, found) }));
         }
         let whole = (HEADER_BYTES as u64 + u64::from(length) + 1).next_multiple_of(ALIGNMENT);
         let Some(record) = self.bytes(at, whole)? else { return Ok(Err(NoRecord::Unwritten)) };
         let body = &record[HEADER_BYTES..HEADER_BYTES + length as usize];
         if checksum(generation, at, body) != check {
-            return Ok(Err(doubt(at, record)));
+            return Ok(Err(classify_failure(at, record)));
         }
         // Returning `body` would extend its borrow over all branches.
         Ok(Ok(&self.bytes[(at - self.start) as usize..][HEADER_BYTES..HEADER_BYTES + length as usize]))
@@ -364,14 +367,14 @@ impl Window<'_> {
 }
 
 /// Classifies an invalid record or header: torn if its end or a sector is missing, otherwise corrupt.
-fn doubt(at: u64, bytes: &[u8]) -> NoRecord {
+fn classify_failure(at: u64, bytes: &[u8]) -> NoRecord {
     let first = (SECTOR - at % SECTOR).min(bytes.len() as u64) as usize;
     let (first, rest) = bytes.split_at(first);
     let is_cut_off = bytes.last() != Some(&FILL) && bytes.len() > HEADER_BYTES;
     if is_cut_off || is_blank(first) || rest.chunks(SECTOR as usize).any(is_blank) {
         NoRecord::Unwritten
     } else {
-        NoRecord::Rotten
+        NoRecord::Corrupt
     }
 }
 

@@ -71,8 +71,8 @@ impl LogStore {
             Some(writes) if writes.is_empty() => Ok(()),
             Some(writes) => {
                 self.journal.append(&encode(&writes))?;
-                let (appended, founded) = self.journal.growth();
-                if appended > GROWTH_MAX + 2 * founded { self.rewrite([]) } else { Ok(()) }
+                let (appended, base_end) = self.journal.growth();
+                if appended > GROWTH_MAX + 2 * base_end { self.rewrite([]) } else { Ok(()) }
             }
             // A snapshot supersedes most of the journal.
             None => self.rewrite(operations),
@@ -85,7 +85,7 @@ impl LogStore {
     ) -> Result<(), StorageError> {
         let operations = operations.into_iter();
         let keeps_snapshot = operations.clone().all(|operation| Write::of(operation).is_some());
-        let mut reader = Reader { passes_over_snapshot: !keeps_snapshot, ..Reader::default() };
+        let mut reader = Reader { skips_snapshot: !keeps_snapshot, ..Reader::default() };
         self.journal.replay(|record| reader.take(record))?;
         let (mut cluster, mut stored) = reader.finish()?;
         for operation in operations {
@@ -126,7 +126,7 @@ struct Reader {
     snapshot: Vec<u8>,
     snapshot_bytes: u64,
     /// Set if the snapshot is about to be replaced.
-    passes_over_snapshot: bool,
+    skips_snapshot: bool,
     entries: Vec<Entry>,
 }
 
@@ -138,7 +138,7 @@ impl Reader {
         };
         if beginning.snapshot.as_ref().is_some_and(|snapshot| self.snapshot_bytes < snapshot.bytes) {
             self.snapshot_bytes += record.len() as u64;
-            if !self.passes_over_snapshot {
+            if !self.skips_snapshot {
                 self.snapshot.extend_from_slice(record);
             }
             return Ok(());

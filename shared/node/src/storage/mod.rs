@@ -7,9 +7,9 @@
 
 mod blocks;
 mod copy_on_write;
-mod earlier;
 mod index;
 mod journal;
+mod legacy;
 mod log;
 mod memory;
 mod space;
@@ -32,7 +32,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// Pages that a database keeps in memory, dirty ones included.
 const CACHE_BYTES_MAX: usize = 4 << 20;
 
-/// The version of the table layout. Newer files are rejected, and [`earlier`] ones are migrated.
+/// The version of the table layout. Newer files are rejected, and [`legacy`] ones are migrated.
 const FORMAT: u64 = 3;
 
 const FORMAT_TABLE: TableDefinition<(), u64> = TableDefinition::new("format");

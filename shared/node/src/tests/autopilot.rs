@@ -81,9 +81,9 @@ pub(super) fn plan_with(config: &NodeConfig, before: &str, unwanted: &[usize]) -
                 link: match link {
                     b'+' | b'!' | b'm' | b'h' => Link::Online { since: long_ago },
                     b'*' => Link::Online { since: ago(Duration::from_millis(500)) },
-                    b'~' => Link::Gone { since: ago(Duration::from_millis(500)) },
-                    b'5' => Link::Gone { since: ago(Duration::from_secs(5)) },
-                    _ => Link::Gone { since: long_ago },
+                    b'~' => Link::Offline { since: ago(Duration::from_millis(500)) },
+                    b'5' => Link::Offline { since: ago(Duration::from_secs(5)) },
+                    _ => Link::Offline { since: long_ago },
                 },
                 caught_up_since: matches!(link, b'+' | b'*' | b'm' | b'h').then_some(long_ago),
                 hidden_since: (*kind == b'H').then_some(long_ago),

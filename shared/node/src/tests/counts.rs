@@ -109,7 +109,7 @@ fn the_leader_dies_while_the_partials_are_put_together() {
     let id = submit(&mut cluster, nodes[0], &[document.id], Mode::Unicode);
     cluster.wait("the last stage", |cluster| {
         let leader = cluster.leader().unwrap();
-        let progress = cluster.node(leader).text.progress();
+        let progress = cluster.node(leader).data.progress();
         progress.iter().any(|run| run.job == id && run.tasks_done == run.tasks)
     });
     let at = cluster.follower();
@@ -190,8 +190,8 @@ fn a_cancelled_job_ends_and_occupies_nobody() {
     assert!(matches!(job(&cluster, nodes[2], id).unwrap().state, JobState::Cancelled { .. }));
     for node in nodes {
         let node = cluster.node(node);
-        assert_eq!(node.text.load().busy, 0);
-        assert_eq!(node.text.progress(), []);
+        assert_eq!(node.data.load().busy, 0);
+        assert_eq!(node.data.progress(), []);
     }
 }
 

@@ -28,7 +28,7 @@ fn with_servers(seed: u64, count: usize) -> (Cluster, Vec<NodeId>) {
 fn wait_for_some_ranges(cluster: &mut Cluster, id: JobId) {
     cluster.wait("some ranges", |cluster| {
         let Some(leader) = cluster.leader() else { return false };
-        cluster.node(leader).text.ranges_done(id).is_some_and(|(done, ranges)| done > 1 && done < ranges)
+        cluster.node(leader).data.ranges_done(id).is_some_and(|(done, ranges)| done > 1 && done < ranges)
     });
 }
 

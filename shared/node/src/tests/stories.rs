@@ -131,7 +131,7 @@ pub(super) fn assert_exact(
 pub(super) fn wait_for_the_middle(cluster: &mut Cluster, id: JobId) {
     cluster.wait("the middle of the job", |cluster| {
         let Some(leader) = cluster.leader() else { return false };
-        let progress = cluster.node(leader).text.progress();
+        let progress = cluster.node(leader).data.progress();
         progress
             .iter()
             .any(|run| run.job == id && run.tasks_done * 3 >= run.tasks && run.tasks_done < run.tasks)

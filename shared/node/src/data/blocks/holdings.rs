@@ -56,7 +56,7 @@ pub(crate) struct HolderMap {
 
 impl HolderMap {
     /// Records an announcement, possibly for a manifest that is not (or never) applied. Returns whether it differs.
-    pub fn hear(&mut self, state: &State, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
+    pub fn receive(&mut self, state: &State, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
         if !is_in(state, manifest) {
             if self.ahead.len() >= AHEAD_MAX {
                 // Safe to drop: valid announcements are repeated periodically.
@@ -128,7 +128,7 @@ pub(crate) struct Announcer {
     changed: BTreeSet<Manifest>,
     due: Option<Time>,
     /// Announcements in flight, with the time they were sent.
-    unheard: BTreeMap<Ticket, (Time, Vec<Manifest>)>,
+    unacknowledged: BTreeMap<Ticket, (Time, Vec<Manifest>)>,
     /// When to announce everything again.
     refresh_at: Option<Time>,
 }
@@ -137,7 +137,7 @@ pub(crate) struct Announcer {
 const ANNOUNCE_DELAY: Duration = Duration::from_millis(200);
 
 /// An unacknowledged announcement is resent after this time.
-const HEARD_WITHIN: Duration = Duration::from_secs(1);
+const ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A periodic full announcement corrects stale entries at the leader, such as those left by reordered messages.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
@@ -150,20 +150,20 @@ impl Announcer {
     pub fn everything(&mut self, now: Time) {
         self.everything = true;
         self.due = Some(now);
-        self.unheard.clear();
+        self.unacknowledged.clear();
     }
 
-    pub fn told(&mut self, ticket: Ticket, held: &[(Manifest, Bytes)], now: Time) {
-        self.unheard.insert(ticket, (now, held.iter().map(|(manifest, _)| *manifest).collect()));
+    pub fn sent(&mut self, ticket: Ticket, held: &[(Manifest, Bytes)], now: Time) {
+        self.unacknowledged.insert(ticket, (now, held.iter().map(|(manifest, _)| *manifest).collect()));
     }
 
-    pub fn heard(&mut self, ticket: Ticket) {
-        self.unheard.remove(&ticket);
+    pub fn acknowledged(&mut self, ticket: Ticket) {
+        self.unacknowledged.remove(&ticket);
     }
 
-    fn tell_again(&mut self, now: Time) {
-        let is_late = |_: &Ticket, (at, _): &mut (Time, Vec<Manifest>)| now.since(*at) >= HEARD_WITHIN;
-        for (_, manifests) in self.unheard.extract_if(.., is_late).map(|(_, told)| told) {
+    fn resend(&mut self, now: Time) {
+        let is_late = |_: &Ticket, (at, _): &mut (Time, Vec<Manifest>)| now.since(*at) >= ACK_TIMEOUT;
+        for (_, manifests) in self.unacknowledged.extract_if(.., is_late).map(|(_, sent)| sent) {
             self.changed.extend(manifests);
             self.due = Some(now);
         }
@@ -191,13 +191,13 @@ impl Announcer {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        let again = self.unheard.values().map(|(at, _)| *at + HEARD_WITHIN);
+        let again = self.unacknowledged.values().map(|(at, _)| *at + ACK_TIMEOUT);
         again.chain(self.due).chain(self.refresh_at).min()
     }
 
     /// Returns the announcements that are due, one batch per message; none while there is no leader.
     pub fn take(&mut self, context: &Context<'_>, inventory: &Inventory) -> Vec<Vec<(Manifest, Bytes)>> {
-        self.tell_again(context.now);
+        self.resend(context.now);
         self.refresh(context);
         if context.leader.is_none() || self.due.is_none_or(|due| due > context.now) {
             if context.leader.is_none() {
@@ -212,8 +212,8 @@ impl Announcer {
         }
         // Skip empty bitmaps, unless they correct an earlier announcement.
         let all = manifests(context.state).map(|manifest| held(context, inventory, manifest));
-        let worth_telling = |told: &(Manifest, Bytes)| !told.1.is_empty() || changed.contains(&told.0);
-        batches(all.filter(worth_telling))
+        let worth_sending = |sent: &(Manifest, Bytes)| !sent.1.is_empty() || changed.contains(&sent.0);
+        batches(all.filter(worth_sending))
     }
 }
 
@@ -232,10 +232,10 @@ fn held(context: &Context<'_>, inventory: &Inventory, manifest: Manifest) -> (Ma
     (manifest, bits.into())
 }
 
-fn batches(told: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, Bytes)>> {
+fn batches(sent: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, Bytes)>> {
     let mut batches: Vec<Vec<(Manifest, Bytes)>> = Vec::new();
     let mut bytes_left = 0usize;
-    for (manifest, bits) in told {
+    for (manifest, bits) in sent {
         let bytes = bits.len() + 16;
         match batches.last_mut() {
             Some(batch) if bytes_left >= bytes => batch.push((manifest, bits)),
@@ -298,7 +298,7 @@ mod tests {
             DocumentId::from_bytes(id)
         };
         let known = Manifest::Document(document(u16::MAX));
-        map.hear(&state, node(1), known, &[1]);
+        map.receive(&state, node(1), known, &[1]);
         let blocks = Vec::new();
         let Manifest::Document(id) = known else { unreachable!("made above") };
         let (name, at) = (String::new(), Time::ZERO);
@@ -307,7 +307,7 @@ mod tests {
             Document { id, name, bytes: 0, blocks, added_at: at, expires_at: None, origin: None, by: None },
         );
         for n in 0..3 * AHEAD_MAX as u16 {
-            map.hear(&state, node(2), Manifest::Document(document(n)), &[1]);
+            map.receive(&state, node(2), Manifest::Document(document(n)), &[1]);
             assert!(map.held.len() <= AHEAD_MAX + 1);
         }
         assert!(map.holds(node(1), known, 0), "what came to be is kept");

@@ -86,7 +86,7 @@ impl Inventory {
     }
 
     /// Releases the claims of a committed manifest, whose references now protect the blocks.
-    pub fn redeem(&mut self, names: impl IntoIterator<Item = BlockName>, manifest: Manifest) {
+    pub fn release_claims(&mut self, names: impl IntoIterator<Item = BlockName>, manifest: Manifest) {
         for name in names {
             if let Some(held) = self.blocks.get_mut(&name) {
                 held.claims.retain(|claim| claim.manifest != Some(manifest));
@@ -95,13 +95,13 @@ impl Inventory {
     }
 
     /// Releases a finished job's claims on its partials.
-    pub fn redeem_partials(&mut self, manifest: Manifest) {
+    pub fn release_partial_claims(&mut self, manifest: Manifest) {
         let names: Vec<_> = self.partials().map(|(name, _)| name).collect();
-        self.redeem(names, manifest);
+        self.release_claims(names, manifest);
     }
 
     /// Releases the claims of a manifest that will never be committed.
-    pub fn redeem_everywhere(&mut self, manifest: Manifest) {
+    pub fn release_all_claims(&mut self, manifest: Manifest) {
         for held in self.blocks.values_mut() {
             held.claims.retain(|claim| claim.manifest != Some(manifest));
         }

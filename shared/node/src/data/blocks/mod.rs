@@ -3,8 +3,8 @@
 //! All access to the store passes through here, so the inventory always matches what the store has acknowledged.
 
 mod capacity;
-mod collection;
 mod fetching;
+mod gc;
 pub(crate) mod holdings;
 mod inventory;
 mod operations;
@@ -27,8 +27,8 @@ use base::limits;
 use base::time::Time;
 use bytes::Bytes;
 use capacity::Capacity;
-use collection::Collection;
 use fetching::{Fetches, Step};
+use gc::GarbageCollector;
 use holdings::Announcer;
 use inventory::Inventory;
 use operations::{Operation, Purpose};
@@ -43,7 +43,7 @@ pub(crate) struct Blocks {
     /// The bytes of store operations in flight for peers.
     served_bytes: u64,
     fetches: Fetches,
-    collection: Collection,
+    gc: GarbageCollector,
     scrub: Scrub,
     capacity: Capacity,
     damage: Damage,
@@ -69,7 +69,7 @@ impl Blocks {
             operations: BTreeMap::new(),
             served_bytes: 0,
             fetches: Fetches::default(),
-            collection: Collection::default(),
+            gc: GarbageCollector::default(),
             scrub: Scrub::default(),
             capacity: Capacity::new(bytes_max),
             damage: Damage::default(),
@@ -154,7 +154,7 @@ impl Blocks {
     /// Registers a block that has been written.
     pub fn written(&mut self, name: BlockName, bytes: u64, now: Time) {
         self.inventory.insert(name, bytes, now);
-        self.damage.mended(name);
+        self.damage.repaired(name);
     }
 
     /// Drops a block that a read found damaged or missing. The next announcement makes the leader repair it.
@@ -264,7 +264,7 @@ impl Blocks {
                 User::Peer { node, ticket, manifest } => match copied {
                     Ok(()) => {
                         self.claim(context, name, manifest);
-                        self.tell(context, node, BlockMessage::Stored { ticket });
+                        self.send(context, node, BlockMessage::Stored { ticket });
                     }
                     Err(refusal) => self.refuse(context, node, ticket, refusal),
                 },
@@ -283,17 +283,17 @@ impl Blocks {
                 Change::DocumentAdded(id) => self.has_come(context, Manifest::Document(*id)),
                 Change::JobSubmitted(id) => self.announcer.at_once(Manifest::Partials(*id), context.now),
                 Change::JobEnded(id) => {
-                    self.inventory.redeem_partials(Manifest::Partials(*id));
+                    self.inventory.release_partial_claims(Manifest::Partials(*id));
                     let job = context.state.jobs.get(id);
                     if job.is_some_and(|job| matches!(job.state, JobState::Done(_))) {
                         self.has_come(context, Manifest::Table(*id));
                     } else {
-                        self.inventory.redeem_everywhere(Manifest::Table(*id));
-                        self.collection.soon(context.now);
+                        self.inventory.release_all_claims(Manifest::Table(*id));
+                        self.gc.soon(context.now);
                     }
                 }
-                Change::DocumentRemoved(_) | Change::JobForgotten(_) => self.collection.soon(context.now),
-                Change::ResultDeleted(_) => self.collection.at_once(context.now),
+                Change::DocumentRemoved(_) | Change::JobForgotten(_) => self.gc.soon(context.now),
+                Change::ResultDeleted(_) => self.gc.at_once(context.now),
                 Change::DocumentsDescribed(_)
                 | Change::PolicyChanged(_)
                 | Change::Reported(_)
@@ -308,7 +308,7 @@ impl Blocks {
 
     fn has_come(&mut self, context: &Context<'_>, manifest: Manifest) {
         let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
-        self.inventory.redeem(blocks, manifest);
+        self.inventory.release_claims(blocks, manifest);
         self.announcer.at_once(manifest, context.now);
     }
 
@@ -316,15 +316,15 @@ impl Blocks {
     pub fn restored(&mut self, context: &Context<'_>) {
         for manifest in holdings::manifests(context.state) {
             let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
-            self.inventory.redeem(blocks, manifest);
+            self.inventory.release_claims(blocks, manifest);
         }
         self.announcer.everything(context.now);
-        self.collection.soon(context.now);
+        self.gc.soon(context.now);
     }
 
     pub fn leader_changed(&mut self, context: &Context<'_>) {
         self.announcer.everything(context.now);
-        self.collection.leader_changed(context);
+        self.gc.leader_changed(context);
     }
 
     pub fn announcements(&mut self, context: &Context<'_>) -> Vec<Vec<(Manifest, Bytes)>> {
@@ -335,7 +335,7 @@ impl Blocks {
         for (name, step) in self.fetches.tick(context) {
             self.follow(context, Some((name, step)));
         }
-        if self.collection.sweep(context, &mut self.inventory) {
+        if self.gc.sweep(context, &mut self.inventory) {
             self.capacity.open();
         }
         self.capacity.tick(context.now);
@@ -350,7 +350,7 @@ impl Blocks {
             scrubbed: self.scrub.blocks(),
             scrubbed_at: self.scrub.passed_at(),
             damaged: self.damage.blocks(),
-            repaired: self.damage.blocks_mended(),
+            repaired: self.damage.blocks_repaired(),
             room: self.capacity.bytes(self.inventory.content_bytes()),
         }
     }
@@ -364,7 +364,7 @@ impl Blocks {
         let deadlines = [
             self.fetches.deadline(),
             self.announcer.deadline(),
-            self.collection.deadline(),
+            self.gc.deadline(),
             self.scrub.deadline(&self.inventory),
             self.capacity.deadline(),
         ];

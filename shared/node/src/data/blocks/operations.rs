@@ -1,7 +1,7 @@
 //! Issues operations to the local block store, and routes each completion by its purpose.
 
 use super::fetching::{FetchError, NotKept};
-use super::{BlockEvent, Blocks, collection, no_block};
+use super::{BlockEvent, Blocks, gc, no_block};
 use crate::api::Reply;
 use crate::context::Context;
 use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
@@ -60,7 +60,7 @@ impl Blocks {
     pub(super) fn trim_partials(&mut self, context: &mut Context<'_>, more_bytes: u64) {
         let excess = self.capacity.shortfall(self.inventory.bytes(), more_bytes);
         if excess > 0 {
-            collection::evict_partials(context, &mut self.inventory, excess);
+            gc::evict_partials(context, &mut self.inventory, excess);
         }
     }
 
@@ -115,7 +115,7 @@ impl Blocks {
 
     /// Handles a full disk: evicts partials if possible, and otherwise suspends writes for a while.
     pub fn was_full(&mut self, context: &mut Context<'_>, bytes: u64) {
-        if collection::evict_partials(context, &mut self.inventory, bytes) {
+        if gc::evict_partials(context, &mut self.inventory, bytes) {
             self.capacity.open();
         } else {
             self.capacity.close(context.now, true);
@@ -140,7 +140,7 @@ impl Blocks {
             Purpose::Take { from, ticket, manifest } => match stored {
                 Ok(()) => {
                     self.claim(context, name, manifest);
-                    self.tell(context, from, BlockMessage::Stored { ticket });
+                    self.send(context, from, BlockMessage::Stored { ticket });
                 }
                 Err(refusal) => self.refuse(context, from, ticket, refusal),
             },
@@ -165,7 +165,7 @@ impl Blocks {
         match (result, name) {
             (Ok(BlockOutcome::Data { bytes, .. }), _) => context.reply(request, Ok(Reply::Block(bytes))),
             (Err(error), BlockName::Content(hash)) => {
-                self.unread(context, name, &error);
+                self.read_failed(context, name, &error);
                 self.read_elsewhere(context, request, hash);
             }
             _ => context.reply(request, Err(no_block())),
@@ -195,12 +195,12 @@ impl Blocks {
         };
         self.scrub.read(context, &self.inventory, bytes);
         if let Err(error) = result {
-            self.unread(context, name, error);
+            self.read_failed(context, name, error);
         }
     }
 
     /// Drops a missing or damaged block. Other errors may be transient, so the block stays in the inventory.
-    pub(super) fn unread(&mut self, context: &mut Context<'_>, name: BlockName, error: &BlockError) {
+    pub(super) fn read_failed(&mut self, context: &mut Context<'_>, name: BlockName, error: &BlockError) {
         if matches!(error, BlockError::Missing | BlockError::Damaged) {
             self.lost(context, name);
         }

@@ -24,7 +24,7 @@ const UNFIT_FOR: Duration = Duration::from_secs(30);
 pub(crate) struct Repair {
     due: Option<Time>,
     scope: Scope,
-    queue: VecDeque<Wanting>,
+    queue: VecDeque<UnderReplicated>,
     orders: BTreeMap<Ticket, Order>,
     /// Members that timed out, and until when they are skipped.
     unfit: BTreeMap<NodeId, Time>,
@@ -50,7 +50,7 @@ impl Default for Scope {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Wanting {
+struct UnderReplicated {
     manifest: Manifest,
     index: u32,
     hash: Hash,
@@ -58,20 +58,20 @@ struct Wanting {
 
 #[derive(Clone, Copy, Debug)]
 struct Order {
-    wanting: Wanting,
+    block: UnderReplicated,
     to: NodeId,
     until: Time,
 }
 
 impl Repair {
     /// Called when the members change, which may affect any block.
-    pub fn look_everywhere(&mut self, now: Time) {
+    pub fn schedule_full_scan(&mut self, now: Time) {
         self.scope = Scope::Everywhere;
         self.due.get_or_insert(now + GRACE);
     }
 
     /// Called when a manifest is new or its holders change.
-    pub fn look_at(&mut self, manifest: Manifest, now: Time) {
+    pub fn schedule_scan(&mut self, manifest: Manifest, now: Time) {
         if let Scope::These(manifests) = &mut self.scope {
             manifests.insert(manifest);
         }
@@ -87,7 +87,7 @@ impl Repair {
         let is_due = self.due.is_some_and(|due| due <= context.now);
         if is_due && self.queue.is_empty() {
             self.due = None;
-            self.look(context, map);
+            self.scan(context, map);
             self.order(context, blocks, map);
         }
         if self.again && self.queue.is_empty() && self.orders.is_empty() {
@@ -102,18 +102,18 @@ impl Repair {
         let Membership { voters, outgoing, .. } = context.membership;
         if [voters, outgoing] != self.voters.each_ref() {
             self.voters = [voters.clone(), outgoing.clone()];
-            self.look_everywhere(context.now);
+            self.schedule_full_scan(context.now);
         }
         if *context.full != self.full {
             self.full.clone_from(context.full);
-            self.look_everywhere(context.now);
+            self.schedule_full_scan(context.now);
         }
     }
 
     fn drop_late(&mut self, context: &Context<'_>) {
         let now = context.now;
         if self.unfit.extract_if(.., |_, until| *until <= now).count() > 0 {
-            self.look_everywhere(now);
+            self.schedule_full_scan(now);
         }
         let is_lost = |_: &Ticket, order: &mut Order| order.until <= now || !context.is_online(order.to);
         for (_, order) in self.orders.extract_if(.., is_lost) {
@@ -124,7 +124,7 @@ impl Repair {
         }
     }
 
-    fn look(&mut self, context: &Context<'_>, map: &HolderMap) {
+    fn scan(&mut self, context: &Context<'_>, map: &HolderMap) {
         let all = placement::places(context);
         let (keepers, copies) = placement::keepers(context);
         let manifests: Vec<Manifest> = match std::mem::take(&mut self.scope) {
@@ -145,7 +145,7 @@ impl Repair {
                     self.again = true;
                     return;
                 }
-                self.queue.push_back(Wanting { manifest, index, hash });
+                self.queue.push_back(UnderReplicated { manifest, index, hash });
             }
         }
     }
@@ -154,9 +154,9 @@ impl Repair {
         let all = placement::places(context);
         let (keepers, copies) = placement::keepers(context);
         while self.orders.len() < limits::REPAIRS_IN_FLIGHT_MAX
-            && let Some(wanting) = self.queue.pop_front()
+            && let Some(block) = self.queue.pop_front()
         {
-            let Wanting { manifest, index, hash } = wanting;
+            let UnderReplicated { manifest, index, hash } = block;
             let sources = online_holders(&all, map, manifest, index);
             if sources.is_empty() {
                 continue;
@@ -166,7 +166,7 @@ impl Repair {
             fit.retain(|place| holding.contains(&place.node) || !self.unfit.contains_key(&place.node));
             for to in placement::choose(hash, &fit, &holding, copies) {
                 let ticket = context.tickets.next();
-                self.orders.insert(ticket, Order { wanting, to, until: context.now + limits::COPY_TIMEOUT });
+                self.orders.insert(ticket, Order { block, to, until: context.now + limits::COPY_TIMEOUT });
                 if to == context.me {
                     blocks.fetch(context, BlockName::Content(hash), &sources, User::Keeper(ticket));
                 } else {
@@ -188,7 +188,7 @@ impl Repair {
         let Some(order) = self.orders.get(&ticket).copied().filter(|order| order.to == from) else { return };
         self.orders.remove(&ticket);
         match result {
-            Ok(()) => map.add(from, order.wanting.manifest, order.wanting.index),
+            Ok(()) => map.add(from, order.block.manifest, order.block.index),
             // Its status will show when it accepts blocks again.
             Err(BlockRefusal::Full | BlockRefusal::Failed(_)) => {}
             Err(_) => self.again = true,

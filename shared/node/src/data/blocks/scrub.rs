@@ -99,7 +99,7 @@ pub(super) const BLOCKS_KNOWN_MAX: usize = 4096;
 #[derive(Debug, Default)]
 pub(super) struct Damage {
     blocks: u64,
-    blocks_mended: u64,
+    blocks_repaired: u64,
     /// Damaged blocks that have not been replaced yet.
     open: BTreeSet<BlockName>,
 }
@@ -113,8 +113,8 @@ impl Damage {
     }
 
     /// Records that an intact copy was stored.
-    pub fn mended(&mut self, name: BlockName) {
-        self.blocks_mended += u64::from(self.open.remove(&name));
+    pub fn repaired(&mut self, name: BlockName) {
+        self.blocks_repaired += u64::from(self.open.remove(&name));
     }
 
     /// The number of damaged blocks found since startup.
@@ -122,7 +122,7 @@ impl Damage {
         self.blocks
     }
 
-    pub fn blocks_mended(&self) -> u64 {
-        self.blocks_mended
+    pub fn blocks_repaired(&self) -> u64 {
+        self.blocks_repaired
     }
 }

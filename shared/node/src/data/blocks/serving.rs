@@ -54,7 +54,7 @@ impl Blocks {
         let Purpose::Take { from, ticket, manifest } = purpose else { return };
         if self.inventory.contains(name) {
             self.claim(context, name, manifest);
-            self.tell(context, from, BlockMessage::Stored { ticket });
+            self.send(context, from, BlockMessage::Stored { ticket });
         } else if bulk.is_empty() || bulk.len() > limits::BLOCK_BYTES_MAX {
             self.refuse(context, from, ticket, BlockRefusal::Damaged);
         } else if self.is_busy(bulk.len() as u64) {
@@ -75,7 +75,7 @@ impl Blocks {
     ) {
         let bytes_max = bytes_max.min(limits::FETCH_BYTES as u32);
         if !self.inventory.contains(name) || matches!(name, BlockName::Receipt(_)) {
-            self.tell(context, to, BlockMessage::Missing { ticket });
+            self.send(context, to, BlockMessage::Missing { ticket });
         } else if self.is_busy(bytes_max.into()) {
             self.refuse(context, to, ticket, BlockRefusal::Busy);
         } else {
@@ -99,13 +99,13 @@ impl Blocks {
             }
             Ok(_) => {}
             Err(error) => {
-                self.unread(context, name, &error);
-                self.tell(context, to, BlockMessage::Missing { ticket });
+                self.read_failed(context, name, &error);
+                self.send(context, to, BlockMessage::Missing { ticket });
             }
         }
     }
 
-    pub(super) fn tell(&self, context: &mut Context<'_>, to: NodeId, message: BlockMessage) {
+    pub(super) fn send(&self, context: &mut Context<'_>, to: NodeId, message: BlockMessage) {
         if to != context.me {
             context.control(to, &PeerMessage::Block(message));
         }
@@ -118,7 +118,7 @@ impl Blocks {
         ticket: Ticket,
         refusal: BlockRefusal,
     ) {
-        self.tell(context, to, BlockMessage::Refused { ticket, refusal });
+        self.send(context, to, BlockMessage::Refused { ticket, refusal });
     }
 
     /// Whether another operation for a peer would exceed the limits.

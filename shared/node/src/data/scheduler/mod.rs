@@ -17,7 +17,7 @@ use crate::api::{Event, Happening, What};
 use crate::compute::{Function, Reduced, TaskOutput};
 use crate::config::Mutation;
 use crate::context::Context;
-use crate::data::incomplete::Search;
+use crate::data::incomplete::LossDetector;
 use crate::data::tasks::Slice;
 use crate::state_machine::{Command, JobState, Stamped, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
@@ -40,7 +40,7 @@ const FAILURE_DELAY_MAX: Duration = Duration::from_secs(5);
 const SILENCE: Duration = Duration::from_secs(30);
 
 /// An uncommitted result is proposed again after this time.
-const COMMIT_PATIENCE: Duration = Duration::from_secs(5);
+const COMMIT_RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// Up to this many partials, a member may reduce two ranges at once.
 const FEW_TASKS: u32 = 1024;
@@ -238,8 +238,8 @@ impl Scheduler {
 
     fn finished(&mut self, context: &mut Context<'_>, from: NodeId, attempt: Attempt, output: TaskOutput) {
         let Some(run) = self.runs.get(&attempt.job).filter(|run| !run.is_outdated(attempt)) else { return };
-        match run.vet(attempt.task, &output) {
-            Some(Ok(())) => self.hear(context, from, attempt, Report::Output(output)),
+        match run.validate(attempt.task, &output) {
+            Some(Ok(())) => self.receive(context, from, attempt, Report::Output(output)),
             Some(Err(reason)) => {
                 self.failed(context, from, attempt, TaskFailure::Unable(reason.to_owned()));
             }
@@ -294,16 +294,16 @@ impl Scheduler {
             return;
         }
         self.awake = true;
-        run.take_back(attempt.number);
+        run.revoke(attempt.number);
         // Keep retrying while another member has space, or eviction can free some.
         let has_space = |place: &Place| !place.is_full && place.node != from;
         let is_there_more =
             results::can_make_way(context) || placement::places(context).iter().any(has_space);
-        let goes_on = failure == TaskFailure::Full && is_there_more;
+        let may_retry = failure == TaskFailure::Full && is_there_more;
         let (mut blamed, mut failures) = (attempt.task, 1);
         let reason = match failure {
             TaskFailure::Impossible(reason) => {
-                return self.hear(context, from, attempt, Report::Impossible(reason));
+                return self.receive(context, from, attempt, Report::Impossible(reason));
             }
             TaskFailure::Unable(reason) => reason,
             TaskFailure::Full => {
@@ -324,7 +324,7 @@ impl Scheduler {
         state.avoid = Some(from);
         state.not_before = context.now + (FAILURE_DELAY * failures).min(FAILURE_DELAY_MAX);
         self.watch_at.get_or_insert(context.now + FAILURE_DELAY);
-        if failures > limits::TASK_FAILURES_MAX && !goes_on {
+        if failures > limits::TASK_FAILURES_MAX && !may_retry {
             self.end(context, attempt.job, Command::FailJob { id: attempt.job, reason });
         }
     }
@@ -340,13 +340,13 @@ impl Scheduler {
             return;
         }
         self.silent.retain(|_, until| context.now < *until);
-        self.give_up_mute(context);
+        self.drop_unresponsive(context);
         self.accuse_again(context);
         let workers = self.workers(context);
         let mut seconds = Vec::new();
         for run in self.runs.values_mut() {
             if let Some((at, command)) = &mut run.committing {
-                if context.now.since(*at) >= COMMIT_PATIENCE {
+                if context.now.since(*at) >= COMMIT_RETRY_AFTER {
                     *at = context.now;
                     context.submit(command.clone(), None);
                 }
@@ -362,7 +362,7 @@ impl Scheduler {
                 let is_lost =
                     run.verify() > 1 && self.answered.get(&at.node).is_some_and(|since| *since > at.since);
                 if is_lost || context.now.since(at.since) >= run.task_timeout(at.task) * 3 {
-                    run.take_back(number);
+                    run.revoke(number);
                     let state = &mut run.states[at.task as usize];
                     state.failures += 1;
                     // A lost answer says nothing about how long the task takes.
@@ -436,7 +436,7 @@ impl Scheduler {
                 .filter(|(_, running)| running.node == node)
                 .map(|(number, _)| *number)
                 .collect();
-            let mut tasks = lost.into_iter().filter_map(|number| run.take_back(number)).count() as u32;
+            let mut tasks = lost.into_iter().filter_map(|number| run.revoke(number)).count() as u32;
             if run.committing.is_none() {
                 tasks += (0..run.counting_tasks()).filter(|task| run.lose_holder(*task, Some(node))).count()
                     as u32;
@@ -451,8 +451,13 @@ impl Scheduler {
     }
 
     /// Fails the jobs that need lost blocks, unless a cached partial covers them.
-    pub fn give_up_lost(&mut self, context: &mut Context<'_>, map: &HolderMap, search: &Search) {
-        if !search.any_lost() {
+    pub fn fail_jobs_with_lost_input(
+        &mut self,
+        context: &mut Context<'_>,
+        map: &HolderMap,
+        losses: &LossDetector,
+    ) {
+        if !losses.any_lost() {
             return;
         }
         let lost_text = |run: &Run| {
@@ -462,7 +467,7 @@ impl Scheduler {
             };
             let slices = run.waiting.iter().filter_map(|task| Some((*task, run.slice(*task)?)));
             let is_lost = |(task, slice): &(u32, &Slice)| {
-                search.is_lost(slice.document, slice.first, slice.blocks.len()) && !is_counted(*task)
+                losses.is_lost(slice.document, slice.first, slice.blocks.len()) && !is_counted(*task)
             };
             slices.filter(|_| run.committing.is_none()).find(is_lost).map(|(_, slice)| slice.document)
         };
@@ -478,7 +483,7 @@ impl Scheduler {
 
     /// Treats unresponsive members as disconnected. Only the leader detects them, so it also cancels the reducers that
     /// would wait for their partials.
-    fn give_up_mute(&mut self, context: &mut Context<'_>) {
+    fn drop_unresponsive(&mut self, context: &mut Context<'_>) {
         self.given_up.retain(|node| context.unresponsive.contains(node));
         for node in context.unresponsive {
             if context.is_online(*node) && self.given_up.insert(*node) {

@@ -47,7 +47,7 @@ impl Reduction {
     }
 
     /// Checks that a range's result is plausible. `None`: there is no such range.
-    pub fn vet(
+    pub fn validate(
         &self,
         range: usize,
         reduced: &Reduced,
@@ -236,7 +236,7 @@ mod tests {
         let check = |range: usize, change: &dyn Fn(&mut Reduced), is_good: bool| {
             let mut reduction = noted(&[(200, 1)]);
             assert_eq!(reduction.cut(100), 2);
-            assert!(reduction.vet(2, &Reduced::default(), &[4, 5], 1).is_none());
+            assert!(reduction.validate(2, &Reduced::default(), &[4, 5], 1).is_none());
             let words = reduction.ranges()[range].clone();
             let inside = if range == 0 { b"0".to_vec() } else { words.from.clone() };
             let bytes = if range == 0 { [4, 5] } else { [0, 0] };
@@ -248,7 +248,11 @@ mod tests {
             let documents = vec![totals(1, bytes[0]), totals(2, bytes[1])];
             let mut reduced = Reduced { summary, documents, table: Vec::new() };
             change(&mut reduced);
-            assert_eq!(reduction.vet(range, &reduced, &[4, 5], 1).unwrap().is_ok(), is_good, "{reduced:?}");
+            assert_eq!(
+                reduction.validate(range, &reduced, &[4, 5], 1).unwrap().is_ok(),
+                is_good,
+                "{reduced:?}"
+            );
         };
         for range in [0, 1] {
             check(range, &|_| {}, true);

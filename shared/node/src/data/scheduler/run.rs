@@ -11,16 +11,16 @@ use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
-const PATIENCE_MIN: Duration = Duration::from_secs(5);
+const TASK_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 
 /// The base timeout of a reduce task, to which the time for fetching its partials is added.
-const REDUCE_PATIENCE: Duration = Duration::from_secs(20);
+const REDUCE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The lowest expected fetch rate, in bytes per second.
 const SLOWEST_FETCH: u64 = 4 << 20;
 
 /// A task that takes this multiple of the median is a straggler.
-const PATIENCE_FACTOR: u32 = 4;
+const STRAGGLER_FACTOR: u32 = 4;
 
 /// The window of the median.
 const DURATIONS_KEPT: usize = 64;
@@ -125,7 +125,7 @@ impl Run {
     }
 
     /// Checks that an output is plausible. `None`: it does not belong to this task.
-    pub fn vet(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
+    pub fn validate(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
         match (output, self.slice(task)) {
             (TaskOutput::Counted { input_bytes, .. }, Some(slice)) if *input_bytes != slice.bytes => {
                 Some(Err("the answer is about other bytes"))
@@ -135,7 +135,7 @@ impl Run {
             }
             (TaskOutput::Reduced(reduced), None) => {
                 let range = self.range_of(task)?;
-                self.reduction.vet(range, reduced, &self.document_bytes(), self.job.options.top)
+                self.reduction.validate(range, reduced, &self.document_bytes(), self.job.options.top)
             }
             _ => None,
         }
@@ -166,7 +166,7 @@ impl Run {
     }
 
     /// Removes an attempt, and requeues its task unless it is done or running elsewhere.
-    pub fn take_back(&mut self, attempt: u32) -> Option<Running> {
+    pub fn revoke(&mut self, attempt: u32) -> Option<Running> {
         let running = self.running.remove(&attempt)?;
         self.refresh(running.task);
         Some(running)
@@ -308,12 +308,12 @@ impl Run {
         let timeouts = self.states[task as usize].timeouts.min(8);
         if task >= self.counting_tasks() {
             let fetching = Duration::from_secs(self.reduction.partial_bytes() / SLOWEST_FETCH);
-            return (REDUCE_PATIENCE + fetching) * 2u32.pow(timeouts);
+            return (REDUCE_TIMEOUT + fetching) * 2u32.pow(timeouts);
         }
         let mut sorted = self.durations.clone();
         sorted.sort_unstable();
         let median = sorted.get(sorted.len() / 2).copied().unwrap_or_default();
-        PATIENCE_MIN.max(median * PATIENCE_FACTOR) * 2u32.pow(timeouts)
+        TASK_TIMEOUT_MIN.max(median * STRAGGLER_FACTOR) * 2u32.pow(timeouts)
     }
 
     pub fn shares(&self) -> Vec<WorkerShare> {

@@ -116,7 +116,7 @@ impl ResultVotes {
     }
 
     /// Records a vote. Returns false if the member was not asked.
-    fn hear(&mut self, node: NodeId, domain: u64, report: Report) -> bool {
+    fn receive(&mut self, node: NodeId, domain: u64, report: Report) -> bool {
         let digest = report.digest();
         let is_asked = self.asked.contains(&node);
         if is_asked {
@@ -147,7 +147,7 @@ impl ResultVotes {
     }
 
     /// Whether a disagreement has timed out without a tie-breaker.
-    fn is_hopeless(&mut self, verify: usize, others: Others, now: Time) -> bool {
+    fn is_deadlocked(&mut self, verify: usize, others: Others, now: Time) -> bool {
         if self.is_agreed() || !self.is_contested() {
             self.stuck_since = None;
             return false;
@@ -173,13 +173,13 @@ impl ResultVotes {
     }
 
     /// Discards a member's vote. Returns whether the accepted result lost its majority.
-    fn disown(&mut self, node: NodeId, verify: usize) -> bool {
+    fn discard_work_of(&mut self, node: NodeId, verify: usize) -> bool {
         let had_voted = self.cast.remove(&node).is_some();
-        let is_shaken = had_voted && self.is_agreed() && self.supporters().count() < majority(verify);
-        if is_shaken {
+        let is_invalidated = had_voted && self.is_agreed() && self.supporters().count() < majority(verify);
+        if is_invalidated {
             self.agreed = None;
         }
-        is_shaken
+        is_invalidated
     }
 
     /// Handles the loss of the partial. Without verification, a different result is acceptable next time.
@@ -234,24 +234,24 @@ impl Run {
     }
 
     /// Discards a member's votes and partials. Returns the attempts to cancel.
-    fn disown(&mut self, node: NodeId) -> Vec<(u32, Running)> {
+    fn discard_work_of(&mut self, node: NodeId) -> Vec<(u32, Running)> {
         let of_node = self.running.iter().filter(|(_, running)| running.node == node);
         let mut over: Vec<(u32, Running)> = of_node.map(|(number, at)| (*number, *at)).collect();
         for (number, _) in &over {
-            self.take_back(*number);
+            self.revoke(*number);
         }
         let (verify, counting) = (self.verify(), self.counting_tasks());
-        let mut is_shaken = false;
+        let mut is_invalidated = false;
         for task in 0..self.states.len() as u32 {
-            if self.states[task as usize].votes.disown(node, verify) {
+            if self.states[task as usize].votes.discard_work_of(node, verify) {
                 self.reopen(task);
-                is_shaken |= task < counting;
+                is_invalidated |= task < counting;
             } else if task < counting {
                 self.lose_holder(task, Some(node));
             }
             self.refresh(task);
         }
-        if is_shaken {
+        if is_invalidated {
             over.extend(self.reduce_again());
         }
         over
@@ -260,14 +260,20 @@ impl Run {
 
 impl Scheduler {
     /// Handles a member's result for a task.
-    pub(super) fn hear(&mut self, context: &mut Context<'_>, from: NodeId, attempt: Attempt, report: Report) {
+    pub(super) fn receive(
+        &mut self,
+        context: &mut Context<'_>,
+        from: NodeId,
+        attempt: Attempt,
+        report: Report,
+    ) {
         let Some(run) = self.runs.get_mut(&attempt.job).filter(|run| run.committing.is_none()) else {
             return;
         };
         let Some(state) = run.states.get_mut(attempt.task as usize) else { return };
         let domain = if from == context.me { Some(context.profile) } else { context.peers.get(&from) };
         let Some(domain) = domain.map(|profile| profile.domain) else { return };
-        if self.accused.contains_key(&from) || !state.votes.hear(from, domain, report) {
+        if self.accused.contains_key(&from) || !state.votes.receive(from, domain, report) {
             return;
         }
         self.awake = true;
@@ -300,7 +306,7 @@ impl Scheduler {
         let (verify, others) = (run.verify(), run.others(task, workers));
         let votes = &mut run.states[task as usize].votes;
         let is_believed = context.config.broken(Mutation::FirstOpinionIsBelieved);
-        if votes.is_hopeless(verify, others, context.now) {
+        if votes.is_deadlocked(verify, others, context.now) {
             let reason = "the members do not agree about a part of the text, and nobody is left to decide it";
             return self.end(context, id, Command::FailJob { id, reason: reason.to_owned() });
         }
@@ -346,19 +352,19 @@ impl Scheduler {
         }
         self.accused.insert(node, (job, context.now));
         context.submit(Command::Quarantine { node, job }, None);
-        self.disown(context, node);
+        self.discard_work_of(context, node);
     }
 
     /// Handles a committed quarantine.
     pub fn quarantined(&mut self, context: &Context<'_>, node: NodeId) {
         self.accused.remove(&node);
-        self.disown(context, node);
+        self.discard_work_of(context, node);
     }
 
-    fn disown(&mut self, context: &Context<'_>, node: NodeId) {
+    fn discard_work_of(&mut self, context: &Context<'_>, node: NodeId) {
         self.awake = true;
         let open = self.runs.values_mut().filter(|run| run.committing.is_none());
-        let over: Vec<_> = open.map(|run| (run.job.id, run.disown(node))).collect();
+        let over: Vec<_> = open.map(|run| (run.job.id, run.discard_work_of(node))).collect();
         over.into_iter().for_each(|(id, attempts)| self.cancel(context, id, attempts));
     }
 

@@ -30,14 +30,14 @@ pub(crate) struct Worker {
 #[derive(Debug)]
 struct Task {
     /// Several jobs may share a task. If none is left, a computation that has started still finishes.
-    askers: Vec<(Attempt, NodeId)>,
+    requesters: Vec<(Attempt, NodeId)>,
     function: Function,
     inputs: Vec<BlockName>,
     sources: Vec<Vec<NodeId>>,
     phase: Phase,
     refetches: u32,
     /// The pool was asked to cancel it.
-    is_called_off: bool,
+    is_cancelled: bool,
 }
 
 #[derive(Debug)]
@@ -73,9 +73,9 @@ impl Worker {
             TaskMessage::Assign { attempt, function, inputs, sources } => {
                 let fits = inputs.len() == sources.len() && inputs.len() <= limits::TASK_INPUTS_MAX;
                 if fits && self.is_trusted(context, from, attempt) {
-                    let askers = vec![(attempt, from)];
-                    let (phase, refetches, is_called_off) = (Phase::Ready, 0, false);
-                    let task = Task { askers, function, inputs, sources, phase, refetches, is_called_off };
+                    let requesters = vec![(attempt, from)];
+                    let (phase, refetches, is_cancelled) = (Phase::Ready, 0, false);
+                    let task = Task { requesters, function, inputs, sources, phase, refetches, is_cancelled };
                     self.assign(context, blocks, task);
                 }
             }
@@ -94,23 +94,23 @@ impl Worker {
             return context.leader == Some(from);
         }
         let ahead = attempt.term.get().checked_sub(context.term.get());
-        let askers = self.tasks.values().flat_map(|task| &task.askers);
-        let early = askers.filter(|(early, _)| early.term >= attempt.term).count();
+        let requesters = self.tasks.values().flat_map(|task| &task.requesters);
+        let early = requesters.filter(|(early, _)| early.term >= attempt.term).count();
         ahead.is_some_and(|ahead| ahead <= limits::RAFT_TERM_JUMP_MAX) && early < limits::EARLY_TASKS_MAX
     }
 
     fn assign(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, task: Task) {
         let same = |known: &&mut Task| {
-            !known.is_called_off && known.function == task.function && known.inputs == task.inputs
+            !known.is_cancelled && known.function == task.function && known.inputs == task.inputs
         };
         let known = self.tasks.values_mut().find(same);
-        let waiting = known.as_ref().map_or(0, |known| known.askers.len());
+        let waiting = known.as_ref().map_or(0, |known| known.requesters.len());
         if let Some(known) = known.filter(|_| waiting < limits::WORKER_TASKS_MAX) {
             let is_same = |(a, _): &(Attempt, NodeId), (b, _): &(Attempt, NodeId)| {
                 (a.job, a.task, a.term) == (b.job, b.task, b.term)
             };
-            known.askers.retain(|old| !task.askers.iter().any(|new| is_same(old, new)));
-            known.askers.extend(task.askers);
+            known.requesters.retain(|old| !task.requesters.iter().any(|new| is_same(old, new)));
+            known.requesters.extend(task.requesters);
             known.sources = task.sources;
             return;
         }
@@ -178,7 +178,7 @@ impl Worker {
                 Err(error) => failed.push((*id, TaskFailure::Unable(error.to_string()))),
             }
             if result.is_ok()
-                && let Some((attempt, _)) = task.askers.first()
+                && let Some((attempt, _)) = task.requesters.first()
                 && let Some(job) = context.state.jobs.get(&attempt.job)
                 && matches!(name, BlockName::Content(_))
             {
@@ -221,7 +221,7 @@ impl Worker {
     ) {
         let Some(id) = self.computing.remove(&ticket) else { return };
         let Some(task) = self.tasks.get_mut(&id) else { return };
-        let is_wanted = !task.askers.is_empty();
+        let is_wanted = !task.requesters.is_empty();
         let has_space = result.as_ref().map_or(true, |output| note_written(context, blocks, task, output));
         match result {
             _ if !is_wanted => {
@@ -293,7 +293,7 @@ impl Worker {
     }
 
     fn answer(&mut self, task: Task, message: impl Fn(Attempt) -> TaskMessage) {
-        for (attempt, leader) in task.askers {
+        for (attempt, leader) in task.requesters {
             self.outbox.push((leader, message(attempt)));
         }
     }
@@ -307,8 +307,8 @@ impl Worker {
     ) {
         let mut missing = BTreeSet::new();
         self.tasks.retain(|_, task| {
-            task.askers.retain(|(attempt, by)| !which(attempt, *by));
-            let stays = !task.askers.is_empty() || matches!(task.phase, Phase::Computing);
+            task.requesters.retain(|(attempt, by)| !which(attempt, *by));
+            let stays = !task.requesters.is_empty() || matches!(task.phase, Phase::Computing);
             if !stays {
                 missing.append(&mut task.take_missing());
             }
@@ -319,10 +319,11 @@ impl Worker {
 
     pub fn job_ended(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, job: JobId) {
         for (ticket, id) in &self.computing {
-            let task = self.tasks.get_mut(id).filter(|task| !task.askers.is_empty());
-            if let Some(task) = task.filter(|task| task.askers.iter().all(|(attempt, _)| attempt.job == job))
+            let task = self.tasks.get_mut(id).filter(|task| !task.requesters.is_empty());
+            if let Some(task) =
+                task.filter(|task| task.requesters.iter().all(|(attempt, _)| attempt.job == job))
             {
-                task.is_called_off = true;
+                task.is_cancelled = true;
                 context.cancel(*ticket);
             }
         }
@@ -394,13 +395,13 @@ impl Worker {
 impl Task {
     /// One of the jobs that requested this task.
     fn job(&self) -> Option<JobId> {
-        self.askers.first().map(|(attempt, _)| attempt.job)
+        self.requesters.first().map(|(attempt, _)| attempt.job)
     }
 
     /// Protects a partial until the requesting jobs end.
     fn claim_partial(&self, context: &Context<'_>, blocks: &mut Blocks, name: BlockName) {
         if !matches!(name, BlockName::Content(_)) {
-            for (attempt, _) in &self.askers {
+            for (attempt, _) in &self.requesters {
                 blocks.claim(context, name, Manifest::Partials(attempt.job));
             }
         }
@@ -428,7 +429,7 @@ fn note_written(context: &mut Context<'_>, blocks: &mut Blocks, task: &Task, out
             true
         }
         (_, TaskOutput::Reduced(reduced)) => {
-            let jobs: Vec<JobId> = task.askers.iter().map(|(attempt, _)| attempt.job).collect();
+            let jobs: Vec<JobId> = task.requesters.iter().map(|(attempt, _)| attempt.job).collect();
             blocks.take_table(context, &reduced.table, &jobs)
         }
         _ => true,

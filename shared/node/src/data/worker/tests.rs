@@ -49,7 +49,7 @@ impl Story {
         Story { desk, blocks, worker: Worker::default() }
     }
 
-    fn hear(&mut self, from: u8, message: TaskMessage) {
+    fn receive(&mut self, from: u8, message: TaskMessage) {
         self.worker.message(&mut self.desk.context(), &mut self.blocks, node(from), message);
     }
 
@@ -81,14 +81,14 @@ impl Story {
 #[test]
 fn tasks_come_from_the_leader() {
     let mut story = Story::new();
-    story.hear(LIAR, assign(attempt(1, 1), &[1]));
-    story.hear(LEADER, assign(attempt(1, 0), &[1]));
+    story.receive(LIAR, assign(attempt(1, 1), &[1]));
+    story.receive(LEADER, assign(attempt(1, 0), &[1]));
     assert!(story.worker.tasks.is_empty());
-    story.hear(LEADER, assign(attempt(1, 1), &[1]));
+    story.receive(LEADER, assign(attempt(1, 1), &[1]));
     assert_eq!(story.names(), [text(1)]);
-    story.hear(LIAR, TaskMessage::Cancel { attempt: attempt(1, 1) });
+    story.receive(LIAR, TaskMessage::Cancel { attempt: attempt(1, 1) });
     assert_eq!(story.worker.tasks.len(), 1, "and only the leader takes them back");
-    story.hear(LEADER, TaskMessage::Cancel { attempt: attempt(1, 1) });
+    story.receive(LEADER, TaskMessage::Cancel { attempt: attempt(1, 1) });
     assert!(story.worker.tasks.is_empty());
 }
 
@@ -96,23 +96,23 @@ fn tasks_come_from_the_leader() {
 fn a_leader_that_is_not_known_yet_is_believed_for_a_while() {
     let mut story = Story::new();
     for n in 0..=limits::EARLY_TASKS_MAX as u32 {
-        story.hear(LIAR, assign(attempt(n, 2), &[n]));
+        story.receive(LIAR, assign(attempt(n, 2), &[n]));
     }
     assert_eq!(story.worker.tasks.len(), limits::EARLY_TASKS_MAX);
     assert_eq!(story.asked().len(), limits::FETCHES_MAX);
-    story.hear(LEADER, assign(attempt(500, 1), &[500]));
+    story.receive(LEADER, assign(attempt(500, 1), &[500]));
     assert_eq!(story.worker.tasks.len(), limits::EARLY_TASKS_MAX + 1, "the known one has its own room");
     story.leads(None, 2);
     assert_eq!(story.worker.tasks.len(), limits::EARLY_TASKS_MAX, "of the new term, whoever leads it");
     story.leads(Some(SOURCE), 2);
     assert!(story.worker.tasks.is_empty(), "it was another one");
-    story.hear(SOURCE, assign(attempt(1, 2), &[1_000]));
+    story.receive(SOURCE, assign(attempt(1, 2), &[1_000]));
     assert_eq!(story.names(), [text(1_000)], "what the tasks waited for is not fetched any more");
 
     let furthest = 2 + limits::RAFT_TERM_JUMP_MAX;
-    story.hear(LIAR, assign(attempt(2, furthest + 1), &[2]));
+    story.receive(LIAR, assign(attempt(2, furthest + 1), &[2]));
     assert_eq!(story.worker.tasks.len(), 1);
-    story.hear(LIAR, assign(attempt(2, furthest), &[2]));
+    story.receive(LIAR, assign(attempt(2, furthest), &[2]));
     assert_eq!(story.worker.tasks.len(), 2);
 }
 
@@ -120,14 +120,14 @@ fn a_leader_that_is_not_known_yet_is_believed_for_a_while() {
 fn inputs_and_askers_of_a_task_are_bounded() {
     let mut story = Story::new();
     let texts: Vec<u32> = (0..=limits::TASK_INPUTS_MAX as u32).collect();
-    story.hear(LEADER, assign(attempt(1, 1), &texts));
+    story.receive(LEADER, assign(attempt(1, 1), &texts));
     assert!(story.worker.tasks.is_empty());
-    story.hear(LEADER, assign(attempt(1, 1), &texts[1..]));
+    story.receive(LEADER, assign(attempt(1, 1), &texts[1..]));
     assert_eq!(story.worker.tasks.len(), 1);
 
     let mut story = Story::new();
     for job in 0..=limits::WORKER_TASKS_MAX as u32 {
-        story.hear(LEADER, assign(attempt(job, 1), &[1]));
+        story.receive(LEADER, assign(attempt(job, 1), &[1]));
     }
     assert_eq!(story.worker.tasks.len(), 1);
     let last = attempt(limits::WORKER_TASKS_MAX as u32, 1);
@@ -140,8 +140,8 @@ fn inputs_and_askers_of_a_task_are_bounded() {
 #[test]
 fn fetches_end_with_the_last_task_that_waits_for_them() {
     let mut story = Story::new();
-    story.hear(LEADER, assign(attempt(1, 1), &[1, 2, 3]));
-    story.hear(LEADER, assign(attempt(2, 1), &[2, 4]));
+    story.receive(LEADER, assign(attempt(1, 1), &[1, 2, 3]));
+    story.receive(LEADER, assign(attempt(2, 1), &[2, 4]));
     let asked = story.asked();
     assert_eq!(asked.len(), 4);
     story.worker.job_ended(&mut story.desk.context(), &mut story.blocks, attempt(1, 1).job);
@@ -158,11 +158,11 @@ fn fetches_end_with_the_last_task_that_waits_for_them() {
     assert!(story.blocks.take_event().is_none());
 
     let many: Vec<u32> = (10..100).collect();
-    story.hear(LEADER, assign(attempt(3, 1), &many));
+    story.receive(LEADER, assign(attempt(3, 1), &many));
     assert_eq!(story.asked().len(), limits::FETCHES_MAX);
-    story.hear(LEADER, TaskMessage::Cancel { attempt: attempt(3, 1) });
+    story.receive(LEADER, TaskMessage::Cancel { attempt: attempt(3, 1) });
     assert_eq!(story.names(), [], "those that had not begun do not begin");
-    story.hear(LEADER, assign(attempt(4, 1), &many));
+    story.receive(LEADER, assign(attempt(4, 1), &many));
     assert_eq!(story.asked().len(), limits::FETCHES_MAX, "and each begins once when it is wanted again");
 }
 
@@ -177,7 +177,7 @@ fn count(story: &mut Story, holds_text: bool) -> (JobId, BlockName) {
     let (inputs, sources) = (vec![text(1)], vec![vec![node(SOURCE)]]);
     let held = if holds_text { text(1) } else { receipts[0] };
     story.blocks.written(held, 10, story.desk.env.now);
-    story.hear(LEADER, TaskMessage::Assign { attempt, function, inputs, sources });
+    story.receive(LEADER, TaskMessage::Assign { attempt, function, inputs, sources });
     (job, receipts[0])
 }
 

@@ -13,7 +13,7 @@ fn bounded(bytes_max: u64) -> Story {
 /// A peer puts a block of this size. Returns whether it is refused for lack of space.
 fn is_refused(story: &mut Story, bytes: usize) -> bool {
     let block = vec![bytes as u8; bytes];
-    story.hear(1, put(Ticket(9), Hash::of(&block)), &block);
+    story.receive(1, put(Ticket(9), Hash::of(&block)), &block);
     match story.answered().as_slice() {
         [] => false,
         [BlockMessage::Refused { refusal: BlockRefusal::Full, .. }] => true,
@@ -51,7 +51,7 @@ fn partials_that_nobody_uses_make_space_for_texts_and_others_stay() {
     story.fetch(partial(9), &[1], User::Worker);
     let (ticket, _) = story.asked(1);
     let bytes = [7; 900];
-    story.hear(1, BlockMessage::Data { ticket, total: 900 }, &bytes);
+    story.receive(1, BlockMessage::Data { ticket, total: 900 }, &bytes);
     assert!(matches!(story.desk.ready.blocks.last(), Some(BlockOp::Put { name, .. }) if *name == partial(9)));
 }
 

@@ -48,7 +48,7 @@ impl Story {
         self.blocks.fetch(&mut self.desk.context(), name, &sources, user);
     }
 
-    fn hear(&mut self, from: u8, message: BlockMessage, bulk: &[u8]) {
+    fn receive(&mut self, from: u8, message: BlockMessage, bulk: &[u8]) {
         self.blocks.message(&mut self.desk.context(), node(from), message, Bytes::copy_from_slice(bulk));
     }
 
@@ -76,7 +76,7 @@ impl Story {
             assert_eq!(offset, at as u64);
             self.desk.pass(time);
             let range = &bytes[at..bytes.len().min(at + bytes_max as usize)];
-            self.hear(1, BlockMessage::Data { ticket, total: bytes.len() as u64 }, range);
+            self.receive(1, BlockMessage::Data { ticket, total: bytes.len() as u64 }, range);
             ranges.push(range.len());
             at += range.len();
         }
@@ -153,20 +153,20 @@ fn sources_that_lack_it_or_are_late_or_gone_or_damaged_give_way_to_the_next() {
     let total = SMALL.len() as u64;
     story.fetch(content(SMALL), &[1, 2, 3], User::Worker);
     let (ticket, _) = story.asked(1);
-    story.hear(1, BlockMessage::Missing { ticket }, b"");
+    story.receive(1, BlockMessage::Missing { ticket }, b"");
     let (late, _) = story.asked(2);
     story.desk.pass(limits::FETCH_TIMEOUT);
     story.blocks.tick(&mut story.desk.context());
     let (ticket, _) = story.asked(3);
-    story.hear(2, BlockMessage::Data { ticket: late, total }, SMALL);
-    story.hear(2, BlockMessage::Data { ticket, total }, SMALL);
+    story.receive(2, BlockMessage::Data { ticket: late, total }, SMALL);
+    story.receive(2, BlockMessage::Data { ticket, total }, SMALL);
     assert!(story.desk.ready.blocks.is_empty(), "too late, and not the one who was asked");
-    story.hear(3, BlockMessage::Data { ticket, total }, b"another block");
+    story.receive(3, BlockMessage::Data { ticket, total }, b"another block");
     story.store(Err(BlockError::Damaged));
     let (ticket, _) = story.asked(2);
     story.desk.env.peers.remove(&node(2));
     story.blocks.tick(&mut story.desk.context());
-    story.hear(2, BlockMessage::Data { ticket, total }, SMALL);
+    story.receive(2, BlockMessage::Data { ticket, total }, SMALL);
     assert_eq!(story.fetched(), Some(Err(FetchError::NoSource)));
 }
 
@@ -186,7 +186,7 @@ fn answers_out_of_bounds_are_worth_nothing() {
         let mut story = Story::new();
         story.fetch(content(SMALL), &[1], User::Worker);
         let (ticket, _) = story.asked(1);
-        story.hear(1, BlockMessage::Data { ticket, total }, bulk);
+        story.receive(1, BlockMessage::Data { ticket, total }, bulk);
         assert_eq!(story.fetched(), Some(Err(FetchError::NoSource)), "{total} {bulk:?}");
     }
 }
@@ -198,7 +198,7 @@ fn a_busy_source_is_asked_again_a_bounded_number_of_times() {
     for _ in 0..limits::FETCH_TRIES {
         let (ticket, _) = story.asked(1);
         assert!(story.fetched().is_none());
-        story.hear(1, BlockMessage::Refused { ticket, refusal: BlockRefusal::Busy }, b"");
+        story.receive(1, BlockMessage::Refused { ticket, refusal: BlockRefusal::Busy }, b"");
     }
     assert_eq!(story.fetched(), Some(Err(FetchError::NoSource)));
 }
@@ -229,17 +229,17 @@ fn peers_put_and_get() {
     let mut story = Story::new();
     let (ticket, hash) = (Ticket(9), Hash::of(SMALL));
     let get = BlockMessage::Get { ticket, name: content(SMALL), offset: 2, bytes_max: u32::MAX };
-    story.hear(1, get.clone(), b"");
+    story.receive(1, get.clone(), b"");
     assert_eq!(story.answered(), [BlockMessage::Missing { ticket }]);
 
-    story.hear(1, put(ticket, hash), SMALL);
+    story.receive(1, put(ticket, hash), SMALL);
     assert_eq!(story.answered(), [], "not before it is durable");
     story.store(Ok(BlockOutcome::Stored));
     assert_eq!(story.answered(), [BlockMessage::Stored { ticket }]);
-    story.hear(2, put(ticket, hash), SMALL);
+    story.receive(2, put(ticket, hash), SMALL);
     assert_eq!(story.answered(), [BlockMessage::Stored { ticket }], "it is here already");
 
-    story.hear(1, get.clone(), b"");
+    story.receive(1, get.clone(), b"");
     let total = SMALL.len() as u64;
     story.store(Ok(BlockOutcome::Data { bytes: Bytes::from_static(&SMALL[2..]), total }));
     let sent = story.desk.sent();
@@ -247,7 +247,7 @@ fn peers_put_and_get() {
         matches!(&sent[..], [(_, PeerMessage::Block(BlockMessage::Data { .. }), bulk)] if bulk == &SMALL[2..])
     );
 
-    story.hear(1, get, b"");
+    story.receive(1, get, b"");
     story.store(Err(BlockError::Damaged));
     assert_eq!(story.answered(), [BlockMessage::Missing { ticket }]);
     assert!(!story.blocks.inventory.contains(content(SMALL)));
@@ -258,12 +258,12 @@ fn what_cannot_be_put_is_refused_with_the_reason() {
     let mut story = Story::new();
     let (ticket, hash) = (Ticket(9), Hash::of(SMALL));
     let refused = |refusal| [BlockMessage::Refused { ticket, refusal }];
-    story.hear(1, put(ticket, hash), b"");
+    story.receive(1, put(ticket, hash), b"");
     assert_eq!(story.answered(), refused(BlockRefusal::Damaged));
-    story.hear(1, put(ticket, hash), b"other bytes");
+    story.receive(1, put(ticket, hash), b"other bytes");
     story.store(Err(BlockError::Damaged));
     assert_eq!(story.answered(), refused(BlockRefusal::Damaged));
-    story.hear(1, put(ticket, hash), SMALL);
+    story.receive(1, put(ticket, hash), SMALL);
     story.store(Err(BlockError::Full));
     assert_eq!(story.answered(), refused(BlockRefusal::Full));
     assert_eq!(story.blocks.inventory.len(), 0);
@@ -275,7 +275,7 @@ fn peers_cannot_keep_the_store_busier_than_its_limits() {
     let block = vec![1; limits::BLOCK_BYTES_MAX];
     for n in 0.. {
         let put = put(Ticket(n), Hash::of(&n.to_le_bytes()));
-        story.hear(1, put, &block);
+        story.receive(1, put, &block);
         if !story.answered().is_empty() {
             assert_eq!(n, limits::SERVED_BYTES_MAX / limits::BLOCK_BYTES_MAX as u64);
             break;
@@ -284,7 +284,7 @@ fn peers_cannot_keep_the_store_busier_than_its_limits() {
     story.store(Ok(BlockOutcome::Stored));
     story.answered();
     let put = put(Ticket(0), Hash::of(b"again"));
-    story.hear(1, put, &block);
+    story.receive(1, put, &block);
     assert_eq!(story.answered(), [], "there is room again");
 }
 
@@ -292,12 +292,12 @@ fn peers_cannot_keep_the_store_busier_than_its_limits() {
 fn a_copy_is_fetched_from_its_sources_and_acknowledged() {
     let mut story = Story::new();
     let (ticket, hash) = (Ticket(9), Hash::of(SMALL));
-    story.hear(1, copy(ticket, hash, vec![node(0), node(2)]), b"");
+    story.receive(1, copy(ticket, hash, vec![node(0), node(2)]), b"");
     let (get, _) = story.asked(2);
-    story.hear(2, BlockMessage::Data { ticket: get, total: SMALL.len() as u64 }, SMALL);
+    story.receive(2, BlockMessage::Data { ticket: get, total: SMALL.len() as u64 }, SMALL);
     story.store(Ok(BlockOutcome::Stored));
     assert_eq!(story.answered(), [BlockMessage::Stored { ticket }]);
-    story.hear(1, copy(ticket, Hash::of(b"nowhere"), vec![]), b"");
+    story.receive(1, copy(ticket, Hash::of(b"nowhere"), vec![]), b"");
     assert_eq!(story.answered(), [BlockMessage::Refused { ticket, refusal: BlockRefusal::NoSource }]);
 }
 
@@ -311,15 +311,15 @@ fn what_a_copy_costs_is_bounded_whatever_its_asker_names() {
         NodeId::from_bytes(bytes)
     };
     let strangers = (0..200_000).map(stranger);
-    story.hear(1, copy(Ticket(0), hash, strangers.chain([node(2), node(2)]).collect()), b"");
+    story.receive(1, copy(Ticket(0), hash, strangers.chain([node(2), node(2)]).collect()), b"");
     let (get, _) = story.asked(2);
     for n in 1..=limits::FETCH_USERS_MAX as u64 {
         assert_eq!(story.answered(), [], "{n} askers");
-        story.hear(1, copy(Ticket(n), hash, vec![]), b"");
+        story.receive(1, copy(Ticket(n), hash, vec![]), b"");
     }
     let ticket = Ticket(limits::FETCH_USERS_MAX as u64);
     assert_eq!(story.answered(), [BlockMessage::Refused { ticket, refusal: BlockRefusal::Busy }]);
-    story.hear(2, BlockMessage::Missing { ticket: get }, b"");
+    story.receive(2, BlockMessage::Missing { ticket: get }, b"");
     let no_source = |message: &BlockMessage| {
         matches!(message, BlockMessage::Refused { refusal: BlockRefusal::NoSource, .. })
     };
@@ -408,7 +408,7 @@ fn partials_of_a_running_job_stay_until_it_ends() {
     }
     story.blocks.claim(&story.desk.context(), claimed, Manifest::Partials(job));
     assert_eq!(story.sweep(limits::PARTIAL_AGE_MAX), [other]);
-    assert!(!collection::evict_partials(&mut story.desk.context(), &mut story.blocks.inventory, 1));
+    assert!(!gc::evict_partials(&mut story.desk.context(), &mut story.blocks.inventory, 1));
 
     story.desk.apply(Command::CancelJob { id: job });
     story.blocks.applied(&story.desk.context(), &[Change::JobEnded(job)]);

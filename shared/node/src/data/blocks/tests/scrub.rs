@@ -61,7 +61,7 @@ fn the_scrub_is_slow_where_much_is_held_and_waits_for_a_store_that_is_at_work() 
     story.store(Ok(BlockOutcome::Data { bytes: Bytes::new(), total: bytes }));
     assert_eq!(scrubs(&mut story, Duration::from_secs(29)), None);
 
-    story.hear(1, put(Ticket(9), Hash::of(b"another")), b"another");
+    story.receive(1, put(Ticket(9), Hash::of(b"another")), b"another");
     let at_work = story.desk.ready.blocks.pop();
     assert!(matches!(&at_work, Some(BlockOp::Put { .. })));
     assert_eq!(scrubs(&mut story, Duration::from_secs(1)), None, "the store is at work");
@@ -86,7 +86,7 @@ fn what_the_scrub_finds_damaged_is_dropped_and_counts_as_repaired_when_it_is_bac
     story.desk.ready.blocks.clear();
     let counts = |story: &Story| (story.status().damaged, story.status().repaired);
     assert_eq!(counts(&story), (1, 0));
-    story.hear(1, put(Ticket(9), Hash::of(SMALL)), SMALL);
+    story.receive(1, put(Ticket(9), Hash::of(SMALL)), SMALL);
     story.store(Ok(BlockOutcome::Stored));
     assert_eq!(counts(&story), (1, 1));
 }
@@ -96,7 +96,7 @@ fn the_damage_that_is_remembered_is_bounded() {
     let mut damage = Damage::default();
     let block = |n: usize| content(&n.to_le_bytes());
     (0..=BLOCKS_KNOWN_MAX).for_each(|n| damage.found(block(n)));
-    (0..=BLOCKS_KNOWN_MAX).for_each(|n| damage.mended(block(n)));
+    (0..=BLOCKS_KNOWN_MAX).for_each(|n| damage.repaired(block(n)));
     let known = BLOCKS_KNOWN_MAX as u64;
-    assert_eq!((damage.blocks(), damage.blocks_mended()), (known + 1, known));
+    assert_eq!((damage.blocks(), damage.blocks_repaired()), (known + 1, known));
 }

@@ -15,10 +15,10 @@ const INDEX: TableDefinition<&NameKey, (u64, &[u8; 32])> = TableDefinition::new(
 /// Name and number, big endian, to bytes.
 const PIECES: TableDefinition<&PieceKey, &[u8]> = TableDefinition::new("pieces");
 
-/// Calls `see` for each block. Skips damaged blocks, and partials of format 1, which were named differently.
+/// Calls `visit` for each block. Skips damaged blocks, and partials of format 1, which were named differently.
 pub(super) fn blocks(
     database: &Database,
-    mut see: impl FnMut(BlockName, &[u8]) -> Result<(), StorageError>,
+    mut visit: impl FnMut(BlockName, &[u8]) -> Result<(), StorageError>,
 ) -> Result<(), StorageError> {
     let transaction = database.begin_read()?;
     let index = match transaction.open_table(INDEX) {
@@ -32,7 +32,7 @@ pub(super) fn blocks(
             Ok(bytes)
                 if Hash::of(&bytes) == Hash::from_bytes(*entry.value().1) && name.is_of(Hash::of(&bytes)) =>
             {
-                see(name, &bytes)?;
+                visit(name, &bytes)?;
             }
             Ok(_) | Err(StorageError::Damaged(_)) => {}
             // An IO error may be transient, so the block must not be dropped.

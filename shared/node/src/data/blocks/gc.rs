@@ -26,14 +26,14 @@ const SWEEP_DELAY: Duration = Duration::from_secs(2);
 const PARTIAL_IN_USE: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Debug, Default)]
-pub(super) struct Collection {
+pub(super) struct GarbageCollector {
     /// `None` before the first tick.
     due: Option<Time>,
     /// Since when this node has had a leader.
     led_since: Option<Time>,
 }
 
-impl Collection {
+impl GarbageCollector {
     /// Schedules a sweep after a manifest was deleted.
     pub fn soon(&mut self, now: Time) {
         let soon = now + SWEEP_DELAY;
