@@ -31,15 +31,8 @@ pub(super) fn reduce(
         let (names, after) =
             rest.split_at_checked(tasks as usize).ok_or_else(|| uneven(documents, inputs))?;
         rest = after;
-        totals.push(add_document(
-            &mut streams,
-            &mut changes,
-            document,
-            plan.join(mode),
-            range,
-            names,
-            blocks,
-        )?);
+        let join = plan.join(mode);
+        totals.push(add_document(&mut streams, &mut changes, document, join, range, names, blocks)?);
     }
     if !rest.is_empty() {
         return Err(uneven(documents, inputs));

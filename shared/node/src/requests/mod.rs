@@ -29,6 +29,7 @@ impl Requests {
     }
 
     /// Starts a request that concerns the replicated state. Returns any other request unhandled.
+    #[expect(clippy::too_many_lines, reason = "one flat match over the requests")]
     pub fn take(
         &mut self,
         env: &mut Env,

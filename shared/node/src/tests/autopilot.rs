@@ -31,6 +31,45 @@ fn ago(duration: Duration) -> Time {
     Time::from_micros(NOW.as_micros() - duration.as_micros() as u64)
 }
 
+fn parse_candidate(node: NodeId, kind: u8, link: u8, machine: &[u8]) -> Candidate {
+    let long_ago = ago(Duration::from_secs(100));
+    Candidate {
+        kind: if matches!(kind, b'S' | b'U' | b'C' | b'E') { Kind::Server } else { Kind::Tab },
+        machine: match machine {
+            [machine] => Machine::OfServers(u64::from(*machine)),
+            _ => Machine::Of(node),
+        },
+        durable: kind != b'M',
+        returned: kind != b'N',
+        observer: kind == b'G',
+        eligibility: match kind {
+            b'I' => Eligibility::Never,
+            b'U' => Eligibility::AfterTrial,
+            _ => Eligibility::AtOnce,
+        },
+        policy: match kind {
+            b'C' => Some(MemberPolicy::Voter),
+            b'E' => Some(MemberPolicy::NonVoter),
+            _ => None,
+        },
+        present_since: Some(match link {
+            b'm' => ago(Duration::from_secs(3 * 60)),
+            b'h' => ago(Duration::from_secs(3 * 60 * 60)),
+            _ => long_ago,
+        }),
+        incomplete: link == b'!',
+        link: match link {
+            b'+' | b'!' | b'm' | b'h' => Link::Online { since: long_ago },
+            b'*' => Link::Online { since: ago(Duration::from_millis(500)) },
+            b'~' => Link::Offline { since: ago(Duration::from_millis(500)) },
+            b'5' => Link::Offline { since: ago(Duration::from_secs(5)) },
+            _ => Link::Offline { since: long_ago },
+        },
+        caught_up_since: matches!(link, b'+' | b'*' | b'm' | b'h').then_some(long_ago),
+        hidden_since: (kind == b'H').then_some(long_ago),
+    }
+}
+
 fn plan(before: &str, unwanted: &[usize]) -> String {
     plan_with(&NodeConfig::default(), before, unwanted)
 }
@@ -50,45 +89,7 @@ pub(super) fn plan_with(config: &NodeConfig, before: &str, unwanted: &[usize]) -
         if *role == b'L' {
             leader = node(number);
         }
-        let long_ago = ago(Duration::from_secs(100));
-        candidates.insert(
-            node(number),
-            Candidate {
-                kind: if matches!(kind, b'S' | b'U' | b'C' | b'E') { Kind::Server } else { Kind::Tab },
-                machine: match machine {
-                    [machine] => Machine::OfServers(u64::from(*machine)),
-                    _ => Machine::Of(node(number)),
-                },
-                durable: *kind != b'M',
-                returned: *kind != b'N',
-                observer: *kind == b'G',
-                eligibility: match kind {
-                    b'I' => Eligibility::Never,
-                    b'U' => Eligibility::AfterTrial,
-                    _ => Eligibility::AtOnce,
-                },
-                policy: match kind {
-                    b'C' => Some(MemberPolicy::Voter),
-                    b'E' => Some(MemberPolicy::NonVoter),
-                    _ => None,
-                },
-                present_since: Some(match link {
-                    b'm' => ago(Duration::from_secs(3 * 60)),
-                    b'h' => ago(Duration::from_secs(3 * 60 * 60)),
-                    _ => long_ago,
-                }),
-                incomplete: *link == b'!',
-                link: match link {
-                    b'+' | b'!' | b'm' | b'h' => Link::Online { since: long_ago },
-                    b'*' => Link::Online { since: ago(Duration::from_millis(500)) },
-                    b'~' => Link::Offline { since: ago(Duration::from_millis(500)) },
-                    b'5' => Link::Offline { since: ago(Duration::from_secs(5)) },
-                    _ => Link::Offline { since: long_ago },
-                },
-                caught_up_since: matches!(link, b'+' | b'*' | b'm' | b'h').then_some(long_ago),
-                hidden_since: (*kind == b'H').then_some(long_ago),
-            },
-        );
+        candidates.insert(node(number), parse_candidate(node(number), *kind, *link, machine));
     }
     let unwanted: BTreeSet<NodeId> = unwanted.iter().map(|number| node(*number)).collect();
     let facts = Facts {
