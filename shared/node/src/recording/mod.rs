@@ -102,11 +102,11 @@ pub enum Record<I = Input> {
 pub enum End {
     #[error("the node stopped")]
     NodeStopped,
-    #[error("the recording had reached its limit of size; the node went on")]
+    #[error("the recording had reached its limit of size; the node kept running")]
     Limit,
-    #[error("the disk was too slow for the recording; the node went on")]
+    #[error("the disk was too slow for the recording; the node kept running")]
     DiskTooSlow,
-    #[error("the recording could not be written any more; the node went on")]
+    #[error("the recording could not be written any more; the node kept running")]
     DiskFailed,
 }
 
@@ -246,7 +246,7 @@ pub enum ReadError {
     #[error("the recording is damaged at byte {position}")]
     Damaged { position: u64 },
     #[error(
-        "what stands at byte {position} is not understood: another build of this program made the recording"
+        "the record at byte {position} is not understood: another build of this program made the recording"
     )]
     NotUnderstood { position: u64 },
 }

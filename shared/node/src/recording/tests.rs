@@ -90,7 +90,7 @@ enum Outcome {
     Unreadable { inputs: u64, error: ReadError },
 }
 
-/// Replays a file that comes in pieces of so many bytes.
+/// Replays a file that arrives in pieces of the given size.
 fn replay(file: &[u8], piece_bytes: usize) -> Outcome {
     let mut reader = Reader::default();
     let mut replay = None;

@@ -62,15 +62,15 @@ pub struct TranscriptLine {
     pub text: String,
 }
 
+fn notable(topic: Topic, text: impl Into<String>) -> TranscriptLine {
+    TranscriptLine { topic, is_routine: false, text: text.into() }
+}
+
+fn routine(topic: Topic, text: impl Into<String>) -> TranscriptLine {
+    TranscriptLine { topic, is_routine: true, text: text.into() }
+}
+
 impl TranscriptLine {
-    fn notable(topic: Topic, text: impl Into<String>) -> TranscriptLine {
-        TranscriptLine { topic, is_routine: false, text: text.into() }
-    }
-
-    fn routine(topic: Topic, text: impl Into<String>) -> TranscriptLine {
-        TranscriptLine { topic, is_routine: true, text: text.into() }
-    }
-
     fn map(self, text: impl FnOnce(String) -> String) -> TranscriptLine {
         TranscriptLine { text: text(self.text), ..self }
     }
@@ -164,63 +164,44 @@ impl Transcriber {
                 welcome.present.iter().for_each(|peer| self.meet(peer.node, &peer.profile));
                 let present = self.list(welcome.present.iter().map(|peer| peer.node));
                 let role = if welcome.founder { "founds" } else { "enters" };
-                TranscriptLine::notable(
-                    Topic::Members,
-                    format!("{role} cluster {}; present: {present}", welcome.cluster),
-                )
+                notable(Topic::Members, format!("{role} cluster {}; present: {present}", welcome.cluster))
             }
-            Input::Founded => TranscriptLine::notable(Topic::Members, "the room is this cluster's"),
-            Input::Reserved => {
-                TranscriptLine::notable(Topic::Members, "the room is reserved for this cluster")
-            }
-            Input::Disconnected => {
-                TranscriptLine::notable(Topic::Members, "the connection to the relay is gone")
-            }
+            Input::Founded => notable(Topic::Members, "the room is this cluster's"),
+            Input::Reserved => notable(Topic::Members, "the room is reserved for this cluster"),
+            Input::Disconnected => notable(Topic::Members, "the connection to the relay is gone"),
             Input::Presence(presence) => self.presence(presence),
             Input::Frames(frames) => {
                 let described = frames.iter().map(|(from, frame)| {
                     self.frame(frame).map(|text| format!("<- {}: {text}", self.name(*from)))
                 });
-                described
-                    .reduce(TranscriptLine::and)
-                    .unwrap_or_else(|| TranscriptLine::routine(Topic::Raft, "no frames"))
+                described.reduce(TranscriptLine::and).unwrap_or_else(|| routine(Topic::Raft, "no frames"))
             }
             Input::Requests(requests) => {
                 let texts: Vec<String> =
                     requests.iter().map(|(id, request)| request_text(*id, request)).collect();
-                TranscriptLine::notable(Topic::Requests, texts.join("; "))
+                notable(Topic::Requests, texts.join("; "))
             }
-            Input::Abandoned { id } => {
-                TranscriptLine::notable(Topic::Requests, format!("request {} is given up", id.0))
-            }
-            Input::Persisted(sequence) => {
-                TranscriptLine::routine(Topic::Raft, format!("write {} is durable", sequence.0))
-            }
+            Input::Abandoned { id } => notable(Topic::Requests, format!("request {} is given up", id.0)),
+            Input::Persisted(sequence) => routine(Topic::Raft, format!("write {} is durable", sequence.0)),
             Input::Block { result, .. } => {
                 let outcome = match result {
                     Ok(BlockOutcome::Stored) => "stored".to_owned(),
                     Ok(BlockOutcome::Data { bytes, total }) => format!("{} of {total} bytes", bytes.len()),
                     Err(error) => error.to_string(),
                 };
-                TranscriptLine::notable(Topic::Blocks, format!("the store: {outcome}"))
+                notable(Topic::Blocks, format!("the store: {outcome}"))
             }
-            Input::Computed { result, .. } => {
-                TranscriptLine::notable(Topic::Tasks, format!("the pool: {}", short(result)))
-            }
-            Input::Profile(profile) => {
-                TranscriptLine::notable(Topic::Members, format!("own profile: {}", short(profile)))
-            }
-            Input::Leaving(true) => TranscriptLine::notable(Topic::Members, "may be gone any moment"),
-            Input::Leaving(false) => TranscriptLine::notable(Topic::Members, "stays after all"),
-            Input::Deadline => TranscriptLine::routine(Topic::Time, "the deadline has come"),
-            Input::Woke => TranscriptLine::notable(Topic::Time, "stood still until now"),
-            Input::Disk { free } => {
-                TranscriptLine::routine(Topic::Blocks, format!("{free} bytes are free on the disk"))
-            }
+            Input::Computed { result, .. } => notable(Topic::Tasks, format!("the pool: {}", short(result))),
+            Input::Profile(profile) => notable(Topic::Members, format!("own profile: {}", short(profile))),
+            Input::Leaving(true) => notable(Topic::Members, "may be gone any moment"),
+            Input::Leaving(false) => notable(Topic::Members, "stays after all"),
+            Input::Deadline => routine(Topic::Time, "the deadline has come"),
+            Input::Woke => notable(Topic::Time, "stood still until now"),
+            Input::Disk { free } => routine(Topic::Blocks, format!("{free} bytes are free on the disk")),
             Input::Succeeded { cluster, by } => {
                 let text =
                     format!("cluster {cluster} takes the place of the former one, by {}", self.name(*by));
-                TranscriptLine::notable(Topic::Members, text)
+                notable(Topic::Members, text)
             }
         }
     }
@@ -238,26 +219,21 @@ impl Transcriber {
             }
             Presence::Left(node) => format!("{} has gone", self.name(*node)),
         };
-        TranscriptLine::notable(Topic::Members, text)
+        notable(Topic::Members, text)
     }
 
     fn frame(&self, frame: &Frame) -> TranscriptLine {
         match PeerMessage::from_frame(frame) {
-            Err(error) => TranscriptLine::notable(
-                Topic::Members,
-                format!("a frame of {} bytes: {error}", frame.bytes()),
-            ),
+            Err(error) => notable(Topic::Members, format!("a frame of {} bytes: {error}", frame.bytes())),
             Ok(PeerMessage::Raft(message)) => raft_message(&message),
-            Ok(PeerMessage::Proposal(proposal)) => TranscriptLine::notable(Topic::Requests, short(&proposal)),
-            Ok(PeerMessage::Block(BlockMessage::Heard { .. })) => {
-                TranscriptLine::routine(Topic::Blocks, "holdings heard")
-            }
+            Ok(PeerMessage::Proposal(proposal)) => notable(Topic::Requests, short(&proposal)),
+            Ok(PeerMessage::Block(BlockMessage::Heard { .. })) => routine(Topic::Blocks, "holdings heard"),
             Ok(PeerMessage::Block(message)) => {
                 let bulk =
                     if frame.bulk.is_empty() { "" } else { &format!(" and {} bytes", frame.bulk.len()) };
-                TranscriptLine::notable(Topic::Blocks, short(&message) + bulk)
+                notable(Topic::Blocks, short(&message) + bulk)
             }
-            Ok(PeerMessage::Task(message)) => TranscriptLine::notable(Topic::Tasks, short(&message)),
+            Ok(PeerMessage::Task(message)) => notable(Topic::Tasks, short(&message)),
             Ok(PeerMessage::Gossip(message)) => {
                 let text = match message {
                     Gossip::Status(_) => "its status",
@@ -269,7 +245,7 @@ impl Transcriber {
                     Gossip::Answer(..) => "how it sees the cluster",
                     Gossip::LostEntries(_) => "who has lost log entries",
                 };
-                TranscriptLine::routine(Topic::Gossip, text)
+                routine(Topic::Gossip, text)
             }
         }
     }
@@ -289,34 +265,32 @@ impl Transcriber {
         } = ready;
         let mut described = self.sent(send_now, "->");
         let writes = persist.iter().flat_map(|persist| &persist.operations);
-        described.extend(writes.map(|operation| {
-            TranscriptLine::notable(Topic::Raft, format!("writes {}", self.written(operation)))
-        }));
+        described.extend(
+            writes.map(|operation| notable(Topic::Raft, format!("writes {}", self.written(operation)))),
+        );
         described
             .extend(self.sent(send_after_persist, if persist.is_some() { "-> once written," } else { "->" }));
-        described.extend(to_relay.iter().map(|notice| {
-            TranscriptLine::notable(Topic::Members, format!("tells the relay: {}", short(notice)))
-        }));
+        described.extend(
+            to_relay
+                .iter()
+                .map(|notice| notable(Topic::Members, format!("tells the relay: {}", short(notice)))),
+        );
         described.extend(blocks.iter().map(block_operation));
         described.extend(
-            compute.iter().map(|task| {
-                TranscriptLine::notable(Topic::Tasks, format!("has the pool do {}", short(task)))
-            }),
+            compute.iter().map(|task| notable(Topic::Tasks, format!("has the pool do {}", short(task)))),
         );
         let called_off = call_off.iter();
-        described.extend(
-            called_off
-                .map(|task| TranscriptLine::notable(Topic::Tasks, format!("calls off task {}", task.0))),
-        );
+        described.extend(called_off.map(|task| notable(Topic::Tasks, format!("calls off task {}", task.0))));
         described.extend(replies.iter().map(|(id, result)| {
-            TranscriptLine::notable(Topic::Requests, format!("answers request {}: {}", id.0, short(result)))
+            notable(Topic::Requests, format!("answers request {}: {}", id.0, short(result)))
         }));
         described.extend(events.iter().map(event));
-        described.extend(deadline.iter().filter(|deadline| deadline.reason != DeadlineReason::Gossip).map(
-            |deadline| {
-                TranscriptLine::routine(Topic::Time, format!("wants to be woken for {:?}", deadline.reason))
-            },
-        ));
+        described.extend(
+            deadline
+                .iter()
+                .filter(|deadline| deadline.reason != DeadlineReason::Gossip)
+                .map(|deadline| routine(Topic::Time, format!("wants to be woken for {:?}", deadline.reason))),
+        );
         described
     }
 
@@ -367,13 +341,10 @@ fn raft_message(message: &raft::Message) -> TranscriptLine {
     use raft::Message;
     let text = match message {
         Message::Heartbeat { term, commit, .. } => {
-            return TranscriptLine::routine(
-                Topic::Raft,
-                format!("heartbeat of term {term}, commit {commit}"),
-            );
+            return routine(Topic::Raft, format!("heartbeat of term {term}, commit {commit}"));
         }
         Message::HeartbeatResponse { term, .. } => {
-            return TranscriptLine::routine(Topic::Raft, format!("heartbeat heard, term {term}"));
+            return routine(Topic::Raft, format!("heartbeat heard, term {term}"));
         }
         Message::PreVote { term, last, .. } => format!("would you vote for me in term {term}? log to {last}"),
         Message::Vote { term, last, .. } => format!("vote for me in term {term}! log to {last}"),
@@ -391,7 +362,7 @@ fn raft_message(message: &raft::Message) -> TranscriptLine {
         }
         other => short(other),
     };
-    TranscriptLine::notable(Topic::Raft, text)
+    notable(Topic::Raft, text)
 }
 
 fn entry_list(entries: &[Entry]) -> String {
@@ -424,17 +395,15 @@ fn block_operation(operation: &BlockOp) -> TranscriptLine {
         }
         BlockOp::Delete { names } => format!("deletes {} blocks", names.len()),
     };
-    TranscriptLine::notable(Topic::Blocks, text)
+    notable(Topic::Blocks, text)
 }
 
 fn event(event: &Event) -> TranscriptLine {
     match event {
-        Event::Cluster(_) => TranscriptLine::routine(Topic::Gossip, "shows the cluster"),
-        Event::Progress(_) => TranscriptLine::routine(Topic::Gossip, "shows progress"),
-        Event::Happened(happening) => {
-            TranscriptLine::notable(Topic::Members, format!("tells: {}", short(&happening.what)))
-        }
-        other => TranscriptLine::notable(Topic::Requests, format!("tells: {}", short(other))),
+        Event::Cluster(_) => routine(Topic::Gossip, "shows the cluster"),
+        Event::Progress(_) => routine(Topic::Gossip, "shows progress"),
+        Event::Happened(happening) => notable(Topic::Members, format!("tells: {}", short(&happening.what))),
+        other => notable(Topic::Requests, format!("tells: {}", short(other))),
     }
 }
 

@@ -198,7 +198,7 @@ impl Journal {
         for at in (from..self.length).step_by(SECTOR as usize) {
             let sector = window.bytes(at, SECTOR.min(self.length - at))?.unwrap_or_default();
             if !is_blank(sector) {
-                return Err(StorageError::Damaged("the front of the file is gone".to_owned()));
+                return Err(StorageError::Damaged("the header of the file is missing".to_owned()));
             }
         }
         Ok(())

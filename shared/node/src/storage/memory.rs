@@ -223,7 +223,7 @@ impl MemoryBackend {
     fn platter(&self) -> Result<MutexGuard<'_, Platter>, io::Error> {
         let platter = self.disk.platter();
         if platter.boot != self.boot {
-            return Err(io::Error::other("the process that opened this file is gone"));
+            return Err(io::Error::other("the process that opened this file has ended"));
         }
         Ok(platter)
     }
