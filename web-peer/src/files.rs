@@ -10,7 +10,7 @@ use tables::Format;
 use texts::{Encoding, Evidence, Kind, Metadata, Note, Options, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
-use words::{CountReport, ReportDocument};
+use words::{CharacterCounts, CountReport, ReportDocument};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToFiles {
@@ -62,6 +62,8 @@ pub struct TextsOfJob {
     pub names: Vec<String>,
     /// None if it is not known of all.
     pub words_by_space: Option<u64>,
+    /// One entry per text.
+    pub characters: Vec<Option<CharacterCounts>>,
 }
 
 /// A text is handed to the browser in parts: this worker's memory never shrinks.
@@ -123,6 +125,7 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
         per_document,
         ..CountReport::new(job.options.mode, ids, &result.summary, None).of_ngrams(job.kind.sequence())
     };
+    let report = report.with_characters(texts.characters.into_iter());
     let mut rows = Vec::new();
     BlobFile::new(table).read_to_end(&mut rows)?;
     let rows = tables::rows_of_csv(&rows).ok_or(io::ErrorKind::InvalidData)?;
@@ -174,6 +177,7 @@ impl TextSink for Teller<'_> {
             is_guess: about.encoding.is_some_and(|found| found.by == Evidence::Guess),
             reader: texts::VERSION,
             words_by_space: None,
+            characters: None,
         };
         let told = TextOfFile { name: text.name, origin, notes, foreign: text.foreign };
         post_with(self.target, &FromFiles::Text(told), Attachment::Blob(blob)).map_err(failure)

@@ -106,6 +106,7 @@ pub fn origin(kind: Kind, about: &Metadata) -> Origin {
         is_guess: about.encoding.is_some_and(|found| found.by == Evidence::Guess),
         reader: texts::VERSION,
         words_by_space: None,
+        characters: None,
     }
 }
 

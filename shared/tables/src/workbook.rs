@@ -112,7 +112,14 @@ fn write_about(
     let mut row = 2;
     let by_space = report.total_by_space.map(|words| ("words by space, as word processors count", words));
     let others = [("different", report.unique), ("lines", report.lines), ("bytes", report.bytes)];
-    for (name, number) in [(entries, report.total)].into_iter().chain(by_space).chain(others) {
+    let names = ["characters with spaces", "characters without spaces"];
+    let both = |counts: Option<words::CharacterCounts>| {
+        counts.into_iter().flat_map(|counts| [counts.with_spaces, counts.without_spaces])
+    };
+    let characters = names.into_iter().zip(both(report.characters));
+    for (name, number) in
+        [(entries, report.total)].into_iter().chain(by_space).chain(others).chain(characters)
+    {
         sheet.write_string(row, 0, name)?.write_number(row, 1, number as f64)?;
         row += 1;
     }
@@ -124,13 +131,17 @@ fn write_about(
         return Ok(());
     }
     row += 1;
-    for (column, name) in (0..).zip(["text", entries, "different", "lines", "bytes"]) {
+    let has_characters = report.per_document.iter().any(|text| text.characters.is_some());
+    let names = names.into_iter().filter(|_| has_characters);
+    for (column, name) in (0..).zip(["text", entries, "different", "lines", "bytes"].into_iter().chain(names))
+    {
         sheet.write_string_with_format(row, column, name, heading)?;
     }
     for text in report.per_document.iter().take(ROWS_MAX - row as usize) {
         row += 1;
         write_text(sheet, row, 0, text.name.as_deref().unwrap_or("(deleted)"))?;
-        for (column, number) in (1..).zip([text.total, text.unique, text.lines, text.bytes]) {
+        let numbers = [text.total, text.unique, text.lines, text.bytes];
+        for (column, number) in (1..).zip(numbers.into_iter().chain(both(text.characters))) {
             sheet.write_number(row, column, number as f64)?;
         }
     }

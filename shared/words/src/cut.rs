@@ -1,5 +1,6 @@
 //! Safe cuts and chunking. A cut is safe if counting the two sides separately gives the same words as counting the whole.
 
+use super::engine::{CharacterCounts, InstructionSet, scan};
 use super::hyphens::may_continue;
 use super::mode::Mode;
 use super::unicode::wide_space;
@@ -74,7 +75,7 @@ pub struct Chunker {
     looked_at: usize,
     target: usize,
     max: usize,
-    by_space: WhitespaceCounter,
+    length: LengthCounter,
 }
 
 impl Default for Chunker {
@@ -92,19 +93,24 @@ impl Chunker {
     /// Creates a chunker with custom sizes in bytes. `target` is raised to at least 1, and `max` to at least `target`.
     pub fn with_sizes(target: usize, max: usize) -> Chunker {
         let target = target.max(1);
-        let by_space = WhitespaceCounter::default();
-        Chunker { buffer: BytesMut::new(), looked_at: 0, target, max: max.max(target), by_space }
+        let length = LengthCounter::default();
+        Chunker { buffer: BytesMut::new(), looked_at: 0, target, max: max.max(target), length }
     }
 
     /// Appends the next bytes of the text.
     pub fn push(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
-        self.by_space.add(bytes);
+        self.length.add(bytes);
     }
 
     /// Returns the number of whitespace-separated words so far, which is what word processors report.
     pub fn words_by_space(&self) -> u64 {
-        self.by_space.words()
+        self.length.words()
+    }
+
+    /// Returns the number of characters so far.
+    pub fn characters(&self) -> CharacterCounts {
+        self.length.characters + scan(InstructionSet::best(), &self.length.cut).1
     }
 
     /// Returns the next chunk, or `None` if more input is needed.
@@ -129,58 +135,46 @@ impl Chunker {
     }
 }
 
-/// Counts whitespace-separated words, as word processors do, in a text that arrives in pieces. Keeps only the total.
+/// Counts whitespace-separated words and characters in a text that arrives in pieces.
 #[derive(Debug, Default)]
-struct WhitespaceCounter {
+struct LengthCounter {
     words: u64,
+    characters: CharacterCounts,
     is_within: bool,
-    /// The end of the previous piece, if it could start a multi-byte whitespace character.
+    /// The end of the previous piece, if [`cut_off`] held it back.
     cut: Vec<u8>,
 }
 
-/// The block size of the ASCII fast path.
-const PART_BYTES: usize = 4096;
-
-impl WhitespaceCounter {
-    pub fn add(&mut self, piece: &[u8]) {
+impl LengthCounter {
+    fn add(&mut self, piece: &[u8]) {
         let joined = match std::mem::take(&mut self.cut) {
             cut if cut.is_empty() => Cow::Borrowed(piece),
             cut => Cow::Owned([&cut, piece].concat()),
         };
         let (text, cut) = joined.split_at(joined.len() - cut_off(&joined));
-        let mut at = 0;
-        while at < text.len() {
-            let part = &text[at..text.len().min(at + PART_BYTES)];
-            if let ([first, ..], [.., last], true) = (part, part, part.is_ascii()) {
-                self.words += u64::from(!self.is_within && !is_ascii_space(*first));
-                let begins = |two: &&[u8]| is_ascii_space(two[0]) & !is_ascii_space(two[1]);
-                self.words += part.windows(2).filter(begins).count() as u64;
-                self.is_within = !is_ascii_space(*last);
-                at += part.len();
-                continue;
-            }
-            let end = at + part.len();
-            while at < end {
-                let space = if is_ascii_space(text[at]) { 1 } else { wide_space(&text[at..]) };
-                self.words += u64::from(!self.is_within && space == 0);
-                self.is_within = space == 0;
-                at += space.max(1);
-            }
-        }
         self.cut = cut.to_vec();
+        if text.is_empty() {
+            return;
+        }
+        let space_at = |at: usize| if is_ascii_space(text[at]) { 1 } else { wide_space(&text[at..]) };
+        let (words, characters) = scan(InstructionSet::best(), text);
+        // A word that continues from the previous piece was counted there.
+        self.words += words - u64::from(self.is_within && space_at(0) == 0);
+        self.characters = self.characters + characters;
+        self.is_within = !(1..=text.len().min(3)).any(|bytes| space_at(text.len() - bytes) == bytes);
     }
 
     /// Returns the total, assuming that the text ends here.
-    pub fn words(&self) -> u64 {
+    fn words(&self) -> u64 {
         self.words + u64::from(!self.is_within && !self.cut.is_empty())
     }
 }
 
-/// Returns how many trailing bytes could start a multi-byte whitespace character.
+/// Returns how many trailing bytes could start a multi-byte whitespace character or a byte order mark.
 fn cut_off(text: &[u8]) -> usize {
     match text {
-        [.., 0xc2 | 0xe1..=0xe3] => 1,
-        [.., 0xe1, 0x9a] | [.., 0xe2, 0x80..=0x81] | [.., 0xe3, 0x80] => 2,
+        [.., 0xc2 | 0xe1..=0xe3 | 0xef] => 1,
+        [.., 0xe1, 0x9a] | [.., 0xe2, 0x80..=0x81] | [.., 0xe3, 0x80] | [.., 0xef, 0xbb] => 2,
         _ => 0,
     }
 }
@@ -197,7 +191,7 @@ mod tests {
         let text = [fragments.collect::<Vec<_>>().concat(), b"plain words ".repeat(1000)].concat();
         let expected = reference::words(Mode::Whitespace, &text).len() as u64;
         for bytes in [1, 2, 3, 7, 5000, text.len()] {
-            let mut words = WhitespaceCounter::default();
+            let mut words = LengthCounter::default();
             text.chunks(bytes).for_each(|piece| words.add(piece));
             assert_eq!(words.words(), expected, "pieces of {bytes} bytes");
         }

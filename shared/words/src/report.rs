@@ -1,5 +1,6 @@
 //! The output formats of a count: a JSON report, and CSV.
 
+use super::engine::CharacterCounts;
 use super::letters::Letters;
 use super::mode::Mode;
 use super::overview::Overview;
@@ -38,6 +39,9 @@ pub struct CountReport {
     /// The number of whitespace-separated words, as word processors count them. Only in the mode `words`, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total_by_space: Option<u64>,
+    /// The number of characters, with and without spaces. Only in the mode `words`, if known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub characters: Option<CharacterCounts>,
     /// The number of distinct words (types).
     pub unique: u64,
     /// The most frequent word, or `null` if there are no words.
@@ -77,6 +81,7 @@ impl CountReport {
             lines: summary.totals.lines,
             total: summary.totals.total,
             total_by_space: None,
+            characters: None,
             unique: summary.totals.unique,
             max: word(&summary.max),
             min: word(&summary.min),
@@ -103,6 +108,16 @@ impl CountReport {
     #[doc(hidden)] // The released name.
     pub fn of_sequences(self, words: Option<u8>) -> CountReport {
         self.of_ngrams(words)
+    }
+
+    /// Adds the character counts of all documents, in order. The total is known only if each of them is.
+    pub fn with_characters(
+        mut self,
+        counts: impl Iterator<Item = Option<CharacterCounts>> + Clone,
+    ) -> CountReport {
+        self.characters = counts.clone().sum();
+        self.per_document.iter_mut().zip(counts).for_each(|(document, counts)| document.characters = counts);
+        self
     }
 
     /// Builds the report of a local count.
@@ -186,13 +201,16 @@ pub struct ReportDocument {
     pub total: u64,
     /// The number of distinct words (types).
     pub unique: u64,
+    /// The number of characters, with and without spaces. Only in the mode `words`, if known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub characters: Option<CharacterCounts>,
 }
 
 impl ReportDocument {
     /// Builds the entry from a document's totals.
     pub fn new(id: String, name: Option<String>, totals: Totals) -> ReportDocument {
         let Totals { total, unique, bytes, lines } = totals;
-        ReportDocument { id, name, bytes, lines, total, unique }
+        ReportDocument { id, name, bytes, lines, total, unique, characters: None }
     }
 }
 

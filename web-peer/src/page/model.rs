@@ -225,11 +225,11 @@ impl Model {
     }
 
     pub fn texts_of(&self, job: &Job) -> TextsOfJob {
-        let by_space = |id| self.documents.get(id)?.origin.as_ref()?.words_by_space;
+        let origin = |id| self.documents.get(id)?.origin.as_ref().filter(|_| job.reports_lengths());
         TextsOfJob {
             names: job.documents.iter().map(|id| self.document_name(*id)).collect(),
-            words_by_space: (job.documents.iter().map(by_space).sum::<Option<u64>>())
-                .filter(|_| job.options.mode.is_words() && job.kind.sequence().is_none()),
+            words_by_space: job.documents.iter().map(|id| origin(id)?.words_by_space).sum(),
+            characters: job.documents.iter().map(|id| origin(id)?.characters).collect(),
         }
     }
 

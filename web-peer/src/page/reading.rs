@@ -102,6 +102,7 @@ async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, J
         is_guess: false,
         reader: texts::VERSION,
         words_by_space: None,
+        characters: None,
     };
     let text = TextOfFile { name: name.clone(), origin, notes: Vec::new(), foreign: Vec::new() };
     Ok(Some((text, blob.slice_with_f64(mark as f64)?)))

@@ -40,6 +40,7 @@ pub fn ResultView(props: &Props) -> Html {
         None => ("Words", "Most frequent words"),
         Some(_) => ("Phrases", "Most frequent phrases"),
     };
+    let characters: Option<words::CharacterCounts> = props.texts.characters.iter().copied().sum();
     let is_hidden = props.job.shows_passages() && place::only_watches();
     let letters: Vec<Bar> = (summary.letters.iter())
         .map(|(letter, total)| Bar { label: letter.to_string(), value: total.total })
@@ -52,6 +53,10 @@ pub fn ResultView(props: &Props) -> Html {
                     { total("by-space", "By spaces", &count(words)) }
                 }
                 { total("unique", "Different", &count(summary.totals.unique)) }
+                if let Some(characters) = characters {
+                    { total("characters", "Characters", &count(characters.with_spaces)) }
+                    { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
+                }
                 { total("lines", "Lines", &count(summary.totals.lines)) }
                 { total("bytes", "Size", &bytes(summary.totals.bytes)) }
                 { total("seconds", "Time", &seconds(props.result.micros)) }

@@ -14,7 +14,6 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
 use js_sys::Uint8Array;
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::state_machine::Origin;
 use std::cell::Cell;
 use std::rc::Rc;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -65,22 +64,22 @@ impl Work {
             Reply::UploadOpened { upload } => upload,
             other => return Err(unexpected(&other)),
         };
-        let words_by_space = match self.send_chunks(upload).await {
-            Ok(words) => Some(words),
+        let chunker = match self.send_chunks(upload).await {
+            Ok(chunker) => chunker,
             Err(error) => {
                 let _best_effort = self.ask_once(Request::AbortUpload { upload }).await;
                 return Err(error);
             }
         };
-        let origin = origin.map(|origin| Origin { words_by_space, ..origin });
+        let origin = origin.map(|origin| origin.counted_by(&chunker));
         match self.ask(Request::FinishUpload { upload, origin }).await? {
             Reply::Document(document) => Ok(document.id),
             other => Err(unexpected(&other)),
         }
     }
 
-    /// Returns how many words there are between white space.
-    async fn send_chunks(&self, upload: UploadId) -> Result<u64, RequestError> {
+    /// Returns the chunker, which has counted the text's words and characters.
+    async fn send_chunks(&self, upload: UploadId) -> Result<Chunker, RequestError> {
         let mut progress = UploadProgress { bytes: self.blob.size() as u64, bytes_stored: 0 };
         let mut chunks = Chunks { blob: &self.blob, at: 0, chunker: Chunker::new() };
         let mut on_their_way = FuturesUnordered::new();
@@ -108,7 +107,7 @@ impl Work {
             progress.bytes_stored += stored?;
             self.tell(progress);
         }
-        Ok(chunks.chunker.words_by_space())
+        Ok(chunks.chunker)
     }
 
     async fn send_chunk(&self, upload: UploadId, position: u32, bytes: Bytes) -> Result<u64, RequestError> {

@@ -6,7 +6,7 @@ use crate::driver::NodeHandle;
 use base::ids::DocumentId;
 use futures_util::future::try_join_all;
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{Document, Job, JobKind, JobResult, WorkerShare};
+use node::state_machine::{Document, Job, JobResult, WorkerShare};
 use words::{CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
 
 /// The report of a job and its result, with the `top` most frequent words. Words that the summary shows only in part
@@ -22,17 +22,20 @@ pub async fn report(
     let ids = job.documents.iter().map(ToString::to_string).collect();
     let documents = documents(node, job).await?;
     let top = top_words(&table, result, top as usize).await?;
-    Ok(CountReport {
+    let origins =
+        documents.iter().map(|document| document.as_ref()?.origin.as_ref().filter(|_| job.reports_lengths()));
+    let report = CountReport {
         job: Some(job.id),
         verify: job.options.verified(),
         max: extreme(&table, &summary.max).await?,
         min: extreme(&table, &summary.min).await?,
         seconds: *micros as f64 / 1e6,
         workers: workers.iter().map(worker).collect(),
-        total_by_space: total_by_space(job, &documents),
-        per_document: per_document(job, documents, result),
+        total_by_space: origins.clone().map(|origin| origin?.words_by_space).sum(),
+        per_document: per_document(job, &documents, result),
         ..CountReport::new(job.options.mode, ids, summary, Some(&top)).of_ngrams(job.kind.sequence())
-    })
+    };
+    Ok(report.with_characters(origins.map(|origin| origin?.characters)))
 }
 
 /// A few at a time are asked for: the node answers those together.
@@ -55,16 +58,10 @@ async fn document(node: &NodeHandle, id: DocumentId) -> ServiceResult<Option<Doc
     }
 }
 
-fn per_document(job: &Job, documents: Vec<Option<Document>>, result: &JobResult) -> Vec<ReportDocument> {
-    let names = documents.into_iter().map(|document| document.map(|document| document.name));
+fn per_document(job: &Job, documents: &[Option<Document>], result: &JobResult) -> Vec<ReportDocument> {
+    let names = documents.iter().map(|document| Some(document.as_ref()?.name.clone()));
     let documents = job.documents.iter().zip(names).zip(&result.documents);
     documents.map(|((id, name), totals)| ReportDocument::new(id.to_string(), name, *totals)).collect()
-}
-
-/// None if it is not known of all texts.
-fn total_by_space(job: &Job, documents: &[Option<Document>]) -> Option<u64> {
-    let of = |document: &Option<Document>| document.as_ref()?.origin.as_ref()?.words_by_space;
-    (job.options.mode.is_words() && job.kind == JobKind::Words).then(|| documents.iter().map(of).sum())?
 }
 
 async fn top_words(

@@ -84,8 +84,7 @@ async fn store<E: From<RequestError>>(
         flight.send(chunk).await?;
     }
     flight.land().await?;
-    let words_by_space = Some(chunker.words_by_space());
-    let origin = origin().map(|origin| Origin { words_by_space, ..origin });
+    let origin = origin().map(|origin| origin.counted_by(&chunker));
     let finished = node.request(Request::FinishUpload { upload, origin }).await?;
     open.finished = true;
     match finished {

@@ -242,7 +242,7 @@ fn local_report(
     seconds: f64,
 ) -> CountReport {
     let documents: Vec<String> = texts.iter().map(|(_, text)| text.name.clone()).collect();
-    let by_space = || texts.iter().map(|(_, text)| text.made.by_space).sum();
+    let by_space = || texts.iter().map(|(_, text)| text.made.sums.by_space).sum();
     let mut report = CountReport {
         total_by_space: arguments.mode.is_words().then(by_space),
         seconds,
@@ -250,7 +250,9 @@ fn local_report(
         ..CountReport::of(arguments.mode, documents, overview)
     };
     report.top.retain(|word| word.count >= arguments.min);
-    report
+    report.with_characters(
+        texts.iter().map(|(_, text)| arguments.mode.is_words().then_some(text.made.sums.characters)),
+    )
 }
 
 /// Like `wc`: lines, words, bytes.

@@ -18,8 +18,7 @@ const SMALL_BYTES: u64 = 4 << 20;
 /// What a text has.
 pub struct Counted {
     pub totals: Totals,
-    /// Told in the mode `words`.
-    pub by_space: u64,
+    pub sums: Sums,
 }
 
 /// The words of all inputs together.
@@ -47,7 +46,7 @@ pub fn count(
             Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut lanes, progress)?.find(&at_once, lanes))
         };
         texts::for_each(input, reading, find, |found| {
-            let counted = Counted { totals: found.totals(&at_once), by_space: found.sums().by_space };
+            let counted = Counted { totals: found.totals(&at_once), sums: found.sums() };
             whole.add(found);
             counted
         })
@@ -210,7 +209,7 @@ mod tests {
             let totals = count_all(mode, [text]).unwrap().totals();
             assert_eq!(counted.made[0].made.totals, totals);
             let Totals { total, bytes, lines, .. } = totals;
-            assert_eq!(sums.made[0].made, Sums { bytes, lines, total, by_space: 0 });
+            assert_eq!(sums.made[0].made, Sums { bytes, lines, total, ..Sums::default() });
         }
         table
     }

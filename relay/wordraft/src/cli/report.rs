@@ -6,7 +6,7 @@ use super::size::{counted, show, thousands};
 use super::text_table::WORD_COLUMNS_MAX;
 use base::limits;
 use unicode_width::UnicodeWidthStr as _;
-use words::{CountReport, ReportDocument, ReportWord};
+use words::{CountReport, ReportWord};
 
 /// Columns of the longest bar beside a word's count.
 const BAR_COLUMNS: u64 = 30;
@@ -41,15 +41,19 @@ fn write_totals(report: &CountReport, output: &mut Output) -> Result<(), Failure
     let recipe = if report.recipe.is_empty() { mode.recipe() } else { &report.recipe };
     output.line(output.dim(format!("{mode}: {recipe}")))?;
     output.line("")?;
-    let number =
-        |name: &str, number| format!("  {name:<10} {}", output.bold(format!("{:>18}", thousands(number))));
-    let (total, by_space) =
-        (number(entries(report), report.total), report.total_by_space.map(|n| number("by space", n)));
-    let others = [("different", report.unique), ("lines", report.lines), ("bytes", *bytes)];
-    let others = others.map(|(name, of)| number(name, of));
-    let by_space = by_space.map(|line| format!("{line}  {}", output.dim("as word processors count")));
-    for line in [total].into_iter().chain(by_space).chain(others) {
-        output.line(line)?;
+    let figures = [
+        (entries(report), Some(report.total), None),
+        ("by space", report.total_by_space, Some("as word processors count")),
+        ("different", Some(report.unique), None),
+        ("characters", report.characters.map(|counts| counts.with_spaces), Some("with spaces")),
+        ("characters", report.characters.map(|counts| counts.without_spaces), Some("without spaces")),
+        ("lines", Some(report.lines), None),
+        ("bytes", Some(*bytes), None),
+    ];
+    for (name, number, note) in figures {
+        let Some(number) = number.map(thousands) else { continue };
+        let note = note.map(|note| format!("  {}", output.dim(note))).unwrap_or_default();
+        output.line(format!("  {name:<10} {}{note}", output.bold(format!("{number:>18}"))))?;
     }
     for (name, word) in [("most", &report.max), ("least", &report.min)] {
         if let Some(word) = word {
@@ -95,16 +99,26 @@ fn write_documents(report: &CountReport, output: &mut Output) -> Result<(), Fail
         return Ok(());
     }
     output.line("")?;
-    let entries = entries(report);
-    output.line(output.dim(format!("  {entries:>13} {:>13} {:>13} {:>9}", "different", "lines", "bytes")))?;
-    for ReportDocument { name, bytes, lines, total, unique, .. } in documents.iter().take(DOCUMENTS_SHOWN) {
-        let [total, unique, lines] = [*total, *unique, *lines].map(thousands);
-        let name = name.as_deref().map_or("(deleted)".to_owned(), printable);
-        output.line(format!(
-            "  {total:>13} {unique:>13} {lines:>13} {:>9}  {}",
-            show(*bytes),
-            output.bold(name)
-        ))?;
+    let has_characters = documents.iter().any(|document| document.characters.is_some());
+    let row = |[total, unique, with, without, lines, bytes]: [&str; 6]| {
+        let characters = if has_characters { format!(" {with:>13} {without:>13}") } else { String::new() };
+        format!("  {total:>13} {unique:>13}{characters} {lines:>13} {bytes:>9}")
+    };
+    output.line(output.dim(row([
+        entries(report),
+        "different",
+        "characters",
+        "no spaces",
+        "lines",
+        "bytes",
+    ])))?;
+    for document in documents.iter().take(DOCUMENTS_SHOWN) {
+        let [total, unique, lines] = [document.total, document.unique, document.lines].map(thousands);
+        let characters = document.characters.map(|of| [of.with_spaces, of.without_spaces].map(thousands));
+        let [with, without] = characters.unwrap_or_default();
+        let figures = row([&total, &unique, &with, &without, &lines, &show(document.bytes)]);
+        let name = document.name.as_deref().map_or("(deleted)".to_owned(), printable);
+        output.line(format!("{figures}  {}", output.bold(name)))?;
     }
     match documents.len().saturating_sub(DOCUMENTS_SHOWN) {
         0 => Ok(()),

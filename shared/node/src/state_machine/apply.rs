@@ -121,6 +121,18 @@ impl StateMachine {
         let is_known = self.state.programs.level() >= Level::RETENTION;
         let author = is_known.then(|| client.unwrap_or_else(|| self.author(by)));
         let done = match command {
+            // No leader proposes them before: an earlier snapshot could not hold what they do.
+            command @ (Command::SubmitJobOf { .. }
+            | Command::AddText { origin: Origin { characters: Some(_), .. }, .. }
+            | Command::SetFields { .. }
+            | Command::DeleteResults { .. }
+            | Command::ForgetJob { .. }
+            | Command::SetPolicy { .. }
+            | Command::Report { .. })
+                if self.state.programs.level() < command.level() =>
+            {
+                Err(Rejection::Invalid(format!("the cluster has not reached level {}", command.level())))
+            }
             Command::AddDocument { id, name, blocks, retention } => {
                 self.add_document(Document::new(at, id, name, blocks, retention, None, author), changes)
             }
@@ -133,17 +145,6 @@ impl StateMachine {
             }
             Command::SubmitJob { id, documents, options } => {
                 self.submit_job((at, author), id, documents, options, JobKind::Words, changes)
-            }
-            // No leader proposes them before: an earlier snapshot could not hold what they do.
-            command @ (Command::SubmitJobOf { .. }
-            | Command::SetFields { .. }
-            | Command::DeleteResults { .. }
-            | Command::ForgetJob { .. }
-            | Command::SetPolicy { .. }
-            | Command::Report { .. })
-                if self.state.programs.level() < command.level() =>
-            {
-                Err(Rejection::Invalid(format!("the cluster has not reached level {}", command.level())))
             }
             Command::For { .. } => Err(Rejection::Invalid("a client has no clients".to_owned())),
             Command::SetFields { call, texts } => {

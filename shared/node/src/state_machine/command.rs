@@ -150,6 +150,7 @@ impl Command {
     pub fn level(&self) -> Level {
         match self {
             Command::RaiseLevel { level } => *level,
+            Command::AddText { origin: Origin { characters: Some(_), .. }, .. } => Level::RETENTION,
             Command::SetProgram { .. } | Command::AddText { .. } => Level::PROGRAMS,
             Command::SubmitJob { options, .. } => level_of(options.mode),
             Command::SubmitJobOf { kind, .. } => kind.level(),

@@ -9,13 +9,15 @@ use super::programs::Programs;
 use super::quarantine::Quarantined;
 use super::sessions::Sessions;
 use super::sums::Print;
+use super::versions::StoredOrigin;
 use crate::block::BlockRef;
+use crate::program::Level;
 use base::ids::{DocumentId, JobId, Kind, NodeId};
 use base::limits;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use words::{Mode, Summary, TableReader, Totals};
+use words::{CharacterCounts, Mode, Summary, TableReader, Totals};
 
 /// Everything a snapshot holds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -54,9 +56,9 @@ pub struct Document {
     pub blocks: Vec<BlockRef>,
     pub added_at: Time,
     pub expires_at: Option<Time>,
-    /// `None`: it came as it is, or before [`Level::PROGRAMS`](crate::program::Level::PROGRAMS).
+    /// `None`: it came as it is, or before [`Level::PROGRAMS`].
     pub origin: Option<Origin>,
-    /// Who added it. `None`: before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// Who added it. `None`: before [`Level::RETENTION`].
     pub by: Option<Author>,
 }
 
@@ -84,7 +86,7 @@ impl Document {
         (id, name, bytes, blocks, added_at, expires_at)
     }
 
-    /// As programs know it that speak a level before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// As programs know it that speak a level before [`Level::RETENTION`].
     pub(super) fn without_author(&self) -> impl Serialize {
         let Document { id, name, bytes, blocks, added_at, expires_at, origin, by: _ } = self;
         (id, name, bytes, blocks, added_at, expires_at, origin)
@@ -111,6 +113,7 @@ pub struct Author {
 
 /// The file that a text was read from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredOrigin", into = "StoredOrigin")]
 pub struct Origin {
     /// In words: "Word document".
     pub kind: String,
@@ -122,9 +125,26 @@ pub struct Origin {
     pub reader: u16,
     /// Words as word processors count them: what stands between white space. None before all of the text is there.
     pub words_by_space: Option<u64>,
+    /// `None` until the upload is complete, and before [`Level::RETENTION`].
+    pub characters: Option<CharacterCounts>,
 }
 
 impl Origin {
+    /// Adds the counts of the chunker that has seen the whole text.
+    pub fn counted_by(self, chunker: &words::Chunker) -> Origin {
+        Origin {
+            words_by_space: Some(chunker.words_by_space()),
+            characters: Some(chunker.characters()),
+            ..self
+        }
+    }
+
+    /// Returns the part that a cluster at this level can store.
+    pub(crate) fn at_level(self, level: Level) -> Option<Origin> {
+        let characters = self.characters.filter(|_| level >= Level::RETENTION);
+        (level >= Level::PROGRAMS).then_some(Origin { characters, ..self })
+    }
+
     pub(super) fn is_too_long(&self) -> bool {
         self.kind.len() + self.encoding.as_ref().map_or(0, String::len) > limits::ORIGIN_BYTES_MAX
     }
@@ -146,11 +166,16 @@ pub struct Job {
     pub submitted_at: Time,
     pub state: JobState,
     pub kind: JobKind,
-    /// Who asked for it. `None`: before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// Who asked for it. `None`: before [`Level::RETENTION`].
     pub by: Option<Author>,
 }
 
 impl Job {
+    /// Whether its report includes the counts in its documents' [`Origin`]s.
+    pub fn reports_lengths(&self) -> bool {
+        self.options.mode.is_words() && self.kind == JobKind::Words
+    }
+
     /// Whether it counts pieces of texts that may be longer than a word.
     pub fn shows_passages(&self) -> bool {
         self.kind.sequence().is_some() || self.options.mode.needs_spaces()
@@ -166,13 +191,13 @@ impl Job {
         self.documents.iter().copied().zip(totals)
     }
 
-    /// As programs know it that speak a level before [`Level::SEQUENCES`](crate::program::Level::SEQUENCES).
+    /// As programs know it that speak a level before [`Level::SEQUENCES`].
     pub(super) fn without_kind(&self) -> impl Serialize {
         let Job { id, documents, options, submitted_at, state, kind: _, by: _ } = self;
         (id, documents, options, submitted_at, state)
     }
 
-    /// As programs know it that speak a level before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// As programs know it that speak a level before [`Level::RETENTION`].
     pub(super) fn without_author(&self) -> impl Serialize {
         let Job { id, documents, options, submitted_at, state, kind, by: _ } = self;
         (id, documents, options, submitted_at, state, kind)
@@ -215,7 +240,7 @@ pub enum JobState {
         at: Time,
         reason: String,
     },
-    /// It was done, and its result is deleted. Since [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// It was done, and its result is deleted. Since [`Level::RETENTION`].
     Deleted(DeletedResult),
 }
 

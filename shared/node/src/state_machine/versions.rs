@@ -4,10 +4,12 @@
 //! Commands are only ever added, at the end: an earlier version is the later one without them. A snapshot is converted.
 
 use super::command::Stamped;
-use super::state::State;
+use super::state::{Origin, State};
 use crate::program::Level;
 use base::codec::{self, DecodeError};
 use base::limits;
+use serde::{Deserialize, Serialize};
+use words::CharacterCounts;
 
 /// Version of commands and snapshots at the newest level.
 pub const STATE_VERSION: u8 = version(Level::NEWEST);
@@ -61,6 +63,41 @@ impl State {
                 if is_of_its_level { Ok(state) } else { Err(DecodeError::Malformed) }
             }
         }
+    }
+}
+
+/// The encoding of an [`Origin`].
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredOrigin(String, Option<String>, bool, u16, StoredCounts);
+
+/// Postcard encodes the first two variants like the `Option<u64>` that versions 6 and 7 have here, so a document
+/// without character counts has the same bytes and digest in every program.
+#[derive(Serialize, Deserialize)]
+enum StoredCounts {
+    None,
+    Words(u64),
+    /// Since [`Level::RETENTION`].
+    WithCharacters(Option<u64>, CharacterCounts),
+}
+
+impl From<Origin> for StoredOrigin {
+    fn from(Origin { kind, encoding, is_guess, reader, words_by_space, characters }: Origin) -> StoredOrigin {
+        let counts = match characters {
+            None => words_by_space.map_or(StoredCounts::None, StoredCounts::Words),
+            Some(characters) => StoredCounts::WithCharacters(words_by_space, characters),
+        };
+        StoredOrigin(kind, encoding, is_guess, reader, counts)
+    }
+}
+
+impl From<StoredOrigin> for Origin {
+    fn from(StoredOrigin(kind, encoding, is_guess, reader, counts): StoredOrigin) -> Origin {
+        let (words_by_space, characters) = match counts {
+            StoredCounts::None => (None, None),
+            StoredCounts::Words(words) => (Some(words), None),
+            StoredCounts::WithCharacters(words, characters) => (words, Some(characters)),
+        };
+        Origin { kind, encoding, is_guess, reader, words_by_space, characters }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Finds the word boundaries in one batch of text, using a bit mask for each 64-byte block.
 
 use super::Sums;
+use super::characters::CharacterCounts;
 use super::kinds::Kinds;
 use super::segments::segments;
 use super::simd::{Block, InstructionSet, Job, LANES, PLACES, Simd};
@@ -26,6 +27,7 @@ pub struct Batch {
     pub is_for_sums: bool,
     pub total: u64,
     pub by_space: u64,
+    pub characters: CharacterCounts,
     pub lines: u64,
     /// Whether a word may contain a NUL byte.
     pub has_zeros: bool,
@@ -52,6 +54,7 @@ impl Batch {
             is_for_sums: false,
             total: 0,
             by_space: 0,
+            characters: CharacterCounts::default(),
             lines: 0,
             has_zeros: false,
             doubtful: Vec::new(),

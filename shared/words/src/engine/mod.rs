@@ -8,6 +8,7 @@
 //! `docs/decisions/0008-words-by-bit-masks.md` has the measurements behind this design.
 
 mod batch;
+mod characters;
 mod counts;
 mod hidden;
 mod keys;
@@ -34,6 +35,8 @@ use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
 pub(super) use batch::count_lines;
 use batch::{Batch, Front, SumAscii};
+pub use characters::CharacterCounts;
+pub(super) use characters::scan;
 pub(super) use counts::bytes;
 pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
@@ -42,6 +45,7 @@ pub(super) use kinds::{Class, Kind};
 use lists::Lists;
 pub use simd::InstructionSet;
 pub(super) use simd::{Job, Simd};
+use std::borrow::Cow;
 pub use tokenizer::Tokenizer;
 pub(super) use vocabulary::{Vocabulary, fold, hash};
 pub use word_map::WordMap;
@@ -70,6 +74,8 @@ pub struct Sums {
     pub total: u64,
     /// Whitespace-separated words, as word processors count them. Only set by a full count in the mode `words`.
     pub by_space: u64,
+    /// Characters. Only set by a full count in the mode `words`.
+    pub characters: CharacterCounts,
 }
 
 impl std::ops::AddAssign for Sums {
@@ -78,6 +84,7 @@ impl std::ops::AddAssign for Sums {
         self.lines += other.lines;
         self.total += other.total;
         self.by_space += other.by_space;
+        self.characters = self.characters + other.characters;
     }
 }
 
@@ -135,6 +142,7 @@ impl Tally {
         }
         let mode = self.mode.without_options();
         let respelled = options.map(|options| options.text(text));
+        let (original, characters_before) = (text, self.sums.characters);
         let mut text = respelled.as_deref().unwrap_or(text);
         let normalises = mode == Mode::Words && self.words.is_some();
         let (whole, mut cut_lines) = (text, Vec::new());
@@ -145,8 +153,8 @@ impl Tally {
             let taken = match buffers.batch.fill(self.instructions, mode, text) {
                 Front::Batch(taken) => {
                     cut_lines.extend(buffers.batch.cut_lines.iter().map(|end| start + usize::from(*end)));
-                    self.sums.lines += buffers.batch.lines;
-                    self.sums.by_space += buffers.batch.by_space;
+                    let Batch { lines, by_space, characters, .. } = buffers.batch;
+                    self.sums += Sums { lines, by_space, characters, ..Sums::default() };
                     self.sums.total += match &mut self.words {
                         Some(words) => self.instructions.run(CountBatch { buffers, words }),
                         None => buffers.number(self.instructions, mode, &text[..taken]),
@@ -157,10 +165,8 @@ impl Tally {
                     if normalises {
                         let is_end = |at: &usize| whole[*at] == b'\n';
                         cut_lines.extend((start..start + taken).filter(is_end));
-                        let by_space = &mut self.sums.by_space;
-                        for_each_word(Mode::Whitespace, &text[..taken], &mut self.scratch, |_| {
-                            *by_space += 1
-                        });
+                        let (by_space, characters) = scan(self.instructions, &text[..taken]);
+                        self.sums += Sums { by_space, characters, ..Sums::default() };
                     }
                     self.sums.lines += count_lines(&text[..taken]);
                     let add = |word: &[u8]| {
@@ -178,6 +184,10 @@ impl Tally {
                 }
             };
             text = &text[taken..];
+        }
+        if let Some(Cow::Owned(_)) = respelled {
+            // Respelling can merge a letter with a combining mark.
+            self.sums.characters = characters_before + scan(self.instructions, original).1;
         }
         if let Some(words) = &mut self.words {
             for_each_pair(whole, cut_lines, |pair| words.pairs.add(pair, 1));

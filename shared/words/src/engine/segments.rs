@@ -7,7 +7,8 @@
 //! Rare cases are left to the scalar tokenizer: invalid UTF-8, a mark after an infix, an alphabetic mark after a
 //! non-letter, a quote after a Hebrew letter, and a pictograph joined to a word.
 
-use super::batch::{Batch, Characters, Gaps, NeedsScalar, block, blocks, ones};
+use super::batch::{Batch, Characters, NeedsScalar, block, blocks, ones};
+use super::characters::Scanner;
 use super::kinds::{CLASSES, Class, Kind, Kinds};
 use super::simd::{Block, ByteSet, LANES, Simd};
 use crate::unspaced::{breaks_between, is_plain_ideograph};
@@ -17,7 +18,7 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
     let mut open = 0;
     let mut others = NonAscii::new(text);
     let (mut before, in_runs) = (Last::default(), batch.kinds.in_runs);
-    let (mut hyphen_before, mut gaps, mut open_by_space) = (0, Gaps::default(), 0);
+    let (mut hyphen_before, mut scanner) = (0, Scanner::default());
     for at in blocks(text) {
         let block = block(simd, text, at);
         let classes = Classes::of_ascii(block);
@@ -36,9 +37,7 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
                 batch.cut_lines.extend(ones(cut).map(|place| (at + place as usize) as u16));
             }
             hyphen_before = hyphens >> 63;
-            let words = !gaps.find(text, at, block, high != 0);
-            batch.by_space += u64::from((words & !(words << 1 | open_by_space)).count_ones());
-            open_by_space = words >> 63;
+            scanner.add(text, at, block);
         }
         let found = if (high | before.katakana | before.singles) == 0 {
             BlockMasks {
@@ -59,6 +58,9 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
         }
         open = runs >> 63;
         before = last;
+    }
+    if in_runs {
+        (batch.by_space, batch.characters) = scanner.finish(text);
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use super::simd::{InstructionSet, Portable};
 use super::vocabulary::{Vocabulary, colliding_word};
 use super::{Sums, Tally};
 use crate::hyphens::settle;
-use crate::tests::{count_plainly, plain, texts};
+use crate::tests::{characters, count_plainly, plain, texts};
 use crate::{Mode, Totals, reference};
 use proptest::prelude::*;
 
@@ -17,6 +17,7 @@ fn check(mode: Mode, text: &[u8]) {
         let mut tally = Tally::with(instructions, mode);
         tally.count(text);
         if mode == Mode::Words {
+            assert_eq!(tally.sums().characters, characters::count_naively(text), "in {text:?}");
             let by_space = reference::words(Mode::Whitespace, text).len() as u64;
             assert_eq!(tally.sums().by_space, by_space, "in {:?}", String::from_utf8_lossy(text));
         }
@@ -30,7 +31,7 @@ fn check(mode: Mode, text: &[u8]) {
         let mut sums = Tally::empty(instructions, mode);
         sums.count(text);
         let Totals { bytes, lines, .. } = table.totals();
-        assert_eq!(sums.sums(), Sums { bytes, lines, total, by_space: 0 });
+        assert_eq!(sums.sums(), Sums { bytes, lines, total, ..Sums::default() });
         assert_eq!(lines, text.iter().filter(|&&byte| byte == b'\n').count() as u64);
     }
 }

@@ -1,5 +1,6 @@
 //! Differential tests against independent implementations (`reference`), on known hard cases (`texts`) and random input.
 
+pub(super) mod characters;
 mod cuts;
 mod encoding;
 mod ngrams;

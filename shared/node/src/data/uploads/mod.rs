@@ -11,7 +11,6 @@ use super::results;
 use crate::api::{Reply, Request, RequestError};
 use crate::context::Context;
 use crate::contract::{RequestId, Ticket};
-use crate::program::Level;
 use crate::state_machine::{BlockRef, Command, Origin, Retention};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
 use crate::wire::session::Class;
@@ -174,7 +173,7 @@ impl Uploads {
         // The same document for a client that asks again: the log takes it once.
         let (id_of_text, name, retention) = (upload.document, upload.name.clone(), upload.retention);
         let blocks = upload.stored.values().map(|stored| stored.block).collect();
-        let command = match origin.filter(|_| context.state.programs.level() >= Level::PROGRAMS) {
+        let command = match origin.and_then(|origin| origin.at_level(context.state.programs.level())) {
             Some(origin) => Command::AddText { id: id_of_text, name, blocks, retention, origin },
             None => Command::AddDocument { id: id_of_text, name, blocks, retention },
         };

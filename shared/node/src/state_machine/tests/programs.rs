@@ -58,7 +58,8 @@ fn what_a_job_counts_is_known_from_its_level_on() {
 fn where_a_text_comes_from_is_known_and_kept() {
     let AddDocument { id, name, blocks, retention } = add(1, Retention::Keep) else { unreachable!() };
     let (kind, encoding) = ("plain text".to_owned(), Some("windows-1251".to_owned()));
-    let origin = Origin { kind, encoding, is_guess: true, reader: 1, words_by_space: Some(5) };
+    let origin =
+        Origin { kind, encoding, is_guess: true, reader: 1, words_by_space: Some(5), characters: None };
     let text = |origin: &Origin| AddText {
         id,
         name: name.clone(),
@@ -84,4 +85,47 @@ fn a_command_has_the_version_that_it_needs_and_no_other() {
     assert_eq!(Stamped::decode(&new.encode()), Ok(new.clone()));
     assert_eq!(Stamped::decode(&encode(5, &new)), Err(DecodeError::Malformed));
     assert_eq!(Stamped::decode(&encode(9, &new)), Err(DecodeError::Version { ours: 8, theirs: 9 }));
+}
+
+fn origin_with_characters() -> Origin {
+    let characters = Some(words::CharacterCounts { with_spaces: 30, without_spaces: 26 });
+    Origin {
+        kind: "x".to_owned(),
+        encoding: None,
+        is_guess: true,
+        reader: 3,
+        words_by_space: Some(5),
+        characters,
+    }
+}
+
+#[test]
+fn an_origin_without_characters_has_the_released_encoding() {
+    for words_by_space in [None, Some(0), Some(u64::MAX)] {
+        let origin =
+            Origin { words_by_space, ..origin_with_characters() }.at_level(Level::SEQUENCES).unwrap();
+        let released = encode(7, &("x", None::<String>, true, 3u16, words_by_space));
+        assert_eq!(encode(7, &origin), released);
+        assert_eq!(base::codec::decode(7, &released, 100), Ok(origin));
+    }
+    assert_eq!(origin_with_characters().at_level(Level::FIRST), None);
+    assert_eq!(encode(8, &origin_with_characters()), [8, 1, b'x', 0, 1, 3, 2, 1, 5, 30, 26]);
+}
+
+#[test]
+fn characters_are_stored_only_from_their_level_on() {
+    let AddDocument { id, name, blocks, retention } = add(1, Retention::Keep) else { unreachable!() };
+    let origin = origin_with_characters().at_level(Level::RETENTION).unwrap();
+    let command = AddText { id, name, blocks, retention, origin };
+    let stamped = Stamped { at: Time::ZERO, by: ME, command: command.clone() };
+    assert_eq!(Stamped::decode(&encode(6, &stamped)), Err(DecodeError::Malformed));
+    assert_eq!(Stamped::decode(&encode(8, &stamped)), Ok(stamped));
+
+    let mut machine = StateMachine::default();
+    let early = run(&mut machine, vec![RaiseLevel { level: Level::SEQUENCES }, command.clone()]);
+    assert!(matches!(early, Outcome::Rejected(Rejection::Invalid(_))));
+    assert_eq!(run(&mut machine, vec![RaiseLevel { level: Level::RETENTION }, command]), Outcome::Done);
+    let restored = StateMachine::restore(&machine.snapshot()).unwrap();
+    assert_eq!(restored.state().documents[&id].origin, Some(origin_with_characters()));
+    assert_eq!(restored.digest(), machine.digest());
 }
