@@ -1,5 +1,5 @@
-//! The worker for files: it reads those that are more than plain UTF-8 (documents, archives, other encodings), and writes tables
-//! for those who take them. A page loads it when somebody brings or takes such a file.
+//! The file worker. It extracts text from documents, archives and encodings other than UTF-8, and exports tables. The page
+//! loads it on demand, which keeps these parsers out of the initial download.
 
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
 use js_sys::{Array, Uint8Array};
@@ -14,25 +14,25 @@ use words::{CharacterCounts, CountReport, ReportDocument};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToFiles {
-    /// A file comes with this message.
+    /// Reads the attached file.
     Read {
         name: String,
-        /// Where somebody knows it.
+        /// The encoding, if the user specified one.
         encoding: Option<String>,
     },
-    /// The whole table of a job that is done comes with this message, as CSV. Answered by [`FromFiles::Table`].
+    /// Exports a finished job's table, attached as CSV. Answered by [`FromFiles::Table`].
     Write { form: Format, job: Box<Job>, texts: TextsOfJob },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum FromFiles {
-    /// A text of the file comes with this message, in UTF-8.
+    /// One text of the file, attached as UTF-8.
     Text(TextOfFile),
-    /// Of the file, or of one in an archive.
+    /// The file, or a file inside an archive, is unreadable.
     Refused(RefusedFile),
-    /// Nothing more comes of this file.
+    /// The last message for this file.
     Done,
-    /// The file comes with this message.
+    /// The exported file is attached.
     Table,
     Crashed,
 }
@@ -41,9 +41,9 @@ pub enum FromFiles {
 pub struct TextOfFile {
     pub name: String,
     pub origin: Origin,
-    /// What is missing, or may be wrong.
+    /// Warnings about content that is missing or may be wrong.
     pub notes: Vec<String>,
-    /// Some words that look otherwise in another encoding.
+    /// Sample words that would differ in another encoding.
     pub foreign: Vec<String>,
 }
 
@@ -52,15 +52,15 @@ pub struct RefusedFile {
     pub name: String,
     pub message: String,
     pub hint: String,
-    /// It can be read when somebody says its encoding.
+    /// The file can be read if the user specifies its encoding.
     pub wants_encoding: bool,
 }
 
-/// What was counted, as far as the page knows it.
+/// What the page knows about a job's texts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TextsOfJob {
     pub names: Vec<String>,
-    /// None if it is not known of all.
+    /// `None` unless it is known for every text.
     pub words_by_space: Option<u64>,
     /// One entry per text.
     pub characters: Vec<Option<CharacterCounts>>,
@@ -69,12 +69,12 @@ pub struct TextsOfJob {
 /// A text is handed to the browser in parts: this worker's memory never shrinks.
 const PART_BYTES: usize = 4 << 20;
 
-/// Read at once from a file.
+/// The size of one read.
 const SLICE_BYTES: f64 = (1 << 20) as f64;
 
 const FOREIGN_WORDS: usize = 6;
 
-/// Starts listening. Never returns the memory it listens with: it lives as long as its worker.
+/// Installs the message handler, which is leaked because it lives as long as the worker.
 pub fn run() {
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
     let target = scope.clone();
@@ -134,7 +134,7 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
     blob_of(&Array::of1(&Uint8Array::from(file.as_slice())))
 }
 
-/// Tells the page of each text.
+/// Posts each extracted text to the page.
 struct Teller<'a> {
     target: &'a JsValue,
     text: Option<Text>,
@@ -219,13 +219,13 @@ fn failure(thrown: JsValue) -> io::Error {
     io::Error::other(crate::failure::text_of(&thrown))
 }
 
-/// A file of the browser, read as it is needed.
+/// Reads a blob lazily, slice by slice.
 struct BlobFile {
     blob: Blob,
     reader: Result<FileReaderSync, JsValue>,
     at: f64,
     slice: Vec<u8>,
-    /// Of the slice.
+    /// Bytes consumed from the current slice.
     taken: usize,
 }
 

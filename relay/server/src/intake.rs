@@ -1,5 +1,4 @@
-//! Reads the texts out of a file in a thread of its own: readers of documents block, and when one fails on what it was given,
-//! nothing else may end with it.
+//! Extracts a file's texts on a separate thread, because parsers block, and a panic in one must affect only that file.
 
 use bytes::Bytes;
 use node::state_machine::Origin;
@@ -13,13 +12,13 @@ pub use texts::{
     is_plain, notes_on, rows,
 };
 
-/// For whoever names an encoding that there is not.
+/// The hint for an unknown encoding name.
 pub const ENCODINGS_HINT: &str = "try utf-8, utf-16le, windows-1251, iso-8859-2, shift_jis or gb18030";
 
-/// Pieces that are read ahead.
+/// The number of events to read ahead.
 const TOLD_WAITING: usize = 4;
 
-/// What is told of a file. Each text begins, comes in pieces and ends; or it is refused, and the next one begins.
+/// An event of reading a file. Each text has a `Begin`, any number of `Text`s and an `End`, unless it is `Refused`.
 #[derive(Debug)]
 pub enum Told {
     Begin {
@@ -28,16 +27,16 @@ pub enum Told {
     },
     Text(Bytes),
     End(Metadata),
-    /// One of several.
+    /// One of several texts is unreadable. Reading continues with the next.
     Refused {
         name: String,
         why: Refusal,
     },
-    /// The file itself: nothing more comes.
+    /// The file itself is unreadable. This is the last event.
     Failed(Refusal),
 }
 
-/// Reads a file that has this name. Its reader ends when nobody listens any more.
+/// Starts reading a file. The thread stops when the receiver is dropped.
 pub fn read(name: String, file: impl Read + Send + 'static, options: Options) -> mpsc::Receiver<Told> {
     let (sender, told) = mpsc::channel(TOLD_WAITING);
     let failed = sender.clone();
@@ -47,7 +46,7 @@ pub fn read(name: String, file: impl Read + Send + 'static, options: Options) ->
         }));
         let read = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "what is in it cannot be followed")));
         if let Err(refusal) = read {
-            // Nobody may be left who wants to know.
+            // The receiver may have been dropped.
             let _ = failed.blocking_send(Told::Failed(refusal));
         }
     };
@@ -55,7 +54,7 @@ pub fn read(name: String, file: impl Read + Send + 'static, options: Options) ->
     told
 }
 
-/// The first text of a file, for lists that fit into memory.
+/// Reads a file's first text into memory. Meant for small files such as word lists.
 pub fn read_first(name: &str, file: impl Read) -> Result<Vec<u8>, Refusal> {
     let mut first = First::default();
     let read = std::panic::catch_unwind(AssertUnwindSafe(|| {
@@ -72,13 +71,13 @@ pub fn read_first(name: &str, file: impl Read) -> Result<Vec<u8>, Refusal> {
 struct First {
     text: Vec<u8>,
     is_whole: bool,
-    /// Of a file in an archive.
+    /// The first error for a file inside an archive.
     refused: Option<Refusal>,
 }
 
 impl TextSink for First {
     fn begin(&mut self, _: &str, _: Kind) -> io::Result<()> {
-        // Nothing more is read.
+        // Abort after the first text.
         if self.is_whole { Err(io::ErrorKind::BrokenPipe.into()) } else { Ok(()) }
     }
 
@@ -98,7 +97,7 @@ impl TextSink for First {
     }
 }
 
-/// What is stored with a text of a file.
+/// Builds the record of a text's source file. The upload adds the counts.
 pub fn origin(kind: Kind, about: &Metadata) -> Origin {
     Origin {
         kind: kind.to_string(),

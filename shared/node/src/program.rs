@@ -1,27 +1,27 @@
-//! What a program speaks, and what its cluster has agreed on.
+//! Protocol levels, which make rolling upgrades possible.
 //!
-//! Members run different programs while a cluster is upgraded. Whatever came after the first release belongs to a [`Level`]: its
-//! commands, fields and messages are written only in a cluster that has reached that level, which takes every member.
+//! Every command, field and message added since the first release belongs to a [`Level`]. It is used only once the cluster
+//! has reached that level, which requires every member to support it.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Levels follow each other without gaps. A cluster begins with the first and never goes back.
+/// Levels are consecutive. A cluster starts at the first and never goes back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Level(u8);
 
 impl Level {
-    /// What wordraft 0.1.0 speaks.
+    /// The level of wordraft 0.1.0.
     pub const FIRST: Level = Level(1);
     /// The cluster remembers which program each member runs, and counts in the mode `words`.
     pub const PROGRAMS: Level = Level(2);
-    /// Jobs count more than words, and words by options.
+    /// Adds n-grams, word options and fields.
     pub const SEQUENCES: Level = Level(3);
-    /// Results are deleted with their texts, and members report more about themselves.
+    /// Adds deletion of results, authors, character counts and more detailed member status.
     pub const RETENTION: Level = Level(4);
-    /// What this program speaks.
+    /// The highest level that this program supports.
     pub const NEWEST: Level = Level::RETENTION;
 
     pub const fn next(self) -> Level {
@@ -32,7 +32,7 @@ impl Level {
         self.0
     }
 
-    /// `None`: this program does not speak it.
+    /// Returns `None` if this program does not support the level.
     pub fn spoken(number: u8) -> Option<Level> {
         (Level::FIRST.0..=Level::NEWEST.0).contains(&number).then_some(Level(number))
     }
@@ -54,20 +54,20 @@ impl fmt::Display for Level {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Program {
-    /// Empty where it is not known: the first release did not tell.
+    /// Empty for the first release, which did not report its version.
     pub version: String,
-    /// The levels that it speaks.
+    /// The lowest supported level.
     pub from: Level,
     pub to: Level,
 }
 
 impl Program {
-    /// This one.
+    /// Returns the running program.
     pub fn this() -> Program {
         Program::up_to(Level::NEWEST)
     }
 
-    /// This one, held back: its cluster stays at a level that earlier programs speak too.
+    /// Returns the running program capped at `level`, which keeps its cluster compatible with older programs.
     pub fn up_to(level: Level) -> Program {
         Program {
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -76,7 +76,7 @@ impl Program {
         }
     }
 
-    /// One that does not tell, which is the first release.
+    /// Returns the first release, which is assumed when a member reports no program.
     pub fn first() -> Program {
         Program { version: String::new(), from: Level::FIRST, to: Level::FIRST }
     }
@@ -86,7 +86,7 @@ impl Program {
     }
 }
 
-/// As people read it: `0.1.0, levels 1 to 2`.
+/// Formats as `0.1.0, levels 1 to 2`.
 impl fmt::Display for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Program { version, from, to } = self;

@@ -1,4 +1,4 @@
-//! What the page knows: everything on it is derived from this, and this changes only by [`Action`]s.
+//! The page's state. Everything shown is derived from it, and only [`Action`]s change it.
 
 use super::fields::AllFields;
 use super::lists::{Changed, merge};
@@ -15,7 +15,7 @@ use std::rc::Rc;
 use words::Mode;
 use yew::Reducible;
 
-/// Lines of the time line that the page keeps.
+/// The number of timeline entries kept.
 const HAPPENINGS_MAX: usize = 200;
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -25,49 +25,48 @@ pub struct Model {
     pub storage: Option<StorageView>,
     pub cluster: Option<Rc<ClusterView>>,
     pub documents: BTreeMap<DocumentId, Rc<Document>>,
-    /// Names of those that were deleted while this page was open.
+    /// The names of texts deleted while this page was open.
     pub deleted: BTreeMap<DocumentId, String>,
-    /// Those that this tab is deleting.
+    /// The texts that this tab is deleting.
     pub deletions: BTreeMap<DocumentId, Deletion>,
-    /// While lists are on their way.
+    /// Tracks changes while the lists are loading.
     pub changed: Option<Changed>,
-    /// All texts and jobs are here, not only those that events have brought.
+    /// Whether the full lists of texts and jobs have been loaded.
     pub is_loaded: bool,
-    /// What people have said about them.
     pub fields: AllFields,
     pub jobs: BTreeMap<JobId, Rc<Job>>,
-    /// Jobs that nobody has ordered: [`Job::is_common`].
+    /// Jobs started implicitly by questions: see [`Job::is_common`].
     pub common: BTreeSet<JobId>,
-    /// Of jobs that run.
+    /// The progress of running jobs.
     pub progress: BTreeMap<JobId, Rc<JobProgress>>,
     /// The newest first.
     pub happenings: VecDeque<Happening>,
     pub uploads: Vec<Upload>,
-    /// What went wrong, until somebody has read it.
+    /// Errors, shown until dismissed.
     pub problems: Vec<Problem>,
-    /// What only somebody who knows the texts can tell.
+    /// Open prompts for the user.
     pub questions: Vec<Question>,
-    /// What is missing in texts that this tab has read, or may be wrong.
+    /// Warnings about the texts that this tab has read.
     pub notes: BTreeMap<DocumentId, Vec<String>>,
     pub selected: Option<JobId>,
-    /// By somebody here, or it counts what they brought: the counts of others do not take its place.
+    /// The user selected the job or added its texts, so other users' counts do not replace it.
     pub is_chosen: bool,
     pub end: Option<End>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deletion {
-    /// Undo still keeps the text.
+    /// The deletion can still be undone.
     Waiting,
     Requested,
 }
 
-/// A text on its way into the cluster.
+/// An upload in progress.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Upload {
     pub key: u32,
     pub name: String,
-    /// None: its file is being read.
+    /// `None` while the file is being read.
     pub progress: Option<UploadProgress>,
 }
 
@@ -75,38 +74,38 @@ pub struct Upload {
 pub struct Problem {
     pub key: u32,
     pub message: String,
-    /// Of each file.
+    /// One entry per file.
     pub details: Vec<String>,
 }
 
-/// In which encoding some files are.
+/// A prompt for the encoding of some files.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Question {
     pub key: u32,
-    /// All that were brought together, and which of them are in question.
+    /// All files that were added together, not only the doubtful ones.
     pub files: Vec<BroughtFile>,
     pub unsure: Vec<usize>,
-    /// As which they were read; `None`: they were not.
+    /// The encoding used, or `None` if the files could not be read.
     pub encoding: Option<String>,
-    /// Words that depend on it, or the names of the files.
+    /// Sample words that depend on the encoding, or the file names.
     pub shown: Vec<String>,
     pub documents: Vec<DocumentId>,
     pub job: Option<JobId>,
     pub mode: Mode,
 }
 
-/// Why this tab's node runs no more.
+/// Why this tab's node stopped.
 #[derive(Clone, Debug, PartialEq)]
 pub enum End {
     Stopped,
-    /// And what it had stored is deleted.
+    /// It stopped, and its data was deleted.
     Erased,
     Failed(String),
 }
 
 pub enum Action {
     Notice(Notice),
-    /// Nothing is left in this browser, and nothing stays to be read.
+    /// This browser's data was deleted, so the page is cleared too.
     Erased,
     /// The lists below are requested.
     Loading,
@@ -136,11 +135,11 @@ pub enum Action {
         key: u32,
     },
     Asked(Question),
-    /// Or not wanted to be.
+    /// The prompt was answered or dismissed.
     Answered {
         key: u32,
     },
-    /// What else was asked about these files is asked anew.
+    /// The files are read again, which replaces other prompts about them.
     ReadAgain {
         files: Vec<BroughtFile>,
     },
@@ -153,7 +152,7 @@ pub enum Action {
         document: DocumentId,
         deletion: Deletion,
     },
-    /// It was undone, or refused.
+    /// The deletion was undone or rejected.
     Kept {
         document: DocumentId,
     },
@@ -166,7 +165,7 @@ impl Model {
         cluster.members.iter().find(|member| member.node == leader)
     }
 
-    /// A member's name, or the start of its id where nobody has told the name.
+    /// Returns a member's name, or a prefix of its id if the name is unknown.
     pub fn name_of(&self, node: NodeId) -> String {
         (self.cluster.as_ref())
             .and_then(|cluster| cluster.members.iter().find(|member| member.node == node))
@@ -177,7 +176,7 @@ impl Model {
         self.me.as_ref().is_some_and(|me| me.node == node)
     }
 
-    /// The job on show: the one chosen, else the newest that somebody has ordered. Questions of others change nothing here.
+    /// Returns the selected job, or else the newest explicit one. Other users' questions do not affect it.
     pub fn shown_job(&self) -> Option<&Rc<Job>> {
         (self.selected.and_then(|id| self.jobs.get(&id))).or_else(|| {
             let ordered = self.jobs.values().filter(|job| !self.common.contains(&job.id));
@@ -185,13 +184,13 @@ impl Model {
         })
     }
 
-    /// All that questions are about, by name: those that are kept, if there are any, and each once.
+    /// Returns the corpus for questions, sorted by name and without duplicates: the permanent texts, if there are any.
     pub fn texts(&self) -> Vec<Rc<Document>> {
         let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
         }
-        // The relay takes the same one of several copies.
+        // Among duplicates, this picks the same text as the relay.
         texts.sort_by_cached_key(|text| {
             let is_bare = !self.fields.contains_key(&text.id);
             (text.bytes, text.blocks.clone(), is_bare, Reverse(text.added_at), text.id)
@@ -201,19 +200,19 @@ impl Model {
         texts
     }
 
-    /// With the text itself.
+    /// Includes the text itself.
     pub fn copies_of(&self, text: &Document) -> Vec<DocumentId> {
         self.documents.values().filter(|other| is_copy(text, other)).map(|copy| copy.id).collect()
     }
 
-    /// How many words texts have, as far as somebody has counted them in the usual mode.
+    /// Returns the word count of each text that has been counted in the default mode.
     pub fn words(&self) -> BTreeMap<DocumentId, u64> {
         let is_usual = |job: &&Rc<Job>| (job.options.mode, job.kind) == (Mode::default(), JobKind::Words);
         let jobs = self.jobs.values().filter(is_usual);
         jobs.flat_map(|job| job.totals()).map(|(text, totals)| (text, totals.total)).collect()
     }
 
-    /// The newest count of each of these texts and no other by these rules; a finished one before all others.
+    /// Returns the newest count of exactly these texts with these rules, preferring a finished one.
     pub fn count_of(&self, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> Option<&Rc<Job>> {
         let is_same = |job: &&Rc<Job>| {
             (job.options.mode, job.kind) == rules
@@ -317,7 +316,7 @@ impl Model {
     }
 }
 
-/// The same but for folders before its name.
+/// Whether two texts differ only in the leading folders of their names.
 fn is_copy(one: &Document, other: &Document) -> bool {
     let is_end = |end: &str, name: &str| {
         name.strip_suffix(end).is_some_and(|folders| folders.is_empty() || folders.ends_with('/'))

@@ -1,4 +1,4 @@
-//! From the files that people bring to texts: most are texts as they are; for the others a worker is loaded that reads them.
+//! Extracts texts from the user's files. Plain UTF-8 is used directly; other files go to a worker loaded on demand.
 
 use crate::bridge::{Attachment, READY, from_value, post_with};
 use crate::failure::text_of;
@@ -22,15 +22,15 @@ const UTF_8_MARK: &[u8] = b"\xEF\xBB\xBF";
 #[derive(Clone, Debug, PartialEq)]
 pub struct BroughtFile {
     pub name: String,
-    /// Or why it cannot be opened.
+    /// The contents, or why the file cannot be opened.
     pub blob: Result<Blob, String>,
-    /// Where somebody has said it.
+    /// The encoding, if the user specified one.
     pub encoding: Option<String>,
 }
 
 pub type ReadText = (TextOfFile, Blob);
 
-/// Reads files one after the other. Its worker ends with it.
+/// Reads files sequentially. Dropping it terminates the worker.
 #[derive(Default)]
 pub struct Reading {
     files: Option<Files>,
@@ -87,7 +87,7 @@ async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, J
     while at < blob.size() && encoding.is_none() {
         let piece = slice(blob, at, SLICE_BYTES).await?;
         if let Some(first) = piece.iter().position(|byte| !byte.is_ascii()) {
-            // As the reader does it: the first foreign letters and what follows them decide.
+            // As in the file worker, the window that starts at the first non-ASCII byte determines the encoding.
             let window = slice(blob, at + first as f64, WINDOW_BYTES).await?;
             match std::str::from_utf8(&window) {
                 Err(error) if error.error_len().is_some() || window.len() < WINDOW_BYTES => return Ok(None),
@@ -141,7 +141,7 @@ impl Files {
         let worker = Worker::new(FILES_SCRIPT).map_err(|thrown| text_of(&thrown))?;
         let (sender, told) = unbounded();
         let broken = sender.clone();
-        // Nobody may listen any more.
+        // The receiver may have been dropped.
         let on_message = Closure::new(move |event: JsValue| {
             let _gone = sender.unbounded_send(Ok(event.unchecked_into::<MessageEvent>().data()));
         });
@@ -158,12 +158,12 @@ impl Files {
         }
     }
 
-    /// False: it is being torn down.
+    /// Returns false if the worker is shutting down.
     pub fn ask(&self, message: &ToFiles, blob: &Blob) -> bool {
         post_with(&self.worker, message, Attachment::Blob(blob.clone())).is_ok()
     }
 
-    /// `None`: it has failed, and does no more.
+    /// Returns `None` if the worker has crashed.
     pub async fn hear(&mut self) -> Option<(FromFiles, Attachment)> {
         from_value(&self.told.next().await?.ok()?).ok()
     }

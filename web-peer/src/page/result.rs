@@ -109,7 +109,7 @@ struct TableProps {
     title: &'static str,
 }
 
-/// Without the words that are hidden.
+/// Shows the most frequent words that are not hidden.
 #[component]
 fn MostFrequent(props: &TableProps) -> Html {
     let hidden = use_hidden();
@@ -122,7 +122,7 @@ fn MostFrequent(props: &TableProps) -> Html {
     }
 }
 
-/// Finds words by how they begin, in the whole table.
+/// Searches the whole table by prefix.
 #[component]
 fn Search(props: &TableProps) -> Html {
     let (prefix, on_input) = use_typed();
@@ -162,7 +162,7 @@ struct DocumentsProps {
     totals: Vec<Totals>,
 }
 
-/// What each text has of the whole.
+/// Shows each text's totals.
 #[component]
 fn Documents(props: &DocumentsProps) -> Html {
     let more = props.totals.len().saturating_sub(DOCUMENTS_SHOWN);

@@ -1,4 +1,4 @@
-//! Takes a text from the page into the cluster: reads it slice by slice, cuts it, and keeps a few chunks on their way.
+//! Streams a text from the page into the cluster, with a bounded window of chunks in flight.
 
 use super::signal::{Signal, Signals};
 use super::slots::pause;
@@ -20,14 +20,14 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Blob;
 use words::Chunker;
 
-/// Read at once from a file.
+/// The size of one read.
 const SLICE_BYTES: u64 = 1 << 20;
 
-/// A text that was dropped before the tab is a member, or while its relay is started again, waits for so long: five minutes.
+/// Retry for five minutes, in case the tab has not joined yet or the relay is restarting.
 const ATTEMPTS_MAX: u32 = 600;
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
 
-/// An upload on its way. Dropping it changes nothing; cancelling ends it at the next chunk.
+/// A handle to a running upload. Dropping it has no effect; cancelling stops the upload at the next chunk.
 pub struct Upload {
     cancelled: Rc<Cell<bool>>,
 }
@@ -38,7 +38,7 @@ impl Upload {
         let work = Work { id, blob, signals: signals.clone(), cancelled: cancelled.clone() };
         spawn_local(async move {
             let result = work.carry_out(options).await;
-            // The node may have ended meanwhile, and the page waits for a word.
+            // Reply directly, because the node may have stopped while the page is still waiting.
             tell_page(&ToPage::Uploaded { id, result });
             signals.send(Signal::UploadEnded(id));
         });
@@ -97,7 +97,7 @@ impl Work {
             }
             let position = positions.next().ok_or_else(too_long)?;
             on_their_way.push(self.send_chunk(upload, position, chunk));
-            // A chunk leaves when it is looked at for the first time.
+            // A chunk is not sent until its future is polled.
             if let Some(Some(stored)) = on_their_way.next().now_or_never() {
                 progress.bytes_stored += stored?;
                 self.tell(progress);
@@ -116,7 +116,7 @@ impl Work {
         self.ask(Request::UploadChunk { upload, position, hash, bytes }).await.map(|_| length)
     }
 
-    /// Asks until there is an answer that waiting would not change. All requests of an upload may be asked twice.
+    /// Retries on temporary errors. All upload requests are idempotent.
     async fn ask(&self, request: Request) -> Result<Reply, RequestError> {
         let mut attempt = 1;
         loop {
@@ -154,7 +154,7 @@ impl Work {
     }
 }
 
-/// The chunks of a blob, of which no more than a slice and a chunk are in memory.
+/// Splits a blob into chunks, with at most one slice and one chunk in memory.
 struct Chunks<'a> {
     blob: &'a Blob,
     at: u64,

@@ -1,4 +1,4 @@
-//! Stored texts.
+//! The JSON types for stored texts.
 
 use crate::intake::Refusal;
 use crate::service::{Taken, TakenText};
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use utoipa::ToSchema;
 use words::CountReport;
 
-/// A document as JSON shows it. Times are microseconds since 1970.
+/// A stored text. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DocumentView {
     pub id: DocumentId,
@@ -21,24 +21,24 @@ pub struct DocumentView {
     pub bytes: u64,
     pub chunks: u64,
     pub added_at: Time,
-    /// The member that added it, as it was called then.
+    /// The name of the member that added it, at that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub added_by: Option<String>,
-    /// `null` for one that is kept for good.
+    /// When the text expires, or `null` if it is stored permanently.
     pub expires_at: Option<Time>,
-    /// What its text was read from, such as `Word document`.
+    /// The type of the source file, such as `Word document`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<String>,
-    /// Of a plain text that is not in ASCII.
+    /// The source encoding, for plain text that is not ASCII.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encoding: Option<String>,
-    /// Nothing but the letters themselves told the encoding.
+    /// Whether the encoding was guessed from the content.
     #[serde(default, skip_serializing_if = "is_false")]
     pub encoding_guessed: bool,
-    /// What people have said about it, such as `"author": "Jane Austen"`.
+    /// User-defined fields, such as `"author": "Jane Austen"`.
     #[serde(default)]
     pub fields: TextFields,
-    /// Where no connected member has some of its chunks.
+    /// Present if some chunks are not on any connected member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<MissingChunks>,
 }
@@ -46,9 +46,9 @@ pub struct DocumentView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MissingChunks {
     pub missing: u32,
-    /// Of these, those that are lost.
+    /// How many of the missing chunks are permanently lost.
     pub lost: u32,
-    /// Some members that are away and have the others, by name.
+    /// The names of some offline members that have the remaining chunks.
     pub members: Vec<String>,
 }
 
@@ -58,7 +58,7 @@ impl From<&IncompleteView> for MissingChunks {
     }
 }
 
-/// What is said about texts.
+/// A request to set fields of texts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Description {
@@ -68,14 +68,14 @@ pub struct Description {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DescribedText {
-    /// Its name or its id.
+    /// The text's name or id.
     pub text: String,
-    /// These fields change, and no others. An empty value takes one away.
+    /// The fields to set; all others are kept. An empty value removes a field.
     #[serde(deserialize_with = "as_written")]
     pub fields: TextFields,
 }
 
-/// A year may come as a number, and nothing as `null`.
+/// Also accepts numbers, such as years, and `null` for an empty value.
 fn as_written<'de, D: Deserializer<'de>>(fields: D) -> Result<TextFields, D::Error> {
     let written = |(name, value): (String, Value)| match value {
         Value::String(text) => Ok((name, text)),
@@ -88,7 +88,7 @@ fn as_written<'de, D: Deserializer<'de>>(fields: D) -> Result<TextFields, D::Err
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Described {
-    /// So many texts.
+    /// The number of texts updated.
     pub described: usize,
 }
 
@@ -102,17 +102,17 @@ pub struct DocumentList {
 pub struct AddedDocument {
     #[serde(flatten)]
     pub document: DocumentView,
-    /// What is missing, or may be wrong.
+    /// Warnings about content that is missing or may be wrong.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
 }
 
-/// The answer to a file: its text, or the first of several.
+/// The response to an upload: the file's text, or the first of several.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AddedFile {
     #[serde(flatten)]
     pub first: AddedDocument,
-    /// All texts of an archive, or of a table with one in each row.
+    /// All texts of an archive, or of a table with one text per row.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub documents: Vec<AddedDocument>,
     /// Files in an archive that cannot be read.
@@ -127,7 +127,7 @@ pub struct RefusedFile {
     pub hint: String,
 }
 
-/// The answer to a file that is counted at once.
+/// The response to uploading and counting a file in one request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct CountedFile {
     #[serde(flatten)]
@@ -153,14 +153,14 @@ impl RefusedFile {
         RefusedFile { name: name.to_owned(), message: why.to_string(), hint: why.hint().to_owned() }
     }
 
-    /// Those of an archive.
+    /// Lists the unreadable files of an archive.
     pub fn all(taken: &Taken) -> Vec<RefusedFile> {
         taken.refused.iter().map(|(name, why)| RefusedFile::new(name, why)).collect()
     }
 }
 
 impl AddedFile {
-    /// `None` when nothing was taken.
+    /// Returns `None` if no text was stored.
     pub fn new(taken: &Taken) -> Option<AddedFile> {
         let mut documents: Vec<AddedDocument> = taken.texts.iter().map(AddedDocument::from).collect();
         let first = documents.first()?.clone();
@@ -171,7 +171,6 @@ impl AddedFile {
         Some(AddedFile { first, documents, refused })
     }
 
-    /// All texts, however many there are.
     pub fn into_documents(self) -> Vec<AddedDocument> {
         if self.documents.is_empty() { vec![self.first] } else { self.documents }
     }

@@ -1,4 +1,4 @@
-//! Counts: what is asked for, how far it is, and what came out.
+//! The JSON types for jobs: requests, progress and results.
 
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
@@ -8,21 +8,21 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use words::{CountReport, Mode, ReportWord, Totals};
 
-/// A job as JSON shows it. Times are microseconds since 1970.
+/// A counting job. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct JobView {
     pub id: JobId,
     pub state: StateView,
     pub mode: Mode,
-    /// Words of each entry, where it is more than one.
+    /// The n-gram length, if more than 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<u8>,
     pub documents: Vec<DocumentId>,
     pub submitted_at: Time,
-    /// The member that asked for it, as it was called then.
+    /// The name of the member that submitted it, at that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub submitted_by: Option<String>,
-    /// Members that count each part, where it is more than one.
+    /// How many members count each part, if more than 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verify: Option<u8>,
     /// Why it failed.
@@ -30,13 +30,13 @@ pub struct JobView {
     pub reason: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub figures: Option<Figures>,
-    /// What became of the result, where it is not there any more. `state` is still `done`.
+    /// Present if the result has been deleted. `state` is still `done`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted: Option<DeletedView>,
-    /// Members that are away and have parts of its texts, by name.
+    /// The names of offline members that hold parts of its texts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waiting_for: Vec<String>,
-    /// Only where one job is asked for.
+    /// The report. Included only when a single job is requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub result: Option<CountReport>,
 }
@@ -85,7 +85,7 @@ impl From<&DeletedResult> for DeletedView {
     }
 }
 
-/// A finished job at a glance.
+/// The totals of a finished job.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Figures {
     pub bytes: u64,
@@ -108,7 +108,7 @@ impl From<&Job> for JobView {
             JobState::Done(result) => {
                 (StateView::Done, None, Some(Figures::new(&result.summary.totals, result.micros)))
             }
-            // Earlier programs know no other state for it.
+            // Older clients know no separate state for deleted results.
             JobState::Deleted(result) => {
                 (StateView::Done, None, Some(Figures::new(&result.totals, result.micros)))
             }
@@ -150,7 +150,7 @@ pub struct Submission {
     pub options: Options,
 }
 
-/// The answer to it.
+/// The response to `POST jobs`.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct Submitted {
     pub id: JobId,
@@ -159,7 +159,7 @@ pub struct Submitted {
 /// How to count: fields of `POST jobs`, parameters of `POST count`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Options {
-    /// Earlier releases do not know the one that is meant when none is named.
+    /// The word rules. Earlier releases do not support the default, `words`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub mode: Mode,
     #[schema(maximum = 100_000, default = 10)]
@@ -168,13 +168,12 @@ pub struct Options {
     #[schema(minimum = 1, maximum = 9, default = 1)]
     #[serde(default = "verify_default")]
     pub verify: u8,
-    /// Words of each entry: with 3, how often which three words follow each other.
+    /// The n-gram length: 3 counts phrases of three words.
     #[schema(minimum = 1, maximum = 5, default = 1)]
     #[serde(default = "sequence_default", skip_serializing_if = "is_one")]
     pub sequence: u8,
 }
 
-/// Words in a report when nobody asks for another number.
 pub fn top_default() -> u32 {
     10
 }
@@ -183,12 +182,10 @@ fn is_default(mode: &Mode) -> bool {
     *mode == Mode::default()
 }
 
-/// Members that count each part when nobody asks for more.
 pub fn verify_default() -> u8 {
     1
 }
 
-/// Words by themselves are counted when nobody asks for more.
 pub fn sequence_default() -> u8 {
     1
 }
@@ -197,7 +194,7 @@ fn is_one(sequence: &u8) -> bool {
     *sequence == 1
 }
 
-/// How far a running job is: the event `progress`.
+/// The progress of a running job, sent as the event `progress`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProgressView {
     pub job: JobId,
@@ -206,13 +203,13 @@ pub struct ProgressView {
     pub tasks_done: u32,
     pub bytes: u64,
     pub bytes_done: u64,
-    /// Of all workers, since the first of them began; 0 before any is done.
+    /// The combined throughput since the first worker started; 0 until a task is done.
     pub bytes_per_second: u64,
-    /// Until all is counted, at this rate.
+    /// The estimated time left at this rate.
     pub seconds_left: Option<u32>,
-    /// Tasks taken back from members that went away.
+    /// Tasks reassigned from members that disconnected.
     pub reassigned: u32,
-    /// Members that are missing so that enough can agree on the count of each part.
+    /// How many more members are needed to verify each part.
     pub lacking: u32,
     pub workers: Vec<WorkerView>,
 }
@@ -251,14 +248,14 @@ impl From<&WorkerProgress> for WorkerView {
     }
 }
 
-/// A page of a table. `cursor` leads to the next one.
+/// A page of a word list. Use `cursor` to get the next page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct WordList {
     pub words: Vec<ReportWord>,
     pub cursor: Option<String>,
 }
 
-/// Languages that there are stop words for.
+/// The languages that have a stop word list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StopWordLists {
     pub languages: Vec<StopWordList>,
@@ -267,6 +264,6 @@ pub struct StopWordLists {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StopWordList {
     pub name: String,
-    /// How many there are.
+    /// The number of words in the list.
     pub words: u64,
 }

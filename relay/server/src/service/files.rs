@@ -1,4 +1,4 @@
-//! Takes a file in: the texts in it are stored as they are read.
+//! Stores the texts of an uploaded file while it is being read.
 
 use super::chosen::AllFields;
 use super::names::some_of;
@@ -18,20 +18,20 @@ use std::pin::{Pin, pin};
 use std::sync::OnceLock;
 use tokio::sync::{Semaphore, mpsc};
 
-/// Pieces of the file that wait for its reader.
+/// The capacity of the channel to the reader thread.
 pub(super) const PIECES_WAITING: usize = 4;
 
-/// Of a file with several texts, those that are no longer than this are read whole and sent together: each mostly waits for disks.
+/// In a file with several texts, those up to this size are buffered and stored concurrently, to overlap disk waits.
 const SMALL_BYTES: usize = 64 << 10;
 
-/// So many of them are on their way, of one file and of all that come at the same time. Others need places, too.
+/// The limit on small texts in flight, per file and across all files. It leaves slots for other uploads.
 pub const SMALL_TEXTS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
 static PLACES: Semaphore = Semaphore::const_new(SMALL_TEXTS_AT_ONCE);
 
-/// What became of a file.
+/// The result of storing a file.
 #[derive(Debug, Default)]
 pub struct Taken {
-    /// Several out of an archive, or a table.
+    /// An archive or a table can yield several.
     pub texts: Vec<TakenText>,
     /// Files in an archive that cannot be read, by name.
     pub refused: Vec<(String, Refusal)>,
@@ -41,13 +41,13 @@ pub struct Taken {
 pub struct TakenText {
     pub document: Document,
     pub notes: Vec<String>,
-    /// What the table says about it whose row it was.
+    /// The other columns, if the text is a table row.
     pub fields: Vec<(String, String)>,
 }
 
 impl TakenText {
     fn new(document: Document, kind: Kind, about: Metadata) -> TakenText {
-        // Also where the cluster does not keep it yet.
+        // Report the origin even if the cluster's level is too low to store it.
         let document = Document { origin: Some(intake::origin(kind, &about)), ..document };
         let notes = about.notes.iter().map(ToString::to_string).collect();
         TakenText { document, notes, fields: about.fields }
@@ -55,7 +55,7 @@ impl TakenText {
 }
 
 impl Taken {
-    /// What fits of the fields. The first text has a note on each column that does not.
+    /// Returns the fields that fit the limits. Dropped columns are noted on the first text.
     fn fit_fields(&mut self) -> AllFields {
         let (mut columns, mut unfit) = (Vec::new(), BTreeMap::new());
         for (name, value) in self.texts.iter().flat_map(|text| &text.fields) {
@@ -87,9 +87,10 @@ impl Taken {
 }
 
 impl NodeHandle {
-    /// Stores all texts of a file. When it cannot be read to its end, nothing of it stays.
-    /// `id`: what the documents are to be called, by their number, where that must not be by chance. Then those that are there
-    /// stay, for the request that sends the file again.
+    /// Stores all texts of a file. If it cannot be read to the end, they are deleted again.
+    ///
+    /// `id` may assign a fixed id to each text by its index. The texts are then kept after an error, so that a retry can
+    /// reuse them.
     pub async fn store_file<E: From<RequestError> + From<Refusal>>(
         &self,
         name: String,
@@ -107,7 +108,7 @@ impl NodeHandle {
             stored = storing.store() => stored,
             Err(broken) = feed(file, pieces) => Err(broken),
         };
-        // Whatever went wrong, these arrive.
+        // Wait for the texts in flight even after an error.
         while let Some(text) = storing.flight.next().await {
             storing.taken.texts.extend(text.ok());
         }
@@ -122,11 +123,11 @@ impl NodeHandle {
                 }
             };
         }
-        // No document can be made again under the id of one that was deleted.
+        // The id of a deleted document cannot be reused.
         if stored.is_err() && id(0).is_none() {
             let stored: Vec<DocumentId> = taken.texts.iter().map(|text| text.document.id).collect();
             let deletions = stored.into_iter().map(|text| self.delete_document(text));
-            // What cannot be deleted now is seen in the list of documents.
+            // Best effort: any leftovers appear in the document list.
             let _: Vec<ServiceResult<()>> =
                 futures_util::stream::iter(deletions).buffer_unordered(SMALL_TEXTS_AT_ONCE).collect().await;
         }
@@ -134,7 +135,7 @@ impl NodeHandle {
     }
 }
 
-/// Brings the file to its reader. A reader that has seen enough is no error.
+/// Feeds the file to the reader thread, which may stop early without an error.
 pub(super) async fn feed<E>(
     file: impl Stream<Item = Result<Bytes, E>>,
     pieces: mpsc::Sender<Bytes>,
@@ -150,13 +151,13 @@ pub(super) async fn feed<E>(
 
 type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<TakenText>> + Send + 'a>>;
 
-/// Texts of a file on their way to the cluster.
+/// The state of storing one file's texts.
 struct Storing<'a, I> {
     node: &'a NodeHandle,
     retention: Retention,
     id: &'a I,
     told: mpsc::Receiver<Told>,
-    /// Small ones.
+    /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
     taken: Taken,
 }
@@ -174,7 +175,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(self.land().await?)
     }
 
-    /// What the reader tells next. Small texts arrive meanwhile.
+    /// Returns the reader's next event, driving the texts in flight while it waits.
     async fn next(&mut self) -> ServiceResult<Option<Told>> {
         loop {
             let has_room = self.flight.len() < SMALL_TEXTS_AT_ONCE;
@@ -200,7 +201,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     ) -> Result<(), E> {
         let (mut begun, mut bytes) = (Vec::new(), 0);
         let number = self.taken.texts.len() + self.flight.len();
-        // The first one may be the only one, and goes as it comes.
+        // The first text may be the only one, so it is always streamed.
         while number > 0 && bytes <= SMALL_BYTES {
             match self.next().await? {
                 Some(Told::Text(piece)) => {
@@ -259,7 +260,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     }
 }
 
-/// Why a text ends before its end.
+/// Why a text ended early.
 enum End {
     Refused(String, Refusal),
     Failed(Refusal),
@@ -272,13 +273,13 @@ impl From<RequestError> for End {
     }
 }
 
-/// Deep in an archive a path may be longer than a name: its end tells more.
+/// Shortens a long archive path to a valid name, keeping its end.
 pub(super) fn document_name(path: String) -> String {
     let over = path.len().saturating_sub(limits::DOCUMENT_NAME_BYTES_MAX);
     path[path.ceil_char_boundary(over)..].to_owned()
 }
 
-/// The pieces as a file that can be read by a thread.
+/// Adapts the channel of pieces to a blocking reader.
 pub(super) struct Source {
     pieces: mpsc::Receiver<Bytes>,
     piece: Bytes,

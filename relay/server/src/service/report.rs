@@ -1,4 +1,4 @@
-//! A finished job as the report that people and programs get.
+//! Builds the report of a finished job.
 
 use super::ServiceResult;
 use super::table::StoredTable;
@@ -38,10 +38,10 @@ pub async fn report(
     Ok(report.with_characters(origins.map(|origin| origin?.characters)))
 }
 
-/// A few at a time are asked for: the node answers those together.
+/// Lookups run concurrently, so that the node can batch them.
 const DOCUMENTS_AT_ONCE: usize = 64;
 
-/// What was counted. None for what has been deleted since.
+/// Returns the job's documents, with `None` for deleted ones.
 async fn documents(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Document>>> {
     let mut documents = Vec::with_capacity(job.documents.len());
     for some in job.documents.chunks(DOCUMENTS_AT_ONCE) {

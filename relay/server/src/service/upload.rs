@@ -1,4 +1,4 @@
-//! Takes a text in as it comes: cuts it, and keeps a few chunks on their way to their holders.
+//! Streams a text into the cluster, with a bounded window of chunks in flight.
 
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
@@ -16,9 +16,8 @@ use tokio::time::Instant;
 use words::Chunker;
 
 impl NodeHandle {
-    /// Stores a text. It is durable, and survives any minority of failures, when this returns. A text that breaks off with an
-    /// error, or that nobody waits for any more, leaves nothing.
-    /// `id`: what the document is to be called, where that must not be by chance.
+    /// Stores a text under `id`, or a random id. On return it is durable and survives the failure of any minority. If the
+    /// stream fails or the future is dropped, the upload is aborted.
     pub async fn store_document<E: From<RequestError>>(
         &self,
         name: String,
@@ -29,7 +28,7 @@ impl NodeHandle {
         self.store_text(name, retention, id, text, || None).await
     }
 
-    /// The same for a text that is read from a file. `origin` is asked for at its end.
+    /// Like [`Self::store_document`], for a text extracted from a file. `origin` is called after the stream ends.
     pub async fn store_text<E: From<RequestError>>(
         &self,
         name: String,
@@ -60,14 +59,14 @@ async fn store<E: From<RequestError>>(
     let mut text = pin!(text);
     loop {
         let piece = tokio::select! {
-            // First of all: a chunk is on its way only when it has been looked at.
+            // Poll the window first: a chunk is not sent until its future is polled.
             biased;
             Some(landed) = flight.window.next() => {
                 landed?;
                 continue;
             }
             piece = text.next() => piece,
-            // A document may have to be there as a whole before its first word is known.
+            // Some formats yield no text until the whole file has arrived.
             () = tokio::time::sleep_until(flight.told_at + keep_interval) => {
                 flight.keep(keep_interval).await?;
                 continue;
@@ -95,7 +94,7 @@ async fn store<E: From<RequestError>>(
 
 type Landing<'a> = Pin<Box<dyn Future<Output = ServiceResult<Reply>> + Send + 'a>>;
 
-/// The chunks that are on their way. The client is slowed down to what the cluster takes.
+/// The chunks in flight. A full window applies back-pressure to the client.
 struct Flight<'a> {
     node: &'a NodeHandle,
     upload: UploadId,
@@ -118,7 +117,7 @@ impl Flight<'_> {
         Ok(())
     }
 
-    /// The text comes, if slowly: the node, which sees whole chunks only, must not take it for one that nobody sends.
+    /// Sends a keep-alive. The node sees only whole chunks, and would otherwise take a slow upload for an abandoned one.
     async fn keep(&mut self, interval: Duration) -> ServiceResult<()> {
         if self.told_at.elapsed() >= interval {
             self.told_at = Instant::now();
@@ -139,13 +138,13 @@ impl Flight<'_> {
     }
 }
 
-/// A node forgets an upload that takes too long. The text is not to blame: whoever has all of it may store it again.
+/// The node drops an upload that takes too long. A client that has the whole text can retry.
 fn given_up(error: RequestError) -> RequestError {
     let code = if error.code == ErrorCode::NotFound { ErrorCode::Timeout } else { error.code };
     RequestError { code, ..error }
 }
 
-/// Tells the node when nobody goes on with an upload: an error came between, or the client went away.
+/// Aborts an unfinished upload on drop, after an error or a client disconnect.
 struct OpenUpload<'a> {
     node: &'a NodeHandle,
     upload: UploadId,
@@ -157,7 +156,7 @@ impl Drop for OpenUpload<'_> {
         if !self.finished {
             let (node, upload) = (self.node.clone(), self.upload);
             tokio::spawn(async move {
-                // One that is not told drops the upload when it has been idle for long enough.
+                // If this fails, the node drops the upload after its idle timeout.
                 let _told = node.request(Request::AbortUpload { upload }).await;
             });
         }

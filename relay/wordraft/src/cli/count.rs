@@ -23,10 +23,9 @@ use words::{
     WordOptions, put_csv_line,
 };
 
-/// Words in a report when nobody asks for another number.
 const TOP_DEFAULT: u32 = 10;
 
-/// The options that say where texts are counted.
+/// The help heading of the options that select where texts are counted.
 const PLACE: &str = "On the cluster, or without one";
 
 /// Count the words of files
@@ -42,7 +41,7 @@ pub struct Arguments {
     totals: bool,
 }
 
-// What every kind of count understands. It has no description: that would take the place of the command's.
+// Options shared by `count` and `ngrams`. A doc comment here would replace the command's description.
 #[derive(Debug, clap::Args)]
 pub struct Counting {
     /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input
@@ -107,13 +106,13 @@ impl Counting {
         self.threads.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
     }
 
-    /// Of a report.
+    /// Returns the number of entries in a report.
     pub fn top(&self) -> usize {
         self.top.unwrap_or(TOP_DEFAULT) as usize
     }
 }
 
-/// Reads a mode, and knows all of them for help and completion.
+/// Parses a mode, and lists the possible values for help and completion.
 pub fn mode_parser() -> impl TypedValueParser<Value = Mode> {
     ModeParser
 }
@@ -204,7 +203,7 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
     reading::check_refused(&refused)
 }
 
-/// The texts of all inputs, each with the name that it would have as a document, and the files that are none.
+/// Returns the texts of all inputs with their document names, and the unreadable files.
 pub fn all_texts<T>(
     inputs: &[Input],
     per_input: Vec<Texts<T>>,
@@ -212,7 +211,7 @@ pub fn all_texts<T>(
     let (mut texts, mut refused) = (Vec::new(), Vec::new());
     for ((input, name), found) in inputs.iter().zip(input::document_names(inputs)).zip(per_input) {
         let is_one = found.made.len() == 1;
-        // The name of a document is that of its input, without the directories in front that all have.
+        // A document's name is its input's path without the directories common to all inputs.
         let shared = input.name().len() - name.len();
         for text in found.made {
             reading::remark(&text.name, &text.about);
@@ -224,7 +223,7 @@ pub fn all_texts<T>(
     (texts, refused)
 }
 
-/// What each text has of it, where there are several.
+/// Returns each text's totals, if there are several texts.
 pub fn per_document<T>(
     texts: &[(String, Text<T>)],
     totals: impl Iterator<Item = Totals>,
@@ -269,7 +268,7 @@ pub fn write_report(report: &CountReport, hidden: &Hidden, output: &mut Output) 
     if output.is_json() { output.json(report) } else { report::write(report, hidden.is_empty(), output) }
 }
 
-/// The most frequent words of those that are shown.
+/// Returns the most frequent words that are not hidden.
 fn top_of(table: &Table, limit: usize, hidden: &Hidden) -> Vec<CountedWord> {
     let (mut top, mut entries) = (Top::new(limit), table.entries());
     while let Some(entry) = entries.next_entry() {
@@ -296,7 +295,7 @@ fn write_csv(
     }
 }
 
-/// As CSV. The most frequent ones come first.
+/// Writes CSV. `rows` must be sorted by descending count.
 pub fn write_rows(
     rows: impl Iterator<Item = (impl AsRef<[u8]>, u64)>,
     arguments: &Counting,

@@ -12,10 +12,10 @@ use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use words::{EdgeMerger, Mode, Overview, Sums, Table, Task, ThreadCounter, Totals};
 
-/// A text up to this size is one thread's; the others take the next ones.
+/// Inputs up to this size are counted on one thread each, in parallel.
 const SMALL_BYTES: u64 = 4 << 20;
 
-/// What a text has.
+/// The totals of one text.
 pub struct Counted {
     pub totals: Totals,
     pub sums: Sums,
@@ -24,13 +24,13 @@ pub struct Counted {
 /// The words of all inputs together.
 #[derive(Debug)]
 pub enum Words {
-    /// What a report says, where nobody wants more.
+    /// Only what a report needs.
     Overview(Box<Overview>),
     Table(Table),
 }
 
-/// The words of all inputs together, and what each of their texts has. Words do not go on from one text to the next. `top`: a report
-/// with so many words is all that is wanted, which takes no table.
+/// Returns the combined words of all inputs, and each text's totals. A word never spans two texts. If `top` is set, only an
+/// overview with that many words is built, which avoids the full table.
 pub fn count(
     mode: Mode,
     top: Option<usize>,
@@ -59,7 +59,7 @@ pub fn count(
     Ok((words, per_input))
 }
 
-/// Each task by a thread.
+/// Runs each task on its own thread.
 fn at_once(tasks: Vec<Task<'_>>) {
     std::thread::scope(|scope| {
         let mut tasks = tasks.into_iter();
@@ -69,7 +69,7 @@ fn at_once(tasks: Vec<Task<'_>>) {
     });
 }
 
-/// How many words there are, whichever they may be.
+/// Computes totals only, without a frequency table.
 pub fn sums(
     mode: Mode,
     inputs: &[Input],
@@ -86,7 +86,7 @@ pub fn sums(
     })
 }
 
-/// Counts all inputs, in their order: the small ones at the same time, then each of the others on all threads.
+/// Counts the small inputs in parallel, then each large one on all threads. Returns the results in input order.
 pub fn for_each<T: Send>(
     inputs: &[Input],
     threads: NonZeroUsize,
@@ -139,17 +139,16 @@ fn count_text(
     Ok(text.seam.into_inner().unwrap_or_else(PoisonError::into_inner))
 }
 
-/// A text that is being counted.
+/// The state shared by the threads that count one text.
 struct Counting<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
-    /// Where the edges of all pieces come together, whichever thread counted them.
     seam: Mutex<EdgeMerger>,
     progress: &'a ProgressBar,
 }
 
 impl Counting<'_> {
-    /// Ends when there are no more pieces. When one cannot be counted, the other threads need not go on.
+    /// Counts pieces until none are left. An error stops the other threads too.
     fn count(&self, lane: &mut ThreadCounter) -> Result<(), Failure> {
         let mut buffer = ReadBuffer::new();
         loop {

@@ -1,4 +1,4 @@
-//! A count as it is shown to a person.
+//! Prints a count's report in the terminal.
 
 use super::failure::Failure;
 use super::output::{Output, first_columns, printable};
@@ -8,13 +8,12 @@ use base::limits;
 use unicode_width::UnicodeWidthStr as _;
 use words::{CountReport, ReportWord};
 
-/// Columns of the longest bar beside a word's count.
+/// The width of the longest bar, in columns.
 const BAR_COLUMNS: u64 = 30;
 
-/// Texts that are listed for a person.
 const DOCUMENTS_SHOWN: usize = 20;
 
-/// Found out before a relay is asked for anything.
+/// Validates `--top` before contacting the relay.
 pub fn check_top(top: u32) -> Result<(), Failure> {
     let max = limits::REPORT_TOP_MAX;
     if top > max {
@@ -24,7 +23,7 @@ pub fn check_top(top: u32) -> Result<(), Failure> {
     Ok(())
 }
 
-/// `has_ranks`: no more frequent word is left out.
+/// Set `has_ranks` only if no words are hidden, since the ranks would be wrong.
 pub fn write(report: &CountReport, has_ranks: bool, output: &mut Output) -> Result<(), Failure> {
     write_totals(report, output)?;
     write_top(report, has_ranks, output)?;
@@ -88,7 +87,7 @@ fn write_top(report: &CountReport, has_ranks: bool, output: &mut Output) -> Resu
     Ok(())
 }
 
-/// What the numbers are numbers of.
+/// Returns the label for what was counted.
 fn entries(report: &CountReport) -> &'static str {
     if report.sequence.is_some() { "phrases" } else { "words" }
 }
@@ -145,7 +144,7 @@ fn write_workers(report: &CountReport, output: &mut Output) -> Result<(), Failur
 fn shown(word: &ReportWord) -> String {
     let text = printable(&word.word);
     match word.length {
-        // Only its beginning arrived.
+        // The report has only a prefix of the word.
         Some(_) => first_columns(&(text + "…"), WORD_COLUMNS_MAX),
         None => first_columns(&text, WORD_COLUMNS_MAX),
     }

@@ -1,4 +1,4 @@
-//! The texts in an input, one after the other, each in pieces for the threads that count it.
+//! Extracts the texts of an input, and hands each to the counting threads in pieces.
 
 use super::failure::Failure;
 use super::input::Input;
@@ -11,7 +11,7 @@ use std::io::{self, Read};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::mpsc;
 
-/// What was made of the texts in an input.
+/// The results for the texts of one input.
 pub struct Texts<T> {
     pub made: Vec<Text<T>>,
     pub refused: Vec<RefusedFile>,
@@ -31,7 +31,7 @@ impl<T> Texts<T> {
     }
 }
 
-/// `make` makes something of the pieces of each text, and `end` makes the most of that once the text has proved to be one.
+/// Calls `make` on each text's pieces, then `end` on the result once the text has proved readable.
 pub fn for_each<M, T>(
     input: &Input,
     reading: &Reading,
@@ -41,7 +41,7 @@ pub fn for_each<M, T>(
     let Some(options) = reading.options() else {
         return Ok(Texts::one(input, end(make(&Pieces::of(input)?)?), Vec::new()));
     };
-    // Nearly always: the bytes are the text, which all threads can read at once.
+    // The fast path: all threads can read plain UTF-8 in parallel.
     if options.encoding.is_none()
         && options.column.is_none()
         && let Some(pieces) = Pieces::of_utf_8(input)?
@@ -96,7 +96,7 @@ fn out_of_order(input: &Input) -> Failure {
 struct Reader {
     told: mpsc::Receiver<Told>,
     piece: Bytes,
-    /// Of the text that is being read.
+    /// How the current text ended, if it has.
     end: Option<End>,
 }
 
@@ -110,7 +110,7 @@ fn lock(file: &Mutex<Reader>) -> std::sync::MutexGuard<'_, Reader> {
     file.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The text that has begun, up to its end.
+/// Reads the current text to its end.
 struct Source(Arc<Mutex<Reader>>);
 
 impl Read for Source {

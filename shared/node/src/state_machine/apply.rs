@@ -16,30 +16,30 @@ use base::limits;
 use base::time::Time;
 use std::collections::BTreeMap;
 
-/// The replicated state, and what its entries come to.
+/// The replicated state, with its running digest and size.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StateMachine {
     pub(super) state: State,
     pub(super) sums: Sums,
 }
 
-/// What applying a command changed, for whoever watches.
+/// An effect of applying a command, reported to watchers.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
     DocumentAdded(DocumentId),
     DocumentRemoved(DocumentId),
-    /// What is said about these texts is another now.
+    /// The fields of these documents changed.
     DocumentsDescribed(Vec<DocumentId>),
     JobSubmitted(JobId),
     JobEnded(JobId),
-    /// It has ended, and nothing is known of it any more.
+    /// A finished job was removed from the state.
     JobForgotten(JobId),
     MemberChanged(NodeId),
     Quarantined(NodeId),
     Pardoned(NodeId),
     Key(KeyEvent),
     LevelRaised(Level),
-    /// The job is known, and its result is deleted.
+    /// The job's result was deleted. The job itself remains.
     ResultDeleted(JobId),
     PolicyChanged(NodeId),
     Reported(Action),
@@ -50,7 +50,7 @@ impl StateMachine {
         &self.state
     }
 
-    /// A hash over the whole state, kept up to date in steps: two members at the same applied index must agree on it.
+    /// Returns the hash of the whole state. Members at the same applied index must agree on it.
     pub fn digest(&self) -> u64 {
         let counters = (self.state.keys.version(), self.state.sessions.opened());
         self.sums.digest ^ Print::of("counters", &(), &counters).hash
@@ -77,7 +77,7 @@ impl StateMachine {
         Ok(StateMachine { state, sums })
     }
 
-    /// Makes it what a new cluster goes on with: nobody is a member yet, and no version of a key names a second change.
+    /// Prepares the state for a new cluster: removes all members, and skips key versions that the old cluster may have used.
     pub fn begin_anew(&mut self) {
         let State { members, quarantined, now, .. } = &self.state;
         let (known, at) = (members.keys().copied().chain(quarantined.iter().map(|(node, _)| node)), *now);
@@ -85,7 +85,7 @@ impl StateMachine {
             let _done = self
                 .apply(Stamped { at, by: node, command: Command::ForgetMember { node } }, &mut Vec::new());
         }
-        // Who was kept out stays out.
+        // Blocked members stay blocked.
         let blocked = |record: &PolicyRecord| record.policy == MemberPolicy::Blocked;
         let decided = self.state.policies.iter().filter(|(_, record)| !blocked(record));
         let decided: Vec<NodeId> = decided.map(|(node, _)| node).collect();
@@ -121,7 +121,7 @@ impl StateMachine {
         let is_known = self.state.programs.level() >= Level::RETENTION;
         let author = is_known.then(|| client.unwrap_or_else(|| self.author(by)));
         let done = match command {
-            // No leader proposes them before: an earlier snapshot could not hold what they do.
+            // No leader proposes these below their level, because older snapshot formats cannot store their effects.
             command @ (Command::SubmitJobOf { .. }
             | Command::AddText { origin: Origin { characters: Some(_), .. }, .. }
             | Command::SetFields { .. }
@@ -208,7 +208,6 @@ impl StateMachine {
         done.map(|()| Outcome::Done)
     }
 
-    /// Who a command is from.
     pub fn author_of(&self, stamped: &Stamped) -> Author {
         match &stamped.command {
             Command::For { client, .. } => client.clone(),
@@ -216,7 +215,7 @@ impl StateMachine {
         }
     }
 
-    /// A member's name, which no other one has.
+    /// Returns a member as an author, with a unique name.
     fn author(&self, id: NodeId) -> Author {
         let chosen = |id| {
             self.state.members.get(id).map(|record| record.name.as_str()).filter(|name| !name.is_empty())
@@ -226,7 +225,7 @@ impl StateMachine {
         Author { id, name: distinct(id, name, is_shared) }
     }
 
-    /// A second copy of the call comes to the same, and changes nothing.
+    /// Applies a call at most once. A duplicate gets the cached outcome.
     fn once(
         &mut self,
         at: Time,
@@ -249,7 +248,7 @@ impl StateMachine {
             let is_same = known.name == document.name && known.blocks == document.blocks && is_kept;
             return if is_same { Ok(()) } else { Err(Rejection::OtherRequest) };
         }
-        // A copy of the command that was under way while somebody deleted what the first one made.
+        // A delayed duplicate must not restore a deleted document.
         if self.state.removed.contains_key(&id) {
             return Err(Rejection::NoDocument(id));
         }
@@ -322,7 +321,7 @@ impl StateMachine {
             .map(|document| document.id)
             .collect();
         for id in over {
-            // One that a running job still counts goes with the next expiry.
+            // A document that a running job uses is left for the next expiry.
             let _in_use = self.delete_document(at, id, changes);
         }
         let is_old =

@@ -1,4 +1,4 @@
-//! What clients of memcached do to keys.
+//! The memcached operations on keys.
 
 use super::apply::Change;
 use super::command::{Outcome, Rejection};
@@ -52,7 +52,7 @@ impl Keys {
         }
     }
 
-    /// Puts a value that depends on the one that is there.
+    /// Replaces a value with one computed from it.
     fn replace(
         &mut self,
         (at, by): (Time, Option<Arc<Author>>),
@@ -85,7 +85,7 @@ impl Keys {
     }
 }
 
-/// As memcached reads one: digits, and perhaps spaces behind them.
+/// Parses a number as memcached does: digits, with optional trailing spaces.
 fn number(value: &[u8]) -> Option<u64> {
     let digits = value.trim_ascii_end();
     let are_digits = digits.iter().all(u8::is_ascii_digit);

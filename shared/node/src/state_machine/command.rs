@@ -1,4 +1,4 @@
-//! Commands as they stand in the log, and what applying one comes to.
+//! The commands in the Raft log, and their outcomes.
 
 use super::fields::TextFields;
 use super::key::{KeyChange, Version};
@@ -14,20 +14,20 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use words::Mode;
 
-/// A command with what its leader knows of it. The time is the only clock that the state has, and nobody brings a command in
-/// the name of another.
+/// A command with the time and sender that the leader stamped on it. These timestamps are the state's only clock, and a
+/// member cannot forge the sender.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Stamped {
     /// When the leader proposed it.
     pub at: Time,
-    /// The member that the leader has it from, itself included.
+    /// The member that sent it to the leader, or the leader itself.
     pub by: NodeId,
     pub command: Command,
 }
 
-/// A second copy of the same command changes nothing: either the command names what it makes, or it belongs to a session.
+/// Commands are idempotent: each either carries the id of what it creates, or belongs to a session.
 ///
-/// New commands are added at the end, with the level that they need.
+/// Add new commands at the end, and give them a [level](Command::level).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Command {
     AddDocument {
@@ -59,11 +59,11 @@ pub enum Command {
         node: NodeId,
         record: MemberRecord,
     },
-    /// It is out of quarantine, too.
+    /// Removes a member's record, and releases it from quarantine.
     ForgetMember {
         node: NodeId,
     },
-    /// This member was outvoted when several counted a part of this job.
+    /// This member was outvoted in a verified task of this job.
     Quarantine {
         node: NodeId,
         job: JobId,
@@ -71,17 +71,17 @@ pub enum Command {
     Pardon {
         node: NodeId,
     },
-    /// Documents whose time is over at the command's stamp go.
+    /// Deletes the documents that have expired by the command's timestamp.
     Expire,
-    /// For the member that brings it. A second copy opens another session, which nobody uses.
+    /// Opens a session for the sender. A duplicate opens a second one, which stays unused.
     OpenSession,
     ChangeKey {
         call: Call,
         change: KeyChange,
     },
-    /// Keys and sessions whose time is over at the command's stamp go: at most [`base::limits::EXPIRED_KEYS_MAX`] keys.
+    /// Deletes expired sessions, and up to [`base::limits::EXPIRED_KEYS_MAX`] expired keys.
     ExpireKeys,
-    /// Every member speaks this level now.
+    /// Every member now supports this level.
     RaiseLevel {
         level: Level,
     },
@@ -97,27 +97,27 @@ pub enum Command {
         retention: Retention,
         origin: Origin,
     },
-    /// A job that counts something else than words: see [`JobKind::submit`].
+    /// Submits a job other than a word count: see [`JobKind::submit`].
     SubmitJobOf {
         id: JobId,
         documents: Vec<DocumentId>,
         options: JobOptions,
         kind: JobKind,
     },
-    /// Changes these fields of these texts, and no others. An empty value takes a field away.
+    /// Sets the given fields and keeps all others. An empty value removes a field.
     SetFields {
         call: Call,
         texts: BTreeMap<DocumentId, TextFields>,
     },
-    /// Members need the space of these results.
+    /// Deletes results to free disk space.
     DeleteResults {
         jobs: Vec<JobId>,
     },
-    /// A job that has ended, with its result.
+    /// Removes a finished job and its result.
     ForgetJob {
         id: JobId,
     },
-    /// What a member brings for a client of its HTTP interface.
+    /// A command that a member proposes on behalf of an HTTP client.
     For {
         client: Author,
         command: Box<Command>,
@@ -127,7 +127,7 @@ pub enum Command {
         node: NodeId,
         policy: Option<MemberPolicy>,
     },
-    /// Changes no state: it tells all members who did something.
+    /// Announces a user's action to all members, without changing the state.
     Report {
         action: Action,
     },
@@ -139,14 +139,14 @@ pub enum Action {
     TransferLeadership {
         to: NodeId,
     },
-    /// So many faults are in force now; none heals all.
+    /// The number of injected faults that are now active.
     SetFaults {
         faults: u32,
     },
 }
 
 impl Command {
-    /// What a program has to speak to read it.
+    /// Returns the level needed to decode the command.
     pub fn level(&self) -> Level {
         match self {
             Command::RaiseLevel { level } => *level,
@@ -165,7 +165,7 @@ impl Command {
         }
     }
 
-    /// In the name of a client of a member's HTTP interface, if there is one and the cluster's level has names for them.
+    /// Attributes the command to an HTTP client, if there is one and the level supports authors.
     pub fn sent_by(self, client: Option<&Author>, level: Level) -> Command {
         match client.filter(|_| level >= Level::RETENTION) {
             Some(client) => Command::For { client: client.clone(), command: Box::new(self) },
@@ -173,7 +173,7 @@ impl Command {
         }
     }
 
-    /// Whether it leaves something behind that people would miss.
+    /// Whether it stores user data.
     pub fn stores(&self) -> bool {
         let command = match self {
             Command::For { command, .. } => command,
@@ -190,7 +190,7 @@ impl Command {
         )
     }
 
-    /// Whether any member may bring it. All others are the leader's own: what they say, only it can know.
+    /// Whether any member may propose it. The other commands state facts that only the leader knows.
     pub fn is_for_members(&self) -> bool {
         match self {
             Command::AddDocument { .. }
@@ -221,7 +221,7 @@ impl Command {
     }
 }
 
-/// What a program has to speak to count in this mode.
+/// Returns the level needed to count in this mode.
 const fn level_of(mode: Mode) -> Level {
     match mode {
         Mode::Unicode | Mode::Whitespace | Mode::Ascii => Level::FIRST,
@@ -230,23 +230,23 @@ const fn level_of(mode: Mode) -> Level {
     }
 }
 
-/// The mode in which a cluster of this level counts when it is asked for this one. What somebody chose by its options stays.
+/// Falls back from the default mode to `unicode` if the level is too low. Other modes are never replaced.
 pub fn mode_at(level: Level, wanted: Mode) -> Mode {
     if wanted == Mode::default() && level_of(wanted) > level { Mode::Unicode } else { wanted }
 }
 
-/// What a command did, told to whoever proposed it.
+/// The result of a command, returned to its proposer.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Outcome {
     Done,
     Opened(SessionId),
-    /// The key has this version now. `created`: it was not there before.
+    /// The key's new version, and whether the key was created.
     Put {
         version: Version,
         created: bool,
     },
     Rejected(Rejection),
-    /// The key has this number now.
+    /// The value after an increment or decrement.
     Counted {
         number: u64,
         version: Version,
@@ -286,10 +286,10 @@ pub enum Rejection {
     TooManyKeys { keys_max: u32 },
     #[error("a value has at most {bytes_max} bytes")]
     ValueTooLarge { bytes_max: u32 },
-    /// It has expired, or had to make room, or is another member's.
+    /// The session has expired, was evicted, or belongs to another member.
     #[error("the session is not there any more")]
     NoSession,
-    /// Its client has given this call up, or is too far ahead of calls that it has not.
+    /// The client has abandoned this call, or the call is too far ahead of the oldest open one.
     #[error("the call does not belong to those that its session waits for")]
     OutOfSequence,
     #[error("what the key holds is no number")]

@@ -1,4 +1,4 @@
-//! What people say about their texts: an author, a year, the group that a text belongs to.
+//! User-defined metadata of texts, such as author or year.
 
 use super::command::Rejection;
 use super::sums::{Print, Sums};
@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use words::lowercase_of;
 
-/// Fields that a text may have.
+/// The maximum number of fields per text.
 pub const FIELDS_MAX: usize = 32;
 pub const FIELD_NAME_BYTES_MAX: usize = 64;
 pub const FIELD_VALUE_BYTES_MAX: usize = 256;
 
-/// Of one text, by name.
+/// One text's fields, by name.
 pub type TextFields = BTreeMap<String, String>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,7 +30,7 @@ impl Fields {
         self.texts.get(&text).cloned().unwrap_or_default()
     }
 
-    /// An empty value takes a field away. Either all of these texts are changed or none is.
+    /// Updates all texts atomically. An empty value removes a field.
     pub(super) fn set(
         &mut self,
         changes: BTreeMap<DocumentId, TextFields>,
@@ -55,7 +55,7 @@ impl Fields {
         Ok(())
     }
 
-    /// The text is gone.
+    /// Removes the fields of a deleted text.
     pub(super) fn forget(&mut self, id: DocumentId, sums: &mut Sums) {
         if let Some(fields) = self.texts.remove(&id) {
             sums.count_out(Print::of("fields", &id, &fields));
@@ -67,19 +67,19 @@ impl Fields {
     }
 }
 
-/// Author and author are one field.
+/// Field names are case-insensitive.
 fn is_same(one: &str, other: &str) -> bool {
     one.chars().map(lowercase_of).eq(other.chars().map(lowercase_of))
 }
 
-/// The error says what is wrong with one of them.
+/// Validates names and values. The error is a message for the user.
 pub fn check_fields(fields: &TextFields) -> Result<(), String> {
     let invalid = |message: String| Err(message);
     if fields.len() > FIELDS_MAX {
         return invalid(format!("a text has at most {FIELDS_MAX} fields: leave some out"));
     }
     for (name, value) in fields {
-        // What stands between conditions, and in them.
+        // These characters are operators and separators in conditions.
         let is_name = |c: char| !c.is_control() && !"=<>!&,".contains(c);
         if name.trim().is_empty() || name.trim() != name || !name.chars().all(is_name) {
             return invalid(format!(

@@ -1,4 +1,4 @@
-//! Jobs and their results: how they come, end and go.
+//! The kinds of jobs, and their life cycle from submission to deletion.
 
 use super::apply::{Change, StateMachine};
 use super::command::Rejection;
@@ -64,7 +64,7 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Makes room for one more.
+    /// Evicts finished jobs until a new one fits.
     fn forget_oldest_jobs(&mut self, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         let is_full = |jobs, bytes| jobs >= limits::JOBS_MAX || bytes > limits::STATE_BYTES_MAX;
         let (mut jobs, mut bytes) = (self.state.jobs.len(), self.sums.bytes);
@@ -82,7 +82,7 @@ impl StateMachine {
             (jobs, bytes) = (jobs - 1, bytes - job.print().bytes);
             oldest.push(job.id);
         }
-        // Members that speak no higher level forget them, and then refuse the new one all the same.
+        // At lower levels, members evict the jobs and then reject the new one anyway.
         if bytes > limits::STATE_BYTES_MAX && self.state.programs.level() >= Level::SEQUENCES {
             return Err(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
         }
@@ -106,7 +106,7 @@ impl StateMachine {
         Ok(())
     }
 
-    /// The first end of a job is its end: a second leader's result, or a late cancel, changes nothing.
+    /// A job ends only once: a second leader's result or a late cancellation is ignored.
     pub(super) fn end_job(
         &mut self,
         id: JobId,

@@ -1,4 +1,4 @@
-//! A key, and what may be done to it.
+//! The types of the key-value store: keys, versions, operations and events.
 
 use super::state::Author;
 use crate::program::Level;
@@ -11,32 +11,32 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-/// The name of a value: UTF-8, 1 to [`limits::KEY_BYTES_MAX`] bytes, any characters. Keys are in the order of their bytes.
+/// Any UTF-8 string of 1 to [`limits::KEY_BYTES_MAX`] bytes. Keys are ordered bytewise.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "schema", schema(value_type = String, description = "UTF-8, 1 to 512 bytes"))]
 #[cfg_attr(feature = "schema", schema(min_length = 1, max_length = 512))]
 pub struct Key(Arc<str>);
 
-/// The number of a change. All changes of all keys are counted together, removals too, so no version is ever used twice.
+/// A store-wide revision number. Every change increments it, including deletions, so it is never reused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Version(u64);
 
-/// What a key holds.
+/// A key's value and metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     pub value: Bytes,
-    /// The change that put the value there.
+    /// The version at which the value was written.
     pub version: Version,
     pub expires_at: Option<Time>,
-    /// What a client of memcached wants to know of the value. Others have 0.
+    /// Opaque memcached flags; 0 for other clients.
     pub flags: u32,
-    /// Who put the value there. `None`: before [`Level::RETENTION`].
+    /// Who wrote the value. `None` before [`Level::RETENTION`].
     pub by: Option<Arc<Author>>,
 }
 
-/// A change that a client wants.
+/// A client's request to change a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyChange {
     pub key: Key,
@@ -46,17 +46,16 @@ pub struct KeyChange {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyOperation {
-    /// `ttl` counts from the stamp of the command; `None` keeps the value for good.
+    /// `ttl` starts at the command's timestamp. `None` never expires.
     Put {
         value: Bytes,
         ttl: Option<Duration>,
     },
     Delete,
-    /// What clients of memcached ask for.
     Cache(CacheOperation),
 }
 
-/// Those that change a value do it where it is: nobody else's change comes between.
+/// A memcached operation. Read-modify-write operations are atomic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CacheOperation {
     Set {
@@ -73,11 +72,11 @@ pub enum CacheOperation {
     Increase(u64),
     /// Stops at 0.
     Decrease(u64),
-    /// The time of all keys that begin with this one is over.
+    /// Expires all keys that have this key as a prefix.
     Clear,
 }
 
-/// How long a value stays, by the stamps of the log.
+/// When a value expires, in log time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Until {
     Deleted,
@@ -85,7 +84,7 @@ pub enum Until {
     At(Time),
 }
 
-/// What must hold for a change to happen.
+/// The precondition of a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Condition {
     Any,
@@ -94,13 +93,13 @@ pub enum Condition {
     Version(Version),
 }
 
-/// A change that happened.
+/// An applied change, as reported to watchers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyEvent {
     pub key: Key,
     pub version: Version,
     pub happened: KeyHappened,
-    /// `None`: its time was over.
+    /// `None` if the key expired.
     pub by: Option<Arc<Author>>,
 }
 
@@ -161,7 +160,7 @@ impl Serialize for Key {
     }
 }
 
-/// Whatever comes in is a key, or it is refused.
+/// Rejects invalid keys.
 impl<'de> Deserialize<'de> for Key {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Key, D::Error> {
         String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
@@ -199,7 +198,7 @@ impl FromStr for Version {
 }
 
 impl KeyChange {
-    /// What a program has to speak to read it.
+    /// Returns the level needed to decode the change.
     pub fn level(&self) -> Level {
         match self.operation {
             KeyOperation::Put { .. } | KeyOperation::Delete => Level::FIRST,
@@ -209,7 +208,7 @@ impl KeyChange {
 }
 
 impl KeyOperation {
-    /// What it brings with it.
+    /// Returns the payload, if any.
     pub fn value(&self) -> Option<&Bytes> {
         match self {
             KeyOperation::Put { value, .. }
@@ -240,7 +239,7 @@ impl Entry {
 }
 
 impl Condition {
-    /// Whether it holds for a key of this version, or for one that is not there.
+    /// `version` is `None` if the key does not exist.
     pub fn holds(self, version: Option<Version>) -> bool {
         match self {
             Condition::Any => true,

@@ -1,8 +1,7 @@
-//! The key-value pairs.
+//! The key-value store.
 //!
-//! A pair whose time is over is gone for every reader and every condition from the first stamp on that says so; the leader's
-//! `ExpireKeys` takes it out of memory. Both look at the stamps in the log alone, so what one reader found gone, no other
-//! finds again, whatever the clock of the next leader says.
+//! An expired key is invisible to reads and conditions at once; the leader's `ExpireKeys` frees its memory later. Both use
+//! only the timestamps in the log, so a key cannot reappear under a leader whose clock is behind.
 
 use super::apply::Change;
 use super::command::{Outcome, Rejection};
@@ -20,9 +19,9 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Keys {
     entries: BTreeMap<Key, Entry>,
-    /// The number of the latest change.
+    /// The version of the latest change.
     version: Version,
-    /// Follows from `entries`.
+    /// An index of `entries` by expiry time.
     #[serde(skip)]
     ends: BTreeSet<(Time, Key)>,
     #[serde(skip)]
@@ -30,7 +29,7 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// As a snapshot has them.
+    /// Builds the store from a snapshot's entries.
     pub(super) fn of(entries: BTreeMap<Key, Entry>, version: Version) -> Keys {
         Keys { entries, version, ..Keys::default() }
     }
@@ -43,12 +42,12 @@ impl Keys {
         self.version
     }
 
-    /// Leaves out as many versions as the cluster before may have given since this state was its own.
+    /// Skips the versions that the previous cluster may have issued after this state.
     pub(super) fn leap(&mut self) {
         self.version = Version::new(self.version.get().saturating_add(limits::VERSIONS_SKIPPED));
     }
 
-    /// Those whose time is over are counted until they are taken out.
+    /// Includes expired keys that have not been removed yet.
     pub fn len(&self) -> usize {
         self.entries.len()
     }
@@ -61,7 +60,7 @@ impl Keys {
         self.entries.get(key).filter(|entry| !entry.is_over(now))
     }
 
-    /// In order, those after `after` only.
+    /// Iterates in key order, starting after `after`.
     pub fn with_prefix(
         &self,
         prefix: &str,
@@ -78,7 +77,7 @@ impl Keys {
             .filter(move |(_, entry)| !entry.is_over(now))
     }
 
-    /// When the next key's time is over.
+    /// Returns the next expiry time.
     pub fn next_end(&self) -> Option<Time> {
         self.ends.first().map(|(at, _)| *at)
     }
@@ -112,7 +111,7 @@ impl Keys {
         }
     }
 
-    /// The time of a key that is there ends then. Its value stays, and its version with it.
+    /// Sets an existing key's expiry time without changing its value or version.
     pub(super) fn end_at(&mut self, key: &Key, expires_at: Option<Time>, sums: &mut Sums) {
         let Some(entry) = self.entries.get_mut(key) else { return };
         sums.count_out(print(key, entry));
@@ -140,11 +139,11 @@ impl Keys {
             return Err(Rejection::TooManyKeys { keys_max: limits::KEYS_MAX as u32 });
         }
         let is_over = self.entries.get(&key).is_some_and(|entry| entry.is_over(at));
-        // That its time was over is a change of its own, and comes first.
+        // The expiry of the old value is a separate change, with the earlier version.
         let version = if is_over { self.version.next().next() } else { self.version.next() };
         let entry = Entry { value: value.clone(), version, expires_at, flags, by: by.clone() };
         let after = print(&key, &entry);
-        // A full state still takes what makes it smaller.
+        // A full state still accepts changes that do not grow it.
         let grows = self.entries.get(&key).is_none_or(|entry| value.len() > entry.value.len());
         if grows && sums.bytes > limits::STATE_BYTES_MAX {
             return Err(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
@@ -189,7 +188,7 @@ impl Keys {
         }
     }
 
-    /// Takes out keys whose time is over, the oldest first and not too many at a time.
+    /// Removes a bounded batch of expired keys, oldest first.
     pub(super) fn expire(&mut self, at: Time, sums: &mut Sums, changes: &mut Vec<Change>) {
         let over = self.ends.iter().take_while(|(end, _)| *end <= at).take(limits::EXPIRED_KEYS_MAX);
         let over: Vec<Key> = over.map(|(_, key)| key.clone()).collect();
@@ -198,7 +197,7 @@ impl Keys {
         }
     }
 
-    /// Makes what follows from the entries, which come from a snapshot.
+    /// Rebuilds derived data after loading a snapshot.
     pub(super) fn restore(&mut self, sums: &mut Sums) {
         for (key, entry) in &mut self.entries {
             entry.by = entry.by.take().map(|by| self.authors.share(Arc::unwrap_or_clone(by)));
@@ -208,7 +207,7 @@ impl Keys {
     }
 }
 
-/// What a key is to hold.
+/// The value and metadata to write.
 pub(super) struct Content {
     pub value: Bytes,
     pub expires_at: Option<Time>,
@@ -216,11 +215,11 @@ pub(super) struct Content {
     pub by: Option<Arc<Author>>,
 }
 
-/// One copy of each author, however many keys it has changed.
+/// Interns authors, so that all keys of an author share one copy.
 #[derive(Clone, Debug, Default)]
 struct Authors {
     known: BTreeSet<Arc<Author>>,
-    /// So many were in use at the latest look.
+    /// The number in use after the last sweep.
     used: usize,
 }
 
@@ -239,14 +238,14 @@ impl Authors {
     }
 }
 
-/// It only saves memory.
+/// Interning is not part of the replicated state.
 impl PartialEq for Authors {
     fn eq(&self, _: &Authors) -> bool {
         true
     }
 }
 
-/// Members that know no flags and authors come to the same, for a value that has none.
+/// Omits unset flags and authors, so that older programs compute the same digest.
 fn print(key: &Key, entry: &Entry) -> Print {
     match (entry.flags, &entry.by) {
         (0, None) => Print::of("key", key, &entry.without_flags()),
@@ -256,13 +255,13 @@ fn print(key: &Key, entry: &Entry) -> Print {
 }
 
 impl Entry {
-    /// As programs of the first level know it.
+    /// The encoding at [`Level::FIRST`](crate::program::Level::FIRST).
     pub(super) fn without_flags(&self) -> impl Serialize {
         let Entry { value, version, expires_at, flags: _, by: _ } = self;
         (value, version, expires_at)
     }
 
-    /// As programs know it that speak a level before [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// The encoding before [`Level::RETENTION`](crate::program::Level::RETENTION).
     pub(super) fn without_author(&self) -> impl Serialize {
         let Entry { value, version, expires_at, flags, by: _ } = self;
         (value, version, expires_at, flags)

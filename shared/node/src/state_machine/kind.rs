@@ -7,29 +7,29 @@ use base::ids::{DocumentId, JobId};
 use serde::{Deserialize, Serialize};
 use words::NgramLength;
 
-/// New kinds are added at the end, with the level that they need.
+/// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
     #[default]
     Words,
-    /// So many words in a row.
+    /// N-grams of this length.
     Sequences(NgramLength),
 }
 
 impl JobKind {
-    /// Counts so many words in a row; 1 are words by themselves. `None`: nobody counts so many.
+    /// Returns the kind for an n-gram length, where 1 means words, or `None` if the length is unsupported.
     pub fn of_sequence(words: u8) -> Option<JobKind> {
         if words == 1 { Some(JobKind::Words) } else { NgramLength::new(words).map(JobKind::Sequences) }
     }
 
-    /// What a program has to speak to read it.
+    /// Returns the level needed to decode the kind.
     pub fn level(self) -> Level {
         match self {
             JobKind::Words | JobKind::Sequences(_) => Level::SEQUENCES,
         }
     }
 
-    /// Words in a row, where it is more than one.
+    /// Returns the n-gram length, or `None` for single words.
     pub fn sequence(self) -> Option<u8> {
         match self {
             JobKind::Words => None,
@@ -37,7 +37,7 @@ impl JobKind {
         }
     }
 
-    /// The command that earlier programs read too, if there is one.
+    /// Builds the command that submits the job, in a form that older programs can decode if possible.
     pub fn submit(self, id: JobId, documents: Vec<DocumentId>, options: JobOptions) -> Command {
         match self {
             JobKind::Words => Command::SubmitJob { id, documents, options },

@@ -1,8 +1,7 @@
-//! What the log means: documents, jobs, keys and members' records, changed by [`Command`]s in log order and by nothing else.
+//! The replicated state machine: documents, jobs, keys and member records, changed only by [`Command`]s in log order.
 //!
-//! The state machine knows nothing of raft, clocks or networks. Time enters only as the stamp that a leader put on a
-//! command, so every member that applies the same log holds the same state, bit by bit, and can prove it by
-//! [`StateMachine::digest`].
+//! It is deterministic, and knows nothing of Raft, clocks or networks. Its only time source is the leader's timestamp on each
+//! command, so members that apply the same log have identical state, which [`StateMachine::digest`] verifies.
 
 mod apply;
 mod cache;

@@ -1,4 +1,4 @@
-//! What managers have decided about members: who votes, and who is kept out.
+//! Operators' overrides of automatic membership: who votes, and who is blocked.
 
 use super::apply::Change;
 use super::command::Rejection;
@@ -10,7 +10,7 @@ use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Without one, a member votes when the leader finds it fit.
+/// Without a policy, the leader decides whether a member votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
@@ -18,7 +18,7 @@ pub enum MemberPolicy {
     /// It votes as soon as it has caught up, before others of its kind.
     Voter,
     NonVoter,
-    /// It is removed, and cannot come back.
+    /// It is removed, and cannot rejoin.
     Blocked,
 }
 
@@ -35,7 +35,7 @@ impl MemberPolicy {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicyRecord {
     pub policy: MemberPolicy,
-    /// The member's name at that time: nothing else is remembered of a blocked one.
+    /// The member's name at that time. A blocked member has no other record.
     pub name: String,
     pub by: Author,
     pub since: Time,

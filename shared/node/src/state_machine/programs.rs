@@ -1,4 +1,4 @@
-//! What the members' programs speak, and the level that they have reached together.
+//! The cluster's protocol level, and the program that each member runs.
 
 use super::apply::Change;
 use super::sums::{Print, Sums};
@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Programs {
     level: Level,
-    /// Of members, those that are away included, since [`Level::PROGRAMS`].
+    /// Includes offline members. Empty before [`Level::PROGRAMS`].
     of: BTreeMap<NodeId, Program>,
 }
 
 impl Programs {
-    /// What every member speaks. It never falls.
+    /// Returns the cluster's level, which never decreases.
     pub fn level(&self) -> Level {
         self.level
     }
@@ -31,7 +31,7 @@ impl Programs {
         self.of.iter().for_each(|(node, program)| sums.count_in(print(*node, program)));
     }
 
-    /// A second copy, or a late one, changes nothing.
+    /// Ignores duplicate and delayed commands.
     pub(super) fn raise(&mut self, level: Level, sums: &mut Sums, changes: &mut Vec<Change>) {
         if level <= self.level {
             return;
@@ -44,7 +44,7 @@ impl Programs {
         changes.push(Change::LevelRaised(level));
     }
 
-    /// Snapshots of the first level have no room for it.
+    /// Does nothing at the first level, whose snapshots cannot store programs.
     pub(super) fn set(&mut self, node: NodeId, program: Option<Program>, sums: &mut Sums) {
         if self.level < Level::PROGRAMS {
             return;

@@ -1,4 +1,4 @@
-//! Members that were outvoted about a count: they get no more tasks until somebody pardons them, or they are removed.
+//! Members that were outvoted in a verified count. They get no tasks until they are pardoned or removed.
 
 use super::apply::Change;
 use super::command::Rejection;
@@ -15,7 +15,7 @@ pub struct Quarantined(BTreeMap<NodeId, Quarantine>);
 /// Why a member is not trusted with tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
-    /// The count that it had wrong.
+    /// The job in which it was outvoted.
     pub job: JobId,
     pub since: Time,
 }
@@ -37,7 +37,7 @@ impl Quarantined {
         self.0.iter().for_each(|(node, quarantine)| sums.count_in(print(*node, quarantine)));
     }
 
-    /// The first reason stays. When there are too many, the one that has been in for longest gets out.
+    /// Keeps the first reason for each member. If the list is full, the oldest entry is released.
     pub(super) fn put(
         &mut self,
         at: Time,
@@ -60,7 +60,7 @@ impl Quarantined {
         changes.push(Change::Quarantined(node));
     }
 
-    /// Asked for by member `by`, who must not be in the same position.
+    /// The requesting member `by` must not be in quarantine itself.
     pub(super) fn pardon(
         &mut self,
         by: NodeId,

@@ -1,10 +1,9 @@
-//! Sessions: a command that is sent twice is applied once (§6.3 of Ongaro's dissertation).
+//! Client sessions, which deduplicate commands (§6.3 of Ongaro's dissertation).
 //!
-//! A client opens a session through the log and numbers its commands in it. The state keeps the outcome of each until the
-//! client has it, so a second copy gets the first one's outcome. Each command says below which number all is answered.
-//! A session that nobody uses for a while goes, by the stamps of the log; so do the longest unused ones when there are too many.
-//! It belongs to the member that opened it: what any other does with it finds no session, and no member has so many that
-//! those of others would have to make room.
+//! A client opens a session through the log and numbers its commands. The state caches each outcome until a later command
+//! acknowledges it, so a duplicate gets the original outcome. Idle sessions expire in log time, and the least recently used
+//! are evicted when there are too many. Only the member that opened a session can use it, and a quota keeps one member from
+//! evicting the sessions of others.
 
 use super::command::{Outcome, Rejection};
 use super::sums::{Print, Sums};
@@ -14,8 +13,7 @@ use base::time::{Duration, Time};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Sessions are counted as they are opened, so no id is ever used twice: a late copy of the command that opened one
-/// opens another, which nobody uses.
+/// Assigned from a counter and never reused, so a delayed duplicate of `OpenSession` only opens an unused session.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SessionId(u64);
 
@@ -23,12 +21,12 @@ pub struct SessionId(u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Sequence(u64);
 
-/// Which command of which session this is.
+/// Identifies a command within a session.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
     pub session: SessionId,
     pub sequence: Sequence,
-    /// The client has, or has given up, the outcome of everything below.
+    /// The client has received or abandoned the outcomes of all earlier calls.
     pub lowest_open: Sequence,
 }
 
@@ -36,7 +34,7 @@ pub struct Call {
 pub struct Sessions {
     open: BTreeMap<SessionId, Session>,
     last: SessionId,
-    /// These follow from `open`.
+    /// Indexes derived from `open`.
     #[serde(skip)]
     by_use: BTreeSet<(Time, SessionId)>,
     #[serde(skip)]
@@ -46,16 +44,16 @@ pub struct Sessions {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Session {
     owner: NodeId,
-    /// To [`USE_GRAIN`], so that not every command moves it.
+    /// Accurate to [`USE_GRAIN`], so that not every command updates it.
     used_at: Time,
     lowest_open: Sequence,
     answers: BTreeMap<Sequence, Outcome>,
 }
 
-/// What is known of a call.
+/// Whether a call is new or a duplicate.
 pub(super) enum Admission {
     New,
-    /// It has been applied, and came to this.
+    /// It was already applied, with this outcome.
     Again(Outcome),
 }
 
@@ -93,17 +91,17 @@ impl Sessions {
         self.open.is_empty()
     }
 
-    /// Whether it was there once and is no more.
+    /// Whether the session once existed and has ended.
     pub fn has_ended(&self, id: SessionId) -> bool {
         id <= self.last && !self.open.contains_key(&id)
     }
 
-    /// The last that was opened.
+    /// Returns the id of the newest session.
     pub fn opened(&self) -> SessionId {
         self.last
     }
 
-    /// When the session that was used least lately has been idle for too long.
+    /// Returns when the least recently used session expires.
     pub fn next_end(&self) -> Option<Time> {
         self.by_use.first().map(|(used_at, _)| *used_at + limits::SESSION_IDLE_MAX)
     }
@@ -124,7 +122,7 @@ impl Sessions {
         self.last
     }
 
-    /// A call of a session that is not there changes nothing, nor does one that nobody can wait for any more.
+    /// Rejects calls of unknown sessions, and calls outside the session's window.
     pub(super) fn admit(
         &mut self,
         at: Time,
@@ -167,7 +165,7 @@ impl Sessions {
         self.answers += 1;
         let owner = session.owner;
         while self.answers > limits::ANSWERS_MAX {
-            // Its member's others first: the answers of other members are not theirs to end.
+            // Evict the same member's other sessions first, to protect the outcomes of other members.
             let is_spare = |id: &SessionId| *id != call.session && self.open[id].owner == owner;
             match self.by_use.iter().find(|(_, id)| is_spare(id)).copied() {
                 Some(spare) => self.close(spare, sums),
@@ -198,7 +196,7 @@ impl Sessions {
         self.answers -= session.answers.len();
     }
 
-    /// Makes what follows from the sessions, which come from a snapshot.
+    /// Rebuilds derived data after loading a snapshot.
     pub(super) fn restore(&mut self, sums: &mut Sums) {
         for (id, session) in &self.open {
             sums.count_in(session_print(*id, session));

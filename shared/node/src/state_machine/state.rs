@@ -1,4 +1,4 @@
-//! The replicated state itself.
+//! The records of the replicated state. The order of their fields is part of the snapshot format.
 
 use super::fields::Fields;
 use super::key::Version;
@@ -23,8 +23,8 @@ use words::{CharacterCounts, Mode, Summary, TableReader, Totals};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct State {
     pub documents: BTreeMap<DocumentId, Document>,
-    /// When documents went that are gone for less than [`base::limits::REMOVED_DOCUMENT_AGE_MAX`]: a late copy of the
-    /// command that made one must not bring it back, without its bytes.
+    /// Tombstones, kept for [`base::limits::REMOVED_DOCUMENT_AGE_MAX`], so that a delayed duplicate command cannot restore a
+    /// document whose blocks are deleted.
     pub removed: BTreeMap<DocumentId, Time>,
     pub jobs: BTreeMap<JobId, Job>,
     pub members: BTreeMap<NodeId, MemberRecord>,
@@ -32,7 +32,7 @@ pub struct State {
     pub quarantined: Quarantined,
     pub keys: Keys,
     pub sessions: Sessions,
-    /// The latest stamp that was applied.
+    /// The latest timestamp applied.
     pub now: Time,
     pub programs: Programs,
     pub fields: Fields,
@@ -40,7 +40,7 @@ pub struct State {
 }
 
 impl State {
-    /// Nobody has stored anything: no text, no result, no key.
+    /// Whether no text, job or key has been stored.
     pub fn is_unused(&self) -> bool {
         let State { documents, removed, jobs, keys, .. } = self;
         documents.is_empty() && removed.is_empty() && jobs.is_empty() && keys.version() == Version::default()
@@ -56,7 +56,7 @@ pub struct Document {
     pub blocks: Vec<BlockRef>,
     pub added_at: Time,
     pub expires_at: Option<Time>,
-    /// `None`: it came as it is, or before [`Level::PROGRAMS`].
+    /// `None` if it was stored as raw bytes, or before [`Level::PROGRAMS`].
     pub origin: Option<Origin>,
     /// Who added it. `None`: before [`Level::RETENTION`].
     pub by: Option<Author>,
@@ -80,19 +80,19 @@ impl Document {
         Document { id, name, bytes, blocks, added_at: at, expires_at, origin, by }
     }
 
-    /// As programs of the first level know it.
+    /// The encoding at [`Level::FIRST`].
     pub(super) fn without_origin(&self) -> impl Serialize {
         let Document { id, name, bytes, blocks, added_at, expires_at, origin: _, by: _ } = self;
         (id, name, bytes, blocks, added_at, expires_at)
     }
 
-    /// As programs know it that speak a level before [`Level::RETENTION`].
+    /// The encoding before [`Level::RETENTION`].
     pub(super) fn without_author(&self) -> impl Serialize {
         let Document { id, name, bytes, blocks, added_at, expires_at, origin, by: _ } = self;
         (id, name, bytes, blocks, added_at, expires_at, origin)
     }
 
-    /// Members that know no origins and authors come to the same, for a document that has none.
+    /// Omits an unset origin and author, so that older programs compute the same digest.
     pub(super) fn print(&self) -> Print {
         match (&self.origin, &self.by) {
             (None, None) => Print::of("document", &self.id, &self.without_origin()),
@@ -102,12 +102,12 @@ impl Document {
     }
 }
 
-/// Who has brought something into the log: a member, or a client of one.
+/// The member or client that made a change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Author {
     pub id: NodeId,
-    /// As it was called then.
+    /// Its name at that time.
     pub name: String,
 }
 
@@ -115,15 +115,15 @@ pub struct Author {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "StoredOrigin", into = "StoredOrigin")]
 pub struct Origin {
-    /// In words: "Word document".
+    /// The file type for display, such as "Word document".
     pub kind: String,
-    /// Of a plain text beyond ASCII.
+    /// Set for plain text that is not ASCII.
     pub encoding: Option<String>,
-    /// The encoding was not said anywhere.
+    /// Whether the encoding was guessed from the content.
     pub is_guess: bool,
-    /// Version of the reader: a later one may see more in the same file.
+    /// The version of the text extractor. A later one may find more text in the same file.
     pub reader: u16,
-    /// Words as word processors count them: what stands between white space. None before all of the text is there.
+    /// Whitespace-separated words, as word processors count them. `None` until the upload is complete.
     pub words_by_space: Option<u64>,
     /// `None` until the upload is complete, and before [`Level::RETENTION`].
     pub characters: Option<CharacterCounts>,
@@ -150,7 +150,7 @@ impl Origin {
     }
 }
 
-/// How long a document stays.
+/// How long a document is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Retention {
     Keep,
@@ -176,12 +176,12 @@ impl Job {
         self.options.mode.is_words() && self.kind == JobKind::Words
     }
 
-    /// Whether it counts pieces of texts that may be longer than a word.
+    /// Whether the result can reveal passages longer than a word.
     pub fn shows_passages(&self) -> bool {
         self.kind.sequence().is_some() || self.options.mode.needs_spaces()
     }
 
-    /// Of each of its documents, when it is done.
+    /// Returns each document's totals, if the job is done.
     pub fn totals(&self) -> impl Iterator<Item = (DocumentId, &Totals)> {
         let totals = match (&self.state, self.documents.as_slice()) {
             (JobState::Done(result), [_]) => std::slice::from_ref(&result.summary.totals),
@@ -191,19 +191,19 @@ impl Job {
         self.documents.iter().copied().zip(totals)
     }
 
-    /// As programs know it that speak a level before [`Level::SEQUENCES`].
+    /// The encoding before [`Level::SEQUENCES`].
     pub(super) fn without_kind(&self) -> impl Serialize {
         let Job { id, documents, options, submitted_at, state, kind: _, by: _ } = self;
         (id, documents, options, submitted_at, state)
     }
 
-    /// As programs know it that speak a level before [`Level::RETENTION`].
+    /// The encoding before [`Level::RETENTION`].
     pub(super) fn without_author(&self) -> impl Serialize {
         let Job { id, documents, options, submitted_at, state, kind, by: _ } = self;
         (id, documents, options, submitted_at, state, kind)
     }
 
-    /// Members that know no kinds and authors come to the same, for a job that counts words and has none.
+    /// Omits the default kind and an unset author, so that older programs compute the same digest.
     pub(super) fn print(&self) -> Print {
         match (self.kind, &self.by) {
             (JobKind::Words, None) => Print::of("job", &self.id, &self.without_kind()),
@@ -223,7 +223,7 @@ pub struct JobOptions {
 }
 
 impl JobOptions {
-    /// Members that run each task, where it is more than one.
+    /// Returns how many members run each task, if more than one.
     pub fn verified(&self) -> Option<u8> {
         (self.verify > 1).then_some(self.verify)
     }
@@ -264,27 +264,27 @@ pub enum Deletion {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JobResult {
     pub summary: Summary,
-    /// What each document has of it, in a job of several.
+    /// Each document's totals, if the job has several.
     pub documents: Vec<Totals>,
-    /// The complete table as an encoded stream (`words::Table`), cut into blocks anywhere. One in several ranges has no end:
-    /// its totals are in the summary.
+    /// The encoded `words::Table`, split into blocks at arbitrary offsets. A table of several ranges has no trailer; its
+    /// totals are in the summary.
     pub table: Vec<BlockRef>,
-    /// Where it can be read without what comes before, in order.
+    /// The independently readable ranges of the table, in order.
     pub ranges: Vec<TableRange>,
     pub workers: Vec<WorkerShare>,
     /// From the job's submission to its last task, as its leader saw it.
     pub micros: u64,
 }
 
-/// Words that stand together in blocks of their own.
+/// A range of the sorted words, stored in its own blocks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableRange {
-    /// No word of it comes before this.
+    /// The inclusive lower bound.
     pub from: Vec<u8>,
     pub blocks: u32,
 }
 
-/// A range with where it begins, in bytes from the beginning of the table.
+/// A range with its byte offset in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TablePart<'a> {
     pub from: &'a [u8],
@@ -293,14 +293,14 @@ pub struct TablePart<'a> {
 }
 
 impl TablePart<'_> {
-    /// Reads its blocks, from the first on, and nothing but these.
+    /// Returns a reader for this range's blocks only, starting at the first.
     pub fn reader(&self) -> TableReader {
         if self.offset == 0 { TableReader::new() } else { TableReader::resume_at(self.offset) }
     }
 }
 
 impl JobResult {
-    /// Puts the next range of words behind those that are there. `top`: words that every summary was asked for.
+    /// Appends the next range. `top` is the number of top words requested from each summary.
     pub fn append(
         &mut self,
         from: Vec<u8>,
@@ -329,7 +329,7 @@ impl JobResult {
         })
     }
 
-    /// Those that can hold `word` or a later one, and what lies at `offset` in the table or behind it.
+    /// Skips the ranges that end before `word` or before `offset`.
     pub fn parts_from(&self, word: &[u8], offset: u64) -> impl Iterator<Item = TablePart<'_>> {
         let is_needless = |next: &TablePart<'_>| next.from <= word || next.offset <= offset;
         self.parts().skip(self.parts().skip(1).take_while(is_needless).count())

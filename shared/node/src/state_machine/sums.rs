@@ -1,16 +1,15 @@
-//! What the entries of the state come to: a digest and a size, kept up to date in steps, so that a change costs one entry, not
-//! all.
+//! The digest and size of the state. Both are updated incrementally, so a change hashes only the affected entry.
 
 use base::codec;
 use serde::Serialize;
 
-/// Stands before each entry. Members of all versions come to the same digest.
+/// Prefixed to each hashed entry. It never changes, so that all releases compute the same digest.
 const DIGEST_VERSION: u8 = 5;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Sums {
     pub digest: u64,
-    /// What the entries take in a snapshot.
+    /// The encoded size of all entries.
     pub bytes: u64,
 }
 

@@ -1,7 +1,7 @@
-//! How commands and snapshots are written.
+//! The versioned encodings of commands and snapshots.
 //!
-//! Each carries the version of the level that it needs, so that a program reads what it understands and stops at what it does not.
-//! Commands are only ever added, at the end: an earlier version is the later one without them. A snapshot is converted.
+//! Each starts with the version of the level that it needs, so a program stops at data that it cannot understand. Commands
+//! only gain variants at the end, so one type decodes all versions. Older snapshots are converted.
 
 use super::command::Stamped;
 use super::state::{Origin, State};
@@ -19,7 +19,7 @@ const fn version(level: Level) -> u8 {
     level.get() + 4
 }
 
-/// What bytes of this version are read as.
+/// Checks that this program can decode the version.
 fn known(version: u8) -> Result<u8, DecodeError> {
     match (self::version(Level::FIRST)..=STATE_VERSION).contains(&version) {
         true => Ok(version),
@@ -35,13 +35,13 @@ impl Stamped {
     pub fn decode(bytes: &[u8]) -> Result<Stamped, DecodeError> {
         let theirs = known(*bytes.first().ok_or(DecodeError::Empty)?)?;
         let stamped: Stamped = codec::decode(theirs, bytes, limits::COMMAND_BYTES_MAX)?;
-        // An earlier program could not read it: nobody may.
+        // All programs must reject a mislabelled command, because older ones cannot decode it.
         if version(stamped.command.level()) == theirs { Ok(stamped) } else { Err(DecodeError::Malformed) }
     }
 }
 
 impl State {
-    /// As a snapshot has it.
+    /// Encodes a snapshot in the version of the cluster's level.
     pub fn encode(&self) -> Vec<u8> {
         match self.programs.level() {
             Level::FIRST => version5::encode(self),

@@ -1,6 +1,6 @@
-//! What goes out next on one connection, and in which pieces.
+//! Schedules a connection's outgoing frames and splits them into pieces.
 //!
-//! The pieces are as large as the connection is fast, so that no heartbeat waits for long behind one.
+//! The piece size adapts to the connection's speed, which bounds head-of-line blocking of heartbeats.
 
 use super::PIECES_SINCE;
 use super::outbox::{Outbox, Wanted};
@@ -9,28 +9,28 @@ use super::session::{Carrier, Class};
 use base::limits;
 use base::time::Duration;
 
-/// A piece that takes longer to leave is followed by smaller ones, and one that takes a quarter of it by larger ones.
+/// Pieces shrink if one takes longer than this to send, and grow if one takes a quarter of it.
 const PIECE_TIME: Duration = Duration::from_millis(150);
 
-/// Bulk of up to so many bytes passes larger one on a slow connection: what a member there asks for of a block, with its head, and
-/// not whole blocks.
+/// On a slow connection, bulk frames up to this size overtake larger ones. It fits a partial block fetch with its head, but
+/// not a whole block.
 const SHORT_BULK_BYTES: usize = 5 * limits::FETCH_BYTES_MIN;
 
 #[derive(Debug)]
 pub struct Cutter {
     version: u8,
-    /// What is under way, by [`Lane`].
+    /// The frame in progress on each [`Lane`].
     lanes: [Option<Cut>; LANES],
     piece_bytes: usize,
 }
 
 impl Cutter {
-    /// For somebody who speaks `version`.
+    /// `version` is the connection's session version.
     pub fn new(version: u8) -> Cutter {
         Cutter { version, lanes: Default::default(), piece_bytes: limits::PIECE_BYTES_MIN }
     }
 
-    /// The next message, of what is under way or what `take` gives. `None`: nothing waits.
+    /// Returns the next message, from a frame in progress or from `take`, or `None` if there is nothing to send.
     pub fn next<T: Carrier>(
         &mut self,
         mut take: impl FnMut(Wanted) -> Option<(Class, T)>,
@@ -51,8 +51,8 @@ impl Cutter {
         }
     }
 
-    /// What passes the frames that are under way. On a fast connection nothing passes its own kind: order saves the receiver from
-    /// asking for what is on its way.
+    /// Returns which frames may overtake those in progress. A fast connection keeps each class in order, so that the receiver
+    /// does not request data that is already in flight.
     fn wanted(&self) -> Option<Wanted> {
         let [control, short, bulk] = self.lanes.each_ref().map(Option::is_some);
         let passing = if self.is_slow() { self.piece_bytes } else { 0 };
@@ -67,7 +67,7 @@ impl Cutter {
         }
     }
 
-    /// Whether a small control frame may go out past all that waits, where the socket itself has room for it.
+    /// Whether a small control frame may bypass the queue if the socket can take it.
     pub fn lets_pass<T>(&self, outbox: &Outbox<T>) -> bool {
         self.is_slow() || (self.lanes[Lane::Control as usize].is_none() && !outbox.has_control())
     }
@@ -82,7 +82,7 @@ impl Cutter {
         Some(piece)
     }
 
-    /// What a piece has at present, at most.
+    /// Returns the current maximum piece size.
     pub fn piece_bytes(&self) -> usize {
         self.piece_bytes
     }
@@ -91,7 +91,7 @@ impl Cutter {
         self.piece_bytes < limits::PIECE_BYTES_MAX
     }
 
-    /// So long did the connection take for so many bytes.
+    /// Adapts the piece size to how long a write took.
     pub fn sent(&mut self, bytes: usize, took: Duration) {
         if took > PIECE_TIME {
             self.piece_bytes = (self.piece_bytes / 2).max(limits::PIECE_BYTES_MIN);

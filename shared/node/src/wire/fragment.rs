@@ -1,30 +1,31 @@
-//! What stands behind the `#` of a link to a room: the secret or invitation that lets in, and the authority whose certificate to
-//! expect; on the page also what is asked of the texts. Browsers and programs keep it to themselves, and no server logs it; only what is
-//! derived from the secret travels.
+//! The URL fragment of a room link: the secret or invitation, the expected certificate authority, and on the page a question
+//! about the texts.
+//!
+//! Clients do not send fragments, so no server logs them. Only a token derived from the secret is transmitted.
 
 use super::identity::RoomToken;
 use super::invitation::{Credential, Invitation};
 use percent_encoding::percent_decode_str;
 use std::fmt::{self, Write as _};
 
-/// Between what lets in and the fingerprint.
+/// Separates the pass from the fingerprint.
 const AUTHORITY: &str = "&ca=";
 
-/// Before a question about the texts, which always ends with the rules for words.
+/// Introduces a question about the texts, which always ends with the word rules.
 const QUESTION: &str = "&?";
 pub const RULES: &str = "rules";
 
-/// Chats would take these for the end of a link. The first begins what browsers write for other letters.
+/// Percent-encoded: the escape character, and characters at which chat programs end a link.
 const ENCODED: [char; 7] = ['%', ' ', '"', '<', '>', '\'', '`'];
 
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Fragment {
     pub pass: Option<Pass>,
-    /// `None`: one that the machine trusts already.
+    /// `None` means an authority that the system already trusts.
     pub authority: Option<Fingerprint>,
 }
 
-/// What lets somebody into a room.
+/// Grants access to a room.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Pass {
     Secret(String),
@@ -50,7 +51,7 @@ impl Fragment {
     }
 }
 
-/// The question is `NAME=VALUE&…`, as in the query of an address.
+/// The question is in query string syntax: `NAME=VALUE&…`.
 pub fn split_question(text: &str) -> (&str, Option<&str>) {
     match text.rsplit_once(QUESTION) {
         Some((rest, question)) if question.contains(RULES) => (rest, Some(question)),
@@ -59,13 +60,13 @@ pub fn split_question(text: &str) -> (&str, Option<&str>) {
 }
 
 impl Pass {
-    /// What is no invitation is a secret: people choose theirs freely. `None`: there is nothing.
+    /// Users choose secrets freely, so any text that is not an invitation is a secret. Returns `None` for an empty text.
     pub fn parse(text: &str) -> Option<Pass> {
         let secret = || Some(text.to_owned()).filter(|text| !text.is_empty()).map(Pass::Secret);
         Invitation::from_text(text).map(Pass::Invitation).or_else(secret)
     }
 
-    /// What is shown to whoever asks for it; the secret itself is never sent.
+    /// Returns the credential to present. The secret itself is never sent.
     pub fn credential(&self) -> Credential {
         match self {
             Pass::Secret(secret) => Credential::Member(RoomToken::member(secret)),
@@ -83,7 +84,7 @@ impl fmt::Display for Pass {
     }
 }
 
-/// As it stands in a link, with the `#`.
+/// Includes the leading `#`.
 impl fmt::Display for Fragment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self != Fragment::default() {
@@ -102,14 +103,14 @@ impl fmt::Display for Fragment {
 }
 
 impl Fragment {
-    /// As it stands in a link, with a question about the texts.
+    /// Formats the fragment with a question about the texts.
     pub fn with_question(&self, question: &str) -> String {
         let text = self.to_string();
         format!("{}{QUESTION}{question}", if text.is_empty() { "#" } else { &text })
     }
 }
 
-/// Without what lets in.
+/// Redacts the pass.
 impl fmt::Debug for Fragment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Fragment").field("authority", &self.authority).finish_non_exhaustive()

@@ -1,11 +1,11 @@
-//! Hosts as addresses name them.
+//! Host names in URLs and HTTP headers.
 
 use core::net::IpAddr;
 
-/// Header in which our programs name the host that they connected to: some proxies change `Host`, and add no header that would show it.
+/// Carries the host that a wordraft client connected to, because some proxies rewrite `Host` without a forwarding header.
 pub const HOST_HEADER: &str = "wordraft-host";
 
-/// Whether this leads no further than the machine itself. `host`: with or without a port.
+/// Whether `host`, with or without a port, is a loopback name or address.
 pub fn is_loopback(host: &str) -> bool {
     let name = match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or(""),

@@ -1,14 +1,14 @@
-//! Who a node is: an Ed25519 key, the id derived from it, and the proof of possession in the handshake.
+//! Node identity: an Ed25519 key, the id derived from it, and the proof of possession in the handshake.
 
 use base::ids::{NodeId, RoomName};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Keeps a signature made for this handshake from meaning anything elsewhere.
+/// Domain separation for handshake signatures.
 const HANDSHAKE_DOMAIN: &[u8] = b"wordraft handshake 1";
 
-/// What a relay sends first, drawn anew for every connection.
+/// The relay's random challenge, fresh for every connection.
 pub type Nonce = [u8; 32];
 
 /// A node's secret key, kept with its store and never sent.
@@ -74,7 +74,7 @@ fn statement(room: &RoomName, nonce: &Nonce) -> Vec<u8> {
     [HANDSHAKE_DOMAIN, nonce, room.as_str().as_bytes()].concat()
 }
 
-/// Right to join a room, derived from the secret in its link. The secret itself never travels.
+/// A bearer token for a room, derived from the secret in its link. The secret itself is never sent.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomToken([u8; 32]);
 
@@ -83,12 +83,12 @@ impl RoomToken {
         RoomToken(blake3::derive_key("wordraft 2026 room token: member", secret.as_bytes()))
     }
 
-    /// For programs that only measure: it opens no room, and does not lead back to this one.
+    /// Derives a token that can only read metrics. The derivation is one-way.
     pub fn metrics(&self) -> RoomToken {
         RoomToken(blake3::derive_key("wordraft 2026 room token: metrics", self.to_text().as_bytes()))
     }
 
-    /// The token as it stands in `Authorization: Bearer`.
+    /// Formats the token for `Authorization: Bearer`.
     pub fn to_text(&self) -> String {
         data_encoding::HEXLOWER.encode(&self.0)
     }
@@ -108,7 +108,7 @@ impl fmt::Debug for RoomToken {
     }
 }
 
-/// In constant time, so that a guess learns nothing from how long the answer takes.
+/// Compares in constant time, to prevent timing attacks.
 pub(super) fn is_same<const N: usize>(one: &[u8; N], other: &[u8; N]) -> bool {
     one.iter().zip(other).fold(0, |difference, (a, b)| difference | (a ^ b)) == 0
 }

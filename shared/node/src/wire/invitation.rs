@@ -1,7 +1,7 @@
-//! Links that give less than the room's secret does: to view, to contribute, or to manage, for good or until a time.
+//! Invitations: links that permit viewing, contributing or managing, with an optional expiry time.
 //!
-//! An invitation is what it allows, and a tag over it that only those can make who know the secret. A relay checks it without having
-//! kept anything, and nobody gets from it to the secret, to another room, to more permissions or to a later end.
+//! An invitation carries an authentication tag keyed by the room's secret, so a relay can verify it without storing anything.
+//! Its holder cannot recover the secret, or change the room, permission or expiry time.
 
 use super::identity::{RoomToken, is_same};
 use super::minute::Minute;
@@ -11,41 +11,41 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt;
 
-/// What somebody may do in a room. As frames number them: [`Permission::ALL`] has them in order, each with what the one before allows.
+/// What a link permits in a room. The variants are in wire order; [`Permission::ALL`] sorts them by increasing access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub enum Permission {
-    /// Results and figures, and nothing from which a text could be put together.
+    /// See results and statistics, but nothing from which a text could be reconstructed.
     View,
     /// Everything.
     Manage,
-    /// Texts, counts and questions. What one has added, one can delete.
+    /// Add texts, run counts, ask questions, and delete one's own additions.
     Contribute,
 }
 
 const TAG_BYTES: usize = 12;
 
-/// So many bytes behind the tag say that this is an invitation: a secret that somebody chose does not end in them.
+/// The length of the checksum after the tag, which distinguishes an invitation from a user-chosen secret.
 const CHECK_BYTES: usize = 3;
 
-/// As text `watch.KEY`, `contribute.KEY`, `join.KEY`, or with an end `watch.20270131T1800Z.KEY`.
+/// Written as `watch.KEY`, `contribute.KEY` or `join.KEY`, or with an expiry time as `watch.20270131T1800Z.KEY`.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invitation {
     permission: Permission,
-    /// `None`: until the room has another secret.
+    /// `None` is valid until the room's secret changes.
     until: Option<Minute>,
     tag: [u8; TAG_BYTES],
 }
 
-/// What somebody shows to be let in. The room's secret itself never travels.
+/// What a client presents to authenticate. The room's secret itself is never sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Credential {
     Member(RoomToken),
     Invitation(Invitation),
 }
 
-/// Why a credential gives no permission at all.
+/// Why a credential was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Denial {
     Wrong,
@@ -55,7 +55,7 @@ pub enum Denial {
 impl Permission {
     pub const ALL: [Permission; 3] = [Permission::View, Permission::Contribute, Permission::Manage];
 
-    /// As it stands in a link. Those who joined before there were contributors may do everything.
+    /// Returns the prefix in a link. `join` predates contributors, and grants full access.
     const fn word(self) -> &'static str {
         match self {
             Permission::View => "watch",
@@ -79,7 +79,7 @@ impl PartialOrd for Permission {
 }
 
 impl Invitation {
-    /// `token`: that of the room's members.
+    /// `token` is the room's own token.
     pub fn new(
         token: &RoomToken,
         room: &RoomName,
@@ -130,7 +130,7 @@ fn tag(token: &RoomToken, room: &RoomName, permission: Permission, until: Option
     tag
 }
 
-/// As it stands in a link, and in `Authorization: Bearer`.
+/// The form used in links and in `Authorization: Bearer`.
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = data_encoding::BASE32_NOPAD.encode(&[&self.tag[..], &self.check()].concat());
@@ -138,7 +138,7 @@ impl fmt::Display for Invitation {
     }
 }
 
-/// Without the tag.
+/// Redacts the tag.
 impl fmt::Debug for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Invitation({})", allowed(self.permission, self.until))
@@ -146,7 +146,7 @@ impl fmt::Debug for Invitation {
 }
 
 impl Credential {
-    /// What it allows, if it is genuine.
+    /// Returns the claimed permission, without verifying it.
     pub fn permission(&self) -> Permission {
         match self {
             Credential::Member(_) => Permission::Manage,
@@ -154,7 +154,7 @@ impl Credential {
         }
     }
 
-    /// As it stands in `Authorization: Bearer`.
+    /// Formats the credential for `Authorization: Bearer`.
     pub fn to_text(&self) -> String {
         match self {
             Credential::Member(token) => token.to_text(),
@@ -169,7 +169,7 @@ impl Credential {
 }
 
 impl RoomToken {
-    /// What somebody may do in this token's room at the time `now`.
+    /// Verifies a credential for this token's room at time `now`, and returns its permission.
     pub fn permission_of(
         &self,
         shown: &Credential,

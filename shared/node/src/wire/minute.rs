@@ -1,4 +1,7 @@
-//! Minutes of the calendar, in UTC: when invitations end.
+//! UTC times with minute precision, for the expiry of invitations.
+//!
+//! Only two conversions are needed, between day numbers and dates. A calendar crate such as jiff would save about 30 lines,
+//! but every cold build would have to compile it both natively and for Wasm.
 
 use base::time::{Duration, Time};
 use serde::{Deserialize, Serialize};
@@ -7,15 +10,15 @@ use std::fmt;
 const MINUTE: Duration = Duration::from_secs(60);
 const MINUTES_PER_DAY: u32 = 24 * 60;
 
-/// Since 1970. As text it has no sign that a link would have to escape: `20270131T1800Z`.
+/// Minutes since the Unix epoch. The text form is URL-safe: `20270131T1800Z`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Minute(u32);
 
 impl Minute {
-    /// The last one that four digits of a year can name.
+    /// The last minute of the year 9999.
     pub const LAST: Minute = Minute(2_932_897 * MINUTES_PER_DAY - 1);
 
-    /// The first one that begins at `time` or later.
+    /// Rounds up to a whole minute.
     pub fn from_time(time: Time) -> Option<Minute> {
         let minutes = time.as_micros().div_ceil(MINUTE.as_micros() as u64);
         u32::try_from(minutes).ok().map(Minute).filter(|minute| *minute <= Minute::LAST)
@@ -25,7 +28,7 @@ impl Minute {
         Time::ZERO + MINUTE * self.0
     }
 
-    /// `None`: the calendar has no such day, or the day no such minute.
+    /// Returns `None` for an invalid date or time.
     pub fn new(year: u32, month: u32, day: u32, hour: u32, minute: u32) -> Option<Minute> {
         let is_possible =
             (1970..=9999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
@@ -36,7 +39,7 @@ impl Minute {
         (found.date() == (year, month, day)).then_some(found)
     }
 
-    /// Only as [`Minute`] writes it, so that there is one text for each.
+    /// Accepts only the canonical form, as written by `Display`.
     pub fn from_text(text: &str) -> Option<Minute> {
         let digits = |from: usize, to: usize| text.get(from..to)?.parse().ok();
         let found =
@@ -44,7 +47,7 @@ impl Minute {
         (found.to_string() == text).then_some(found)
     }
 
-    /// As people read it.
+    /// Formats as `2027-01-31 18:00 UTC`.
     pub fn in_words(self) -> String {
         let ((year, month, day), minutes) = (self.date(), self.0 % MINUTES_PER_DAY);
         format!("{year}-{month:02}-{day:02} {:02}:{:02} UTC", minutes / 60, minutes % 60)
@@ -64,7 +67,7 @@ impl Minute {
     }
 }
 
-/// Since the first of March of the year 0.
+/// Days from 1 March of the year 0 to the Unix epoch.
 const DAYS_TO_1970: u32 = 719_468;
 
 /// After 400 years the calendar repeats itself.
@@ -74,12 +77,12 @@ fn days_of_years(years: u32) -> u32 {
     years * 365 + years / 4 - years / 100
 }
 
-/// Before a month, of which March is the first.
+/// Returns the number of days in the first `months` months, starting with March.
 fn days_of_months(months: u32) -> u32 {
     (153 * months + 2) / 5
 }
 
-/// Since 1970.
+/// Returns the days since the Unix epoch.
 fn days_until(year: u32, month: u32, day: u32) -> u32 {
     let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
     let days = year / 400 * DAYS_PER_ERA + days_of_years(year % 400) + days_of_months(month);

@@ -1,10 +1,10 @@
-//! What travels: the relay's session frames ([`session`]), the frames between members ([`peer`]), the identity behind
-//! both ([`identity`]), what a room's links allow ([`invitation`]), and the encoding they share. In which order and
-//! [`pieces`] frames go out is decided in [`outbox`] and [`cutter`]. What only links have is in [`fragment`], whom they lead
-//! to in [`host`].
+//! The wire protocols: [`session`] between a node and its relay, and [`peer`] between members.
 //!
-//! Every encoded value starts with one byte, the version of its protocol; the rest is postcard. A decoder refuses
-//! other versions, leftover bytes and anything over its limit with a typed error, and never panics.
+//! [`identity`] and [`invitation`] authenticate; [`fragment`] and [`host`] parse links. [`outbox`] queues outgoing frames,
+//! and [`cutter`] splits them into [`pieces`].
+//!
+//! Every encoded value is a version byte followed by postcard. Decoders never panic: they reject unknown versions, trailing
+//! bytes and oversized input with a typed error.
 
 pub mod cutter;
 pub mod fragment;
@@ -22,10 +22,10 @@ mod session3;
 /// Version of the frames between a node and its relay.
 pub const SESSION_VERSION: u8 = 4;
 
-/// The first version of these frames whose speakers know [`pieces`] and signs of life.
+/// The first session version with [`pieces`] and keep-alives.
 pub const PIECES_SINCE: u8 = 3;
 
-/// The oldest version of these frames that is still spoken: what a node speaks that names none.
+/// The oldest supported session version, assumed if a node specifies none.
 pub const SESSION_VERSION_MIN: u8 = session2::VERSION;
 
 /// Version of the frames between members.

@@ -1,10 +1,10 @@
-//! What waits for one connection: control before bulk, both bounded.
+//! A connection's bounded send queues. Control frames have priority over bulk frames.
 
 use super::session::Class;
 use base::limits;
 use std::collections::VecDeque;
 
-/// What a frame counts beside its bytes, so that empty ones are bounded too.
+/// Added to each frame's size, so that the number of empty frames is bounded too.
 const FRAME_OVERHEAD_BYTES: usize = 64;
 
 #[derive(Debug)]
@@ -13,17 +13,17 @@ pub struct Outbox<T> {
     bulk: Queue<T>,
 }
 
-/// What became of a frame that was offered.
+/// The result of enqueuing a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Offered {
     Queued,
-    /// The reader is slow: its bulk is lost first.
+    /// The receiver is slow, so the bulk frame was dropped.
     Dropped,
-    /// The reader is so slow that control frames do not fit either: cut it off.
+    /// Even the control queue is full. The caller should close the connection.
     TooSlow,
 }
 
-/// What may go next: frames of up to so many bytes.
+/// The size limits for the next frame, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wanted {
     pub control_up_to: usize,
@@ -84,7 +84,7 @@ impl<T> Queue<T> {
         Queue { frames: VecDeque::new(), bytes: 0, bytes_max }
     }
 
-    /// False when it is full. An empty queue takes any frame: its size has been checked where it came in.
+    /// Returns false if the queue is full. An empty queue accepts any frame, since sizes were checked on receipt.
     fn push(&mut self, bytes: usize, frame: T) -> bool {
         let bytes = bytes + FRAME_OVERHEAD_BYTES;
         if !self.frames.is_empty() && self.bytes + bytes > self.bytes_max {
@@ -95,7 +95,7 @@ impl<T> Queue<T> {
         true
     }
 
-    /// The first that is not larger. There is room for few that are.
+    /// Removes the first frame of at most `bytes_max`. The search is short, because few larger frames fit in the queue.
     fn pop_up_to(&mut self, bytes_max: usize) -> Option<T> {
         let fits = |(bytes, _): &(usize, T)| *bytes <= bytes_max.saturating_add(FRAME_OVERHEAD_BYTES);
         let (bytes, frame) = self.frames.remove(self.frames.iter().position(fits)?)?;

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::marker::PhantomData;
 
-/// Pairs an answer with its question, chosen by whoever asks.
+/// Correlates a response with its request. The requester chooses it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ticket(pub u64);
 
@@ -30,10 +30,10 @@ pub enum PeerMessage {
     Gossip(Gossip),
 }
 
-/// A follower's way to the leader.
+/// Requests that a follower forwards to the leader, and their responses.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Proposal {
-    /// Each is answered by itself, with others or alone.
+    /// A batch of independent requests. The responses may be batched differently.
     Ask(#[serde(deserialize_with = "batch")] Vec<(Ticket, Ask)>),
     Answer(#[serde(deserialize_with = "batch")] Vec<(Ticket, Verdict)>),
     Transfer {
@@ -51,16 +51,16 @@ pub enum Proposal {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Ask {
-    /// This command is to be in the log.
+    /// Append this command to the log.
     Apply(Command),
     /// From which index on is a read linearizable (dissertation §6.4)?
     ReadIndex,
 }
 
-/// What became of a question.
+/// The leader's response to a request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Verdict {
-    /// From `index` on the asker's own state shows the outcome.
+    /// The requester's own state reflects the outcome once it has applied `index`.
     Applied {
         index: raft::Index,
         outcome: Outcome,
@@ -73,11 +73,11 @@ pub enum Verdict {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ForwardError {
-    /// Certainly not proposed: ask the leader named here, or whoever turns up.
+    /// Not proposed. Retry at this leader, or once one is known.
     NotLeader { leader: Option<NodeId> },
-    /// Certainly not proposed: ask again in a moment.
+    /// Not proposed. Retry shortly.
     Busy,
-    /// Proposed, and its fate is unknown: leadership was lost before it committed.
+    /// Proposed, but leadership was lost before it committed, so the outcome is unknown.
     Unknown,
 }
 
@@ -120,8 +120,8 @@ pub enum BlockMessage {
     Missing {
         ticket: Ticket,
     },
-    /// To the leader: which of each manifest's blocks the sender holds, a bit each, lowest first. Replaces what it
-    /// said about the same manifest before; nothing said means that it holds none. Answered by `Heard`.
+    /// To the leader: for each manifest, a bitmap of the blocks that the sender holds, lowest bit first. It replaces the
+    /// previous report for that manifest; no report means no blocks. Answered by `Heard`.
     Holdings {
         ticket: Ticket,
         held: Vec<(Manifest, Bytes)>,
@@ -129,8 +129,8 @@ pub enum BlockMessage {
     Heard {
         ticket: Ticket,
     },
-    /// To the leader: what the sender's store lacks, which deleting results may free, and which results clients read there. Since
-    /// [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// To the leader: how much disk space the sender needs freed by deleting results, and which results its clients read.
+    /// Since [`Level::RETENTION`](crate::program::Level::RETENTION).
     Results {
         lacking_bytes: u64,
         reading: Vec<JobId>,
@@ -147,13 +147,13 @@ pub struct IncompleteText {
     pub document: DocumentId,
     /// Blocks that no connected member has.
     pub missing: u32,
-    /// Of these, those that nobody is expected to bring back.
+    /// The missing blocks that are not expected to return.
     pub lost: u32,
-    /// Some who are away and have the others, or may have them.
+    /// Some offline members that have, or may have, the remaining ones.
     pub members: Vec<NodeId>,
 }
 
-/// Why a member does not take or give a block now.
+/// Why a member cannot store or serve a block now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum BlockRefusal {
     #[error("too many blocks are on their way already")]
@@ -168,7 +168,7 @@ pub enum BlockRefusal {
     Failed(String),
 }
 
-/// Something replicated that refers to blocks.
+/// A replicated record that refers to blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Manifest {
     Document(DocumentId),
@@ -187,7 +187,7 @@ impl Manifest {
     }
 }
 
-/// A leader's orders to a worker, and the worker's answers.
+/// Task assignments from the leader, and workers' responses.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum TaskMessage {
     /// `sources[i]` lists members that hold input `i`, the best first; empty when the worker itself does.
@@ -210,7 +210,7 @@ pub enum TaskMessage {
     },
 }
 
-/// One try at one task. A new leader starts new attempts; answers to old ones still name their task.
+/// One attempt at a task. A new leader starts new attempts; responses to old ones still identify their task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Attempt {
     pub job: JobId,
@@ -223,11 +223,11 @@ pub struct Attempt {
 pub enum TaskFailure {
     /// No source could give this input.
     InputMissing(BlockName),
-    /// The task itself cannot be done, by nobody: a limit is exceeded.
+    /// No worker can run the task, because it exceeds a limit.
     Impossible(String),
     /// This worker cannot do it now (storage failed, pool gone, work queue full).
     Unable(String),
-    /// This worker has no room for what it needs, or for what comes out.
+    /// This worker has no disk space for the inputs or the output.
     Full,
 }
 
@@ -244,14 +244,14 @@ pub enum Gossip {
     Machine(MachineStatus),
     /// From the leader to everybody, with `Statuses`.
     Machines(Vec<(NodeId, MachineView)>),
-    /// To any member: how do you see the cluster?
+    /// Requests any member's own view of the cluster.
     Ask(Ticket),
     Answer(Ticket, OwnView),
     /// From the leader to everybody: members that have lost entries of their logs.
     LostEntries(Vec<(NodeId, LostEntries)>),
 }
 
-/// The cluster as one member sees it, told to another one.
+/// The cluster as one member sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnView {
     pub leader: Option<NodeId>,
@@ -260,23 +260,23 @@ pub struct OwnView {
     pub trouble: String,
 }
 
-/// What a member says about its machine.
+/// A member's report on its machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MachineStatus {
     pub time: Time,
     pub disk_free: Option<u64>,
 }
 
-/// The same, as the leader tells it.
+/// A machine's status, as broadcast by the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MachineView {
-    /// How far its clock is ahead of most others; negative: behind. 0: by less than a second, or not known.
+    /// The clock's offset from most others; negative if it is behind. 0 if under a second or unknown.
     pub clock_ahead_seconds: i64,
     /// Bytes, rounded down; `None`: not known.
     pub disk_free: Option<u64>,
 }
 
-/// What a member's disk no longer had, though the member had acknowledged it.
+/// Log entries that a member acknowledged and then lost from its disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LostEntries {
     /// When the leader noticed, in the cluster's time.
@@ -293,7 +293,7 @@ impl LostEntries {
     }
 }
 
-/// How a member is doing.
+/// A member's periodic status report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
     pub term: u64,
@@ -312,29 +312,29 @@ pub struct NodeStatus {
     pub store: StoreStatus,
 }
 
-/// How a member's store of blocks is, since the member started.
+/// Statistics of a member's block store since the member started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreStatus {
-    /// Blocks that were read only to see that they are whole.
+    /// Blocks read by the scrubber to verify their integrity.
     pub scrubbed: u64,
-    /// When all blocks had been read, last.
+    /// When the last full scrub finished.
     pub scrubbed_at: Option<Time>,
-    /// Blocks that were found damaged, by that or by any other read.
+    /// Damaged blocks found by scrubbing or any other read.
     pub damaged: u64,
-    /// Of these, how many are here again, whole.
+    /// Damaged blocks that have been repaired.
     pub repaired: u64,
-    /// Bytes that it takes yet; `None`: it knows of no bound.
+    /// Free space in bytes, if a limit is known.
     pub room: Option<u64>,
 }
 
 impl StoreStatus {
-    /// Whether there is no room for a chunk.
+    /// Whether there is too little space for a chunk.
     pub fn is_full(&self) -> bool {
         self.room.is_some_and(|room| room < limits::CHUNK_BYTES_MAX as u64)
     }
 }
 
-/// How far a running job is, as its leader sees it.
+/// A running job's progress, as its leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobProgress {
     pub job: JobId,
@@ -343,13 +343,13 @@ pub struct JobProgress {
     pub tasks_done: u32,
     pub bytes: u64,
     pub bytes_done: u64,
-    /// What all workers came to since the first of them began; 0 before any is done.
+    /// The combined throughput since the first worker started; 0 until a task is done.
     pub bytes_per_second: u64,
-    /// Until all is counted, at this rate.
+    /// The estimated time left at this rate.
     pub seconds_left: Option<u32>,
-    /// Tasks taken back from members that went away.
+    /// Tasks reassigned from members that disconnected.
     pub reassigned: u32,
-    /// Members that are missing so that enough can agree on what each part comes to.
+    /// How many more members are needed to verify each task.
     pub lacking: u32,
     pub workers: Vec<WorkerProgress>,
 }
@@ -373,7 +373,7 @@ pub struct WorkerProgress {
     pub bytes_per_second: u64,
 }
 
-/// A list of no more than [`limits::FORWARD_BATCH_MAX`]: in memory, its items are much larger than on the wire.
+/// Decodes at most [`limits::FORWARD_BATCH_MAX`] items, since they are much larger in memory than on the wire.
 fn batch<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Vec<T>, D::Error> {
     struct Batch<T>(PhantomData<T>);
 

@@ -1,46 +1,46 @@
-//! Bulky frames travel in pieces: each piece shows that the connection lives, and small frames pass between them.
+//! Fragmentation of large frames. Small frames can be sent between the pieces, and each piece acts as a keep-alive.
 //!
-//! A message of the session is a whole frame, which begins with its version, or a piece: a byte that names its [`Lane`], the
-//! bytes that follow it as a `u32` (little-endian), and its own. The pieces of a lane make up one frame after the other:
+//! A message is either a whole frame, which starts with its version, or a piece: a [`Lane`] byte, a little-endian `u32`
+//! length, and the data. The pieces of a lane form consecutive frames with this layout:
 //!
 //! | bytes | |
 //! |--:|---|
 //! | 4 | length of the envelope, `u32`, little-endian |
 //! | 4 | length of the head |
-//! | | the envelope: the session's frame, with an empty one between members in it |
-//! | | head and bulk of the frame between members |
+//! | | the envelope: the session frame, with an empty peer frame inside |
+//! | | head and bulk of the peer frame |
 //!
-//! A message that has nothing but the first version with pieces is a sign of life, in every later one too.
+//! The single byte [`PIECES_SINCE`] is a keep-alive, in that version and all later ones.
 
 use super::PIECES_SINCE;
 use super::session::Frame;
 use base::limits;
 use bytes::Bytes;
 
-/// What the pieces of each lane begin with is this and the lane's number. No version comes so far.
+/// A piece starts with this value plus its lane's number. No version byte is this high.
 const FIRST_LANE: u8 = 0xf0;
 
-/// Lane, and the bytes that follow.
+/// The lane byte and the length.
 const PIECE_HEAD_BYTES: usize = 5;
 
 /// Lengths of envelope and head.
 const LENGTHS_BYTES: usize = 8;
 
-/// What is sent so that the other end hears something.
+/// The keep-alive message.
 pub const SIGN_OF_LIFE: [u8; 1] = [PIECES_SINCE];
 
-/// Frames that are on their way at the same time, the first lane before the others.
+/// Frames on different lanes are interleaved. Earlier lanes have priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lane {
     Control,
-    /// Of little bulk, somebody waits for each piece.
+    /// Small bulk frames, which are latency-sensitive.
     ShortBulk,
     Bulk,
 }
 
 pub const LANES: usize = 3;
 
-/// A frame on its way out.
+/// A partly sent frame.
 #[derive(Debug)]
 pub struct Cut {
     lane: Lane,
@@ -48,19 +48,19 @@ pub struct Cut {
     parts: [Bytes; 3],
 }
 
-/// A frame that has come in pieces. Head and bulk are parts of one piece of memory.
+/// A reassembled frame. Head and bulk share one allocation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Joined {
     pub envelope: Bytes,
     pub frame: Frame,
 }
 
-/// What a message comes to.
+/// The result of receiving a message.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Arrived {
-    /// A sign of life, and nothing yet.
+    /// A keep-alive, or a piece that does not complete a frame.
     Nothing,
-    /// A frame as it was encoded.
+    /// An encoded frame that was not split.
     Whole(Bytes),
     Joined(Joined),
 }
@@ -75,7 +75,7 @@ pub enum PieceError {
     Malformed,
 }
 
-/// Puts the frames of one connection together: one of each lane at a time.
+/// Reassembles a connection's frames, one per lane at a time.
 #[derive(Debug, Default)]
 pub struct Joiner([Joining; LANES]);
 
@@ -102,7 +102,7 @@ impl Cut {
         self.left() == 0
     }
 
-    /// The next message, with up to so many bytes of the frame.
+    /// Returns the next piece, with up to `bytes_max` bytes of the frame.
     pub fn next(&mut self, bytes_max: usize) -> Vec<u8> {
         let left = self.left();
         let taken = left.min(bytes_max);

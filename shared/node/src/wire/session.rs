@@ -1,13 +1,14 @@
-//! Frames between a node and its relay.
+//! The session protocol between a node and its relay.
 //!
-//! The node names the newest version that it speaks in the address of the socket; one that names none speaks version 2. The relay
-//! speaks first: [`RelayFrame::Challenge`], in the version that both use from then on. The node answers with [`ClientFrame::Hello`], the relay with
-//! [`RelayFrame::Welcome`] or [`RelayFrame::Refused`]. From then on the node sends [`ClientFrame::Send`] and notices about itself,
-//! the relay [`RelayFrame::Deliver`] with the sender stamped on, presence, and once to a founder [`RelayFrame::Founded`].
+//! The node puts its newest version in the socket's URL; the default is 2. The relay opens with [`RelayFrame::Challenge`], in
+//! the version that both use from then on. The node answers with [`ClientFrame::Hello`], and the relay with
+//! [`RelayFrame::Welcome`] or [`RelayFrame::Refused`]. The node then sends [`ClientFrame::Send`] and updates about itself.
+//! The relay sends [`RelayFrame::Deliver`] with the authenticated sender, presence updates, and one [`RelayFrame::Founded`]
+//! to a founder.
 //!
-//! A node that has nothing to say repeats its [`ClientFrame::Profile`] every [`limits::SIGN_OF_LIFE_INTERVAL`]: browsers answer pings
-//! for pages that are frozen, and such a node is shown as hidden. A refusal is also the text of the close frame that follows it,
-//! so that nodes of any version can tell people why.
+//! An idle node repeats its [`ClientFrame::Profile`] every [`limits::SIGN_OF_LIFE_INTERVAL`], because browsers answer pings
+//! even for frozen pages; a frozen node is shown as hidden. The close frame repeats a refusal as text, so that nodes of any
+//! version can show the reason.
 
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::{Credential, Permission};
@@ -33,23 +34,23 @@ pub enum ClientFrame {
         class: Class,
         frame: Frame,
     },
-    /// The founder's store now holds the cluster: the room is founded for good.
+    /// The founder has persisted the cluster, so the founding is final.
     Founded,
-    /// What others should know about this node has changed.
+    /// The node's profile has changed.
     Profile(Profile),
-    /// Most of these voters are gone, and the cluster was in their memory: this node could found it anew under this id, with what
-    /// it knows. The relay answers with [`RelayFrame::Succeeded`], or not at all.
+    /// Offers a takeover: most voters of an in-memory cluster have left, and this node can found a successor with this id
+    /// from its own state. The relay answers with [`RelayFrame::Succeeded`], or not at all.
     Succeed {
         former: ClusterId,
         cluster: ClusterId,
         voters: BTreeSet<NodeId>,
-        /// Where its log ends: who knows most goes first.
+        /// The end of its log. The most up-to-date candidate is preferred.
         last: Position,
     },
-    /// The cluster is about to store something for the first time. The relay answers with [`RelayFrame::Reserved`] once it has recorded
-    /// whose the room is, or not yet.
+    /// The cluster is about to store its first data. The relay answers with [`RelayFrame::Reserved`] once it has recorded the
+    /// room's owner, which it may defer.
     Reserve,
-    /// From a leader: these members are kept out, and no others. The relay refuses them with [`Refusal::Blocked`].
+    /// From a leader: the complete block list. The relay refuses these members with [`Refusal::Blocked`].
     Block(BTreeSet<NodeId>),
 }
 
@@ -57,7 +58,7 @@ pub enum ClientFrame {
 pub struct Hello {
     pub public_key: PublicKey,
     pub proof: Proof,
-    /// Needed where the room has a secret.
+    /// Required if the room has a secret.
     pub token: Option<Credential>,
     pub claim: Claim,
     pub profile: Profile,
@@ -71,8 +72,8 @@ pub enum Claim {
     Fresh {
         proposed: ClusterId,
     },
-    /// The same as `Member`; and a room that is still the former cluster's is this one's from now on, unless a majority of the
-    /// voters that one had is there.
+    /// Like `Member`, but also takes the room over from the former cluster, unless a majority of that cluster's voters is
+    /// connected.
     Successor {
         cluster: ClusterId,
         former: ClusterId,
@@ -80,7 +81,7 @@ pub enum Claim {
     },
 }
 
-/// What a node tells about itself. Nothing here is proven; none of it decides about safety.
+/// A node's description of itself. It is unverified, and safety never depends on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
     pub name: String,
@@ -89,38 +90,38 @@ pub struct Profile {
     pub http: Option<String>,
     /// Counting threads or workers.
     pub threads: u16,
-    /// A tab that nobody looks at, or one whose battery is low: it had better not be relied on.
+    /// A background tab, or one with a low battery, which should not be relied on.
     pub hidden: bool,
     /// Members in one failure domain die together: one machine's relay process, or one browser.
     pub domain: u64,
-    /// It keeps its log and blocks on a disk. Otherwise they are gone with its process, and it comes back as somebody else.
+    /// Whether its log and blocks are on disk. If not, it loses them on restart and rejoins with a new id.
     pub durable: bool,
-    /// A tab that has found its log from before: its disk is no private window's, which looks the same and ends with the window;
-    /// or the window was open all the time.
+    /// A tab that found its earlier log. This suggests that it is not in a private window, whose storage looks the same but
+    /// is deleted on closing; the window may also just have stayed open.
     pub returned: bool,
     /// It only answers clients, for a relay without nodes: it keeps no copies, counts nothing and never votes.
     pub observer: bool,
     /// It votes in its cluster, as far as it knows.
     pub votes: bool,
-    /// All who vote there, itself included, as far as it knows. Nobody but the relay needs them.
+    /// All voters of its cluster, as far as it knows. Only the relay uses this.
     pub voters: BTreeSet<NodeId>,
-    /// Should it lead, it sends [`ClientFrame::Reserve`] before its cluster stores anything.
+    /// As leader, it sends [`ClientFrame::Reserve`] before its cluster stores anything.
     pub reserves: bool,
     pub program: Program,
     /// The level that its cluster has reached, as far as it knows.
     pub level: Level,
     /// The name of a server's machine; empty for tabs, and where it is not known.
     pub host: String,
-    /// What the link allows that let the node in. The relay fills it in, whatever the node says.
+    /// The permission of the node's link. The relay overwrites this field.
     pub permission: Permission,
-    /// The relay lowers it to what the link allows that the node came with.
+    /// The relay lowers this to what the node's link allows.
     pub eligibility: Eligibility,
-    /// The IP address that a server's connection to the relay comes from. The relay fills it in, whatever the node says.
+    /// The source IP address of a server's connection. The relay overwrites this field.
     pub address: Option<String>,
 }
 
 impl Profile {
-    /// With a disk, this program, one thread, and nothing else to tell.
+    /// Creates the profile of a durable node that runs this program with one thread.
     pub fn new(name: impl Into<String>, kind: Kind) -> Profile {
         Profile {
             name: name.into(),
@@ -145,7 +146,7 @@ impl Profile {
     }
 }
 
-/// Whether a member may get a vote.
+/// Whether a member may become a voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
@@ -154,12 +155,12 @@ pub enum Eligibility {
     Never,
     /// It has the room's secret, and has to prove reliable first.
     AfterTrial,
-    /// An operator chose it as a voter, or nobody but this machine reaches the room.
+    /// An operator chose it as a voter, or the room is reachable only from this machine.
     AtOnce,
 }
 
 impl Eligibility {
-    /// Of a member that was let in by `shown`, which is `None` where the room has no secret. `is_named`: an operator wants it to vote.
+    /// `shown` is the member's credential, or `None` in a room without a secret. `is_named`: an operator chose it as a voter.
     pub fn of(shown: Option<&Credential>, is_named: bool) -> Eligibility {
         match shown {
             Some(Credential::Invitation(_)) => Eligibility::Never,
@@ -172,13 +173,13 @@ impl Eligibility {
 /// Whether a frame may be dropped when its receiver is slow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Class {
-    /// Passes before bulk and is never dropped while the connection lives.
+    /// Sent before bulk, and never dropped while the connection is open.
     Control,
-    /// Dropped first; its sender asks again.
+    /// Dropped first; the sender retries.
     Bulk,
 }
 
-/// What one member sends another: a postcard head, and bytes that nobody on the way has to copy or parse.
+/// A message between members: a postcard head, and a payload that is forwarded without copying or parsing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame {
     pub head: Bytes,
@@ -205,13 +206,12 @@ pub enum RelayFrame {
         frame: Frame,
     },
     Presence(Presence),
-    /// The room belongs to this cluster from now on, which `by` founds anew, or is a member of. Everybody who is connected goes with
-    /// it.
+    /// The room now belongs to this successor cluster, which `by` founds or belongs to. All connected nodes switch to it.
     Succeeded {
         cluster: ClusterId,
         by: NodeId,
     },
-    /// To everybody in the room: it is kept for their cluster from now on, which may store something.
+    /// Broadcast: the room is now reserved for its cluster, which may start storing data.
     Reserved,
 }
 
@@ -219,9 +219,9 @@ pub enum RelayFrame {
 pub struct Welcome {
     pub node: NodeId,
     pub cluster: ClusterId,
-    /// This node starts the cluster: its proposal was taken.
+    /// This node founds the cluster, under the id that it proposed.
     pub founder: bool,
-    /// The room is kept for this cluster. Otherwise it may lose the room as long as it has stored nothing.
+    /// Whether the room is reserved for this cluster. If not, the cluster can lose it until it stores data.
     pub reserved: bool,
     /// Everybody else who is connected to the room.
     pub present: Vec<Peer>,
@@ -314,7 +314,7 @@ fn outdated(room: Level, program: &Program) -> String {
 }
 
 impl Refusal {
-    /// Whether a newer program would be let in.
+    /// Whether a newer program would be accepted.
     pub fn is_for_old_nodes(&self) -> bool {
         match self {
             Refusal::Version { relay, node } => relay > node,
@@ -341,15 +341,15 @@ impl Refusal {
     }
 }
 
-/// A frame of the session that may have one between members in it.
+/// A session frame that may carry a peer frame.
 pub trait Carrier {
     fn carried(&mut self) -> Option<&mut Frame>;
 
-    /// For somebody who speaks `version`.
+    /// Encodes the frame in the given session version.
     fn encode_as(&self, version: u8) -> Vec<u8>;
 }
 
-/// Both sides write the newest version that both speak, and read every one.
+/// Implements the codec. Both sides write their newest common version, and read all versions.
 macro_rules! coded {
     ($name:ident, $carrier:ident) => {
         impl Carrier for $name {
@@ -370,7 +370,7 @@ macro_rules! coded {
                 encode(SESSION_VERSION, self)
             }
 
-            /// For somebody who speaks `version`.
+            /// Encodes the frame in the given session version.
             pub fn encode_as(&self, version: u8) -> Vec<u8> {
                 match version {
                     session2::VERSION => encode(version, &session2::$name::from(self.clone())),
@@ -392,7 +392,7 @@ macro_rules! coded {
                 }
             }
 
-            /// A frame that came in pieces.
+            /// Decodes a frame that was reassembled from pieces.
             pub fn join(Joined { envelope, frame }: Joined) -> Result<$name, DecodeError> {
                 let mut whole = $name::decode(&envelope)?;
                 *whole.carried().ok_or(DecodeError::Malformed)? = frame;

@@ -1,4 +1,4 @@
-//! Version 2 of the session's frames, as wordraft 0.1.0 speaks it. Frozen: what is needed now stands in `session`, and is converted.
+//! Session version 2, as used by wordraft 0.1.0. These types are frozen, and converted to and from those in `session`.
 
 use super::identity::{Nonce, Proof, PublicKey, RoomToken};
 use super::invitation::Credential;
@@ -96,7 +96,7 @@ impl From<session::Profile> for Profile {
 impl From<Profile> for session::Profile {
     fn from(profile: Profile) -> session::Profile {
         let Profile { name, kind, http, threads, hidden, domain } = profile;
-        // Its programs did not ask, and relied on everybody alike.
+        // Version 2 had no such flags, and treated all members alike.
         let (durable, observer, votes) = (true, false, true);
         let (program, level) = (Program::first(), Level::FIRST);
         let profile = session::Profile::new(name, kind);
@@ -135,7 +135,7 @@ impl From<session::ClientFrame> for ClientFrame {
                     Claim::Successor { cluster, .. } => Claim::Member(cluster),
                     claim => claim,
                 };
-                // A relay of that time knows no invitations, and says that it wants the secret.
+                // A version 2 relay has no invitations, and will answer that it needs the secret.
                 let token = match token {
                     Some(Credential::Member(token)) => Some(token),
                     Some(Credential::Invitation(_)) | None => None,
@@ -145,7 +145,7 @@ impl From<session::ClientFrame> for ClientFrame {
             session::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
             session::ClientFrame::Founded => ClientFrame::Founded,
             session::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
-            // From who founds nothing, a relay of that time takes it for a sign of life.
+            // From a node that is not a founder, an old relay treats `Founded` as a keep-alive.
             session::ClientFrame::Succeed { .. }
             | session::ClientFrame::Reserve
             | session::ClientFrame::Block(_) => ClientFrame::Founded,
@@ -182,7 +182,7 @@ impl From<session::RelayFrame> for RelayFrame {
                 RelayFrame::Welcome(Welcome { node, cluster, founder, present })
             }
             session::RelayFrame::Founded => RelayFrame::Founded,
-            // It says that one of the two is to be updated, too.
+            // This refusal also tells the user to update one side.
             session::RelayFrame::Refused(Refusal::Level { .. }) => {
                 RelayFrame::Refused(Refusal::Version { relay: super::SESSION_VERSION, node: VERSION })
             }
@@ -208,7 +208,7 @@ impl From<session::RelayFrame> for RelayFrame {
             session::RelayFrame::Succeeded { cluster, .. } => {
                 RelayFrame::Refused(Refusal::OtherCluster { node: cluster, room: cluster })
             }
-            // Members know this already, and ask for nothing else.
+            // Harmless: old members know that the room is founded, and never request a reservation.
             session::RelayFrame::Reserved => RelayFrame::Founded,
         }
     }
@@ -220,7 +220,7 @@ impl From<RelayFrame> for session::RelayFrame {
             RelayFrame::Challenge { nonce } => session::RelayFrame::Challenge { nonce },
             RelayFrame::Welcome(Welcome { node, cluster, founder, present }) => {
                 let present = present.into_iter().map(session::Peer::from).collect();
-                // These relays give no room away.
+                // Old relays never reassign a room.
                 let reserved = true;
                 session::RelayFrame::Welcome(session::Welcome { node, cluster, founder, reserved, present })
             }

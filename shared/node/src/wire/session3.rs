@@ -1,4 +1,4 @@
-//! Version 3 of the session's frames, as wordraft 0.2.0 speaks it. Frozen: what is needed now stands in `session`, and is converted.
+//! Session version 3, as used by wordraft 0.2.0. These types are frozen, and converted to and from those in `session`.
 
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::Credential;
@@ -172,7 +172,7 @@ impl From<session::ClientFrame> for ClientFrame {
             session::ClientFrame::Succeed { former, cluster, voters, last } => {
                 ClientFrame::Succeed { former, cluster, voters, last }
             }
-            // From who founds nothing, a relay of that time takes it for a sign of life.
+            // From a node that is not a founder, an old relay treats `Founded` as a keep-alive.
             session::ClientFrame::Reserve | session::ClientFrame::Block(_) => ClientFrame::Founded,
         }
     }
@@ -227,7 +227,7 @@ impl From<session::RelayFrame> for RelayFrame {
                 session::Presence::Left(node) => Presence::Left(node),
             }),
             session::RelayFrame::Succeeded { cluster, by } => RelayFrame::Succeeded { cluster, by },
-            // Members know this already, and ask for nothing else.
+            // Harmless: old members know that the room is founded, and never request a reservation.
             session::RelayFrame::Reserved => RelayFrame::Founded,
         }
     }
@@ -239,7 +239,7 @@ impl From<RelayFrame> for session::RelayFrame {
             RelayFrame::Challenge { nonce } => session::RelayFrame::Challenge { nonce },
             RelayFrame::Welcome(Welcome { node, cluster, founder, present }) => {
                 let present = present.into_iter().map(session::Peer::from).collect();
-                // These relays give no room away.
+                // Old relays never reassign a room.
                 let reserved = true;
                 session::RelayFrame::Welcome(session::Welcome { node, cluster, founder, reserved, present })
             }

@@ -1,4 +1,4 @@
-//! One chunk on its way to its holders.
+//! Replicates one uploaded chunk: selects holders, retries, and replaces those that fail.
 
 use crate::contract::{RequestId, Ticket};
 use crate::data::blocks::placement::{self, Copies, Place};
@@ -9,16 +9,16 @@ use base::time::{Duration, Time};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
-/// A holder that has not answered for so long is replaced; where there is no other, it is asked again.
+/// After this long without a response, a holder is replaced, or retried if there is no other.
 pub(super) const PUT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// One that was late gets further chunks only if there is no other, for so long.
+/// How long a holder that timed out is used only as a last resort.
 pub(super) const LATE_HOLDER_TIME: Duration = Duration::from_secs(60);
 
-/// A holder that was busy is asked again after so long.
+/// The delay before retrying a busy holder.
 const BUSY_DELAY: Duration = Duration::from_millis(250);
 
-/// While results make way, full holders are asked again each time after so long, and given up after this.
+/// The retry interval for full holders while results are deleted to free space. The next constant limits the wait.
 const SPACE_DELAY: Duration = Duration::from_millis(500);
 const SPACE_TIMEOUT: Duration = Duration::from_secs(25);
 
@@ -29,7 +29,7 @@ pub(super) struct Chunk {
     pub waiting: Vec<RequestId>,
     pub since: Time,
     holders: BTreeMap<NodeId, Holder>,
-    /// How often each was asked.
+    /// The number of attempts per holder.
     asked: BTreeMap<NodeId, u32>,
     /// When to look for space again.
     space_at: Option<Time>,
@@ -37,7 +37,7 @@ pub(super) struct Chunk {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Holder {
-    /// `ticket`: none for this node's own store, which answers by itself.
+    /// `ticket` is `None` for the local store.
     Asked {
         ticket: Option<Ticket>,
         until: Time,
@@ -46,7 +46,7 @@ enum Holder {
     Busy {
         until: Time,
     },
-    /// It did not answer. Others come first.
+    /// It timed out, so other holders are preferred.
     Late,
     /// It is full, or cannot be trusted with it.
     Unfit {
@@ -54,15 +54,15 @@ enum Holder {
     },
 }
 
-/// What is to be done next.
+/// The next step for the caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// Give it to these, and tell with [`Chunk::asked`].
+    /// Send the chunk to these members, and call [`Chunk::asked`].
     Put(Vec<NodeId>),
     Wait,
-    /// As many as possible have it durably, among them enough voters.
+    /// The chunk is durable on as many holders as possible, including enough voters.
     Stored(Vec<NodeId>),
-    /// Too few have room.
+    /// Too few members have disk space.
     Full,
 }
 
@@ -79,7 +79,7 @@ impl Chunk {
         }
     }
 
-    /// Holders may have space before long.
+    /// Whether it is still worth waiting for holders to free space.
     pub fn may_wait_for_space(&self, now: Time) -> bool {
         now.since(self.since) < SPACE_TIMEOUT
     }
@@ -89,7 +89,7 @@ impl Chunk {
         self.space_at = Some(now + SPACE_DELAY);
     }
 
-    /// These were late with other chunks: others come first.
+    /// Avoids holders that timed out on other chunks.
     pub fn pass_over(&mut self, late: impl IntoIterator<Item = NodeId>) {
         self.holders.extend(late.into_iter().map(|node| (node, Holder::Late)));
     }
@@ -114,7 +114,7 @@ impl Chunk {
             return Next::Full;
         }
         let copies = Copies { wanted: copies.wanted.min(able.len()).max(copies.min).max(1), ..copies };
-        // Nobody waits for those who are late: they get theirs all the same, at the latest when blocks are looked after.
+        // Do not wait for late holders. They get their copies from background repair at the latest.
         let prompt = able.iter().filter(|place| state(place) != Some(Holder::Late)).count();
         if durable.len() >= copies.wanted.min(prompt).max(copies.min).max(1)
             && copies.voters_missing(durable.iter()) == [0, 0]
@@ -137,8 +137,8 @@ impl Chunk {
         if more.is_empty() { Next::Wait } else { Next::Put(more) }
     }
 
-    /// `is_slow`: the node has answered late before. It gets more time with each copy, or the copies would fill its connection. From
-    /// other nodes, no answer means that the copy was lost.
+    /// Records a put. A node that has answered late before (`is_slow`) gets a longer timeout on each attempt, so that retries
+    /// do not congest its connection. For other nodes, a timeout means that the put was lost.
     pub fn asked(&mut self, node: NodeId, ticket: Option<Ticket>, is_slow: bool, now: Time) {
         let times = self.asked.entry(node).or_default();
         let until = now + PUT_TIMEOUT * (1 << if is_slow { (*times).min(3) } else { 0 });
@@ -146,7 +146,7 @@ impl Chunk {
         self.holders.insert(node, Holder::Asked { ticket, until });
     }
 
-    /// Whether the answer was asked for.
+    /// Records a response, and returns whether it was expected.
     pub fn answered(
         &mut self,
         node: NodeId,
@@ -156,7 +156,7 @@ impl Chunk {
     ) -> bool {
         let is_open = match self.holders.get(&node) {
             Some(Holder::Asked { ticket: open, .. }) => *open == ticket || result.is_ok(),
-            // It has it after all: its connection is slow.
+            // A late success still counts.
             Some(Holder::Late) => result.is_ok(),
             _ => false,
         };
@@ -172,7 +172,7 @@ impl Chunk {
         true
     }
 
-    /// Forgets who is gone, and returns who is late by now.
+    /// Drops disconnected holders, and returns those that have timed out.
     pub fn expire(&mut self, is_online: impl Fn(NodeId) -> bool, now: Time) -> Vec<NodeId> {
         let is_over = |holder: &Holder| matches!(holder, Holder::Busy { until } if *until <= now);
         self.holders.retain(|node, holder| is_online(*node) && !is_over(holder));
@@ -187,7 +187,7 @@ impl Chunk {
         late
     }
 
-    /// Nobody could answer while this node stood still.
+    /// Extends the timeouts after this node was suspended.
     pub fn woke(&mut self, now: Time) {
         self.since = now;
         for holder in self.holders.values_mut() {
@@ -205,7 +205,7 @@ impl Chunk {
         self.holders.values().filter_map(until).chain(self.space_at).min()
     }
 
-    /// A holder said that these are not the bytes of the hash.
+    /// Whether a holder reported a hash mismatch.
     pub fn is_doubted(&self) -> bool {
         self.holders.values().any(|holder| *holder == Holder::Unfit { full: false })
     }

@@ -1,4 +1,4 @@
-//! Texts on their way in: each chunk goes to its holders, then the manifest goes into the log.
+//! Uploads. Each chunk is replicated to its holders before the manifest is committed, so a committed text is durable.
 
 mod chunk;
 mod refusals;
@@ -24,14 +24,14 @@ use upload::{Stored, Upload};
 #[derive(Debug, Default)]
 pub(crate) struct Uploads {
     uploads: BTreeMap<UploadId, Upload>,
-    /// Answers to wait for.
+    /// Unacknowledged puts.
     asked: BTreeMap<Ticket, Asked>,
     waiting_bytes: usize,
-    /// Holders that did not answer in time, and until when others come first: what is sent to them fills a slow connection.
+    /// Holders that timed out, and until when they are avoided. More data would congest their slow connections.
     late: BTreeMap<NodeId, Time>,
     /// Holders that have answered late, and until when they get more time.
     slow: BTreeMap<NodeId, Time>,
-    /// Documents that uploads became, for clients that ask twice.
+    /// The documents of finished uploads, for clients that retry.
     finished: VecDeque<(UploadId, DocumentId)>,
     wake: Option<Time>,
 }
@@ -46,7 +46,7 @@ struct Asked {
 type Answer = Result<Option<Reply>, RequestError>;
 
 impl Uploads {
-    /// One of `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload` and `AbortUpload`.
+    /// Handles `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload` and `AbortUpload`.
     pub fn request(
         &mut self,
         context: &mut Context<'_>,
@@ -170,7 +170,7 @@ impl Uploads {
             return Err(refusals::chunk_lost(position));
         }
         upload.is_finished = true;
-        // The same document for a client that asks again: the log takes it once.
+        // A retry uses the same document id, so the state machine adds it only once.
         let (id_of_text, name, retention) = (upload.document, upload.name.clone(), upload.retention);
         let blocks = upload.stored.values().map(|stored| stored.block).collect();
         let command = match origin.and_then(|origin| origin.at_level(context.state.programs.level())) {
@@ -179,7 +179,7 @@ impl Uploads {
         };
         context.submit(command, Some(id));
         if context.state.documents.contains_key(&upload.document) {
-            // Its client has sent the same text before: nothing is added that would say that this upload is over.
+            // The document already exists, so no `DocumentAdded` will arrive to end this upload.
             self.uploads.remove(&upload_id);
         }
         Ok(None)
@@ -204,7 +204,7 @@ impl Uploads {
         self.asked.retain(|_, asked| asked.chunk.0 != upload_id);
     }
 
-    /// Does whatever is next for a chunk.
+    /// Takes the next step in replicating a chunk.
     fn advance(
         &mut self,
         context: &mut Context<'_>,
@@ -262,7 +262,7 @@ impl Uploads {
         }
     }
 
-    /// `Stored` or `Refused`, if it answers one of the puts from here.
+    /// Handles `Stored` or `Refused`, if it answers an upload's put.
     pub fn answered(
         &mut self,
         context: &mut Context<'_>,
@@ -278,7 +278,7 @@ impl Uploads {
         self.holder_answered(context, blocks, chunk, from, Some(ticket), result);
     }
 
-    /// The own store has answered.
+    /// Handles the local store's response to a put.
     pub fn kept_here(
         &mut self,
         context: &mut Context<'_>,
@@ -304,7 +304,7 @@ impl Uploads {
         if !chunk.answered(node, ticket, &result, context.now) {
             return;
         }
-        // Whose fault it is shows only the hash, and it is looked at only in doubt.
+        // Only the hash shows whether client or holder is at fault. It is checked only after a holder's complaint.
         if chunk.is_doubted() && Hash::of(&chunk.bytes) != chunk.block.hash {
             self.settle(context, upload_id, position, Err(refusals::wrong_hash(position)));
             return;
@@ -312,9 +312,8 @@ impl Uploads {
         self.advance(context, blocks, upload_id, position);
     }
 
-    /// A document is in the log: the uploads that became it are over. One that its client has not finished did not become
-    /// it. Where the client chose the id it goes on, and the log tells in the end whether it is the same text; any other's
-    /// id was used by somebody else, and nothing can come of it any more.
+    /// Ends the finished uploads of a committed document. An unfinished upload with the same id continues if its client chose
+    /// the id, and the state machine later compares the texts. Otherwise its id is taken, and it cannot succeed.
     pub fn document_added(&mut self, context: &mut Context<'_>, document: DocumentId) {
         let over = self
             .uploads
@@ -332,7 +331,7 @@ impl Uploads {
         }
     }
 
-    /// Nobody could feed the uploads, and no holder answer.
+    /// Extends the timeouts after this node was suspended.
     pub fn woke(&mut self, now: Time) {
         self.wake = Some(Time::ZERO);
         for upload in self.uploads.values_mut() {
@@ -341,7 +340,7 @@ impl Uploads {
         }
     }
 
-    /// A member came or went.
+    /// Called when a member connects or disconnects.
     pub fn peers_changed(&mut self) {
         self.wake = Some(Time::ZERO);
     }

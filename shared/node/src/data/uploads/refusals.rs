@@ -1,4 +1,4 @@
-//! What goes wrong with uploads, in words for the person at the other end.
+//! The errors of uploads, with messages and hints for users.
 
 use crate::api::{ErrorCode, RequestError};
 use base::ids::UploadId;

@@ -18,11 +18,11 @@ pub(super) struct Upload {
     /// By position.
     pub stored: BTreeMap<u32, Stored>,
     pub under_way: BTreeMap<u32, Chunk>,
-    /// What it will be.
+    /// The id that the document will have.
     pub document: DocumentId,
-    /// Its client chose the id, and may send the same text more than once at a time.
+    /// The client chose the id, and may upload the same text concurrently.
     pub is_named: bool,
-    /// The manifest was handed to the log.
+    /// The manifest has been proposed.
     pub is_finished: bool,
 }
 
@@ -50,13 +50,13 @@ impl Upload {
         stored.or_else(|| self.under_way.get(&position).map(|chunk| chunk.block))
     }
 
-    /// Chunks may come out of order, but not so far that they fill this node while an earlier one is missing.
+    /// Chunks may arrive out of order, within a window that bounds this node's memory.
     pub fn takes(&self, position: u32) -> bool {
         let window = 2 * limits::UPLOAD_WINDOW_CHUNKS as u32;
         !self.is_finished && position < self.next_position() + window
     }
 
-    /// A client asks again about a chunk that is known.
+    /// Handles a repeated request for a known chunk.
     pub fn join(&mut self, position: u32, waiting: Vec<RequestId>) -> Option<Reply> {
         match self.under_way.get_mut(&position) {
             Some(chunk) => {
