@@ -2,8 +2,8 @@
 
 use super::command::{Action, Command, Outcome, Rejection, Stamped};
 use super::fields::TextFields;
+use super::jobs::JobKind;
 use super::key::KeyEvent;
-use super::kind::JobKind;
 use super::policies::{MemberPolicy, PolicyRecord};
 use super::sessions::{Admission, Call};
 use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};

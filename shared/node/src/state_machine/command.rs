@@ -1,8 +1,8 @@
 //! The commands in the Raft log, and their outcomes.
 
 use super::fields::TextFields;
+use super::jobs::JobKind;
 use super::key::{KeyChange, Version};
-use super::kind::JobKind;
 use super::policies::MemberPolicy;
 use super::sessions::{Call, SessionId};
 use super::state::{Author, JobOptions, JobResult, MemberRecord, Origin, Retention};

@@ -1,13 +1,69 @@
 //! The kinds of jobs, and their life cycle from submission to deletion.
 
 use super::apply::{Change, StateMachine};
-use super::command::Rejection;
-use super::kind::JobKind;
+use super::command::{Command, Rejection};
 use super::state::{Author, DeletedResult, Deletion, Job, JobOptions, JobState};
 use crate::program::Level;
-use base::ids::{DocumentId, JobId};
+use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use words::{Mode, NgramLength};
+
+/// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum JobKind {
+    #[default]
+    Words,
+    /// N-grams of this length.
+    Sequences(NgramLength),
+}
+
+impl JobKind {
+    /// Returns the kind for an n-gram length, where 1 means words, or `None` if the length is unsupported.
+    pub fn of_sequence(words: u8) -> Option<JobKind> {
+        if words == 1 { Some(JobKind::Words) } else { NgramLength::new(words).map(JobKind::Sequences) }
+    }
+
+    /// Returns the level needed to decode the kind.
+    pub fn level(self) -> Level {
+        match self {
+            JobKind::Words | JobKind::Sequences(_) => Level::SEQUENCES,
+        }
+    }
+
+    /// Returns the n-gram length, or `None` for single words.
+    pub fn sequence(self) -> Option<u8> {
+        match self {
+            JobKind::Words => None,
+            JobKind::Sequences(length) => Some(length.get()),
+        }
+    }
+
+    /// Builds the command that submits the job, in a form that older programs can decode if possible.
+    pub fn submit(self, id: JobId, documents: Vec<DocumentId>, options: JobOptions) -> Command {
+        match self {
+            JobKind::Words => Command::SubmitJob { id, documents, options },
+            kind => Command::SubmitJobOf { id, documents, options, kind },
+        }
+    }
+}
+
+impl Job {
+    /// Derives the id of a count that a question needs, so that identical requests share one job.
+    pub fn common_id(documents: &BTreeSet<DocumentId>, mode: Mode, kind: JobKind) -> JobId {
+        let ids: Vec<String> = documents.iter().map(ToString::to_string).collect();
+        let hash = Hash::of(format!("compared {mode} {kind:?} {}", ids.join(" ")).as_bytes());
+        JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+    }
+
+    /// Whether the job was started implicitly, by a question.
+    pub fn is_common(&self) -> bool {
+        let documents = self.documents.iter().copied().collect();
+        self.id == Job::common_id(&documents, self.options.mode, self.kind)
+    }
+}
 
 impl StateMachine {
     pub(super) fn running_job_of(&self, document: DocumentId) -> Option<JobId> {

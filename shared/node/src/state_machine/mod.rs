@@ -6,12 +6,10 @@
 mod apply;
 mod cache;
 mod command;
-mod common;
 mod fields;
 mod jobs;
 mod key;
 mod keys;
-mod kind;
 mod policies;
 mod programs;
 mod quarantine;
@@ -26,12 +24,12 @@ pub use crate::block::BlockRef;
 pub use apply::{Change, StateMachine};
 pub use command::{Action, Command, Outcome, Rejection, Stamped, mode_at};
 pub use fields::{FIELD_NAME_BYTES_MAX, FIELD_VALUE_BYTES_MAX, FIELDS_MAX, Fields, TextFields, check_fields};
+pub use jobs::JobKind;
 pub use key::{
     CacheOperation, Condition, Entry, Key, KeyChange, KeyError, KeyEvent, KeyHappened, KeyOperation, Until,
     Version,
 };
 pub use keys::Keys;
-pub use kind::JobKind;
 pub use policies::{MemberPolicy, Policies, PolicyRecord};
 pub use programs::Programs;
 pub use quarantine::{Quarantine, Quarantined};

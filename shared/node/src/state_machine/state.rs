@@ -1,9 +1,9 @@
 //! The records of the replicated state. The order of their fields is part of the snapshot format.
 
 use super::fields::Fields;
+use super::jobs::JobKind;
 use super::key::Version;
 use super::keys::Keys;
-use super::kind::JobKind;
 use super::policies::Policies;
 use super::programs::Programs;
 use super::quarantine::Quarantined;

@@ -4,7 +4,6 @@ mod chunk;
 mod refusals;
 #[cfg(test)]
 mod tests;
-mod upload;
 
 use super::blocks::{Blocks, placement};
 use super::results;
@@ -19,7 +18,6 @@ use base::limits;
 use base::time::Time;
 use chunk::{Chunk, LATE_HOLDER_TIME, Next, PUT_TIMEOUT};
 use std::collections::{BTreeMap, VecDeque};
-use upload::{Stored, Upload};
 
 #[derive(Debug, Default)]
 pub(crate) struct Uploads {
@@ -392,5 +390,71 @@ impl Uploads {
 
     pub fn deadline(&self) -> Option<Time> {
         if self.uploads.is_empty() { None } else { self.wake.or_else(|| self.next_wake()) }
+    }
+}
+
+/// One upload in progress.
+#[derive(Debug)]
+struct Upload {
+    name: String,
+    retention: Retention,
+    opened_at: Time,
+    fed_at: Time,
+    /// By position.
+    stored: BTreeMap<u32, Stored>,
+    under_way: BTreeMap<u32, Chunk>,
+    /// The id that the document will have.
+    document: DocumentId,
+    /// The client chose the id, and may upload the same text concurrently.
+    is_named: bool,
+    /// The manifest has been proposed.
+    is_finished: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Stored {
+    block: BlockRef,
+    holders: Vec<NodeId>,
+}
+
+impl Upload {
+    fn new(name: String, retention: Retention, document: DocumentId, is_named: bool, now: Time) -> Upload {
+        let (stored, under_way) = (BTreeMap::new(), BTreeMap::new());
+        let (opened_at, fed_at, is_finished) = (now, now, false);
+        Upload { name, retention, opened_at, fed_at, stored, under_way, document, is_named, is_finished }
+    }
+
+    fn at(&self, position: u32) -> Option<BlockRef> {
+        let stored = self.stored.get(&position).map(|stored| stored.block);
+        stored.or_else(|| self.under_way.get(&position).map(|chunk| chunk.block))
+    }
+
+    /// Chunks may arrive out of order, within a window that bounds this node's memory.
+    fn takes(&self, position: u32) -> bool {
+        let window = 2 * limits::UPLOAD_WINDOW_CHUNKS as u32;
+        !self.is_finished && position < self.next_position() + window
+    }
+
+    /// Handles a repeated request for a known chunk.
+    fn join(&mut self, position: u32, waiting: Vec<RequestId>) -> Option<Reply> {
+        match self.under_way.get_mut(&position) {
+            Some(chunk) => {
+                chunk.waiting.extend(waiting);
+                None
+            }
+            None => Some(Reply::Done),
+        }
+    }
+
+    /// The first position that is not stored.
+    fn next_position(&self) -> u32 {
+        (0..)
+            .zip(self.stored.keys())
+            .find(|(at, stored)| at != *stored)
+            .map_or(self.stored.len() as u32, |(at, _)| at)
+    }
+
+    fn gives_up_at(&self) -> Time {
+        (self.fed_at + limits::UPLOAD_IDLE_MAX).min(self.opened_at + limits::UPLOAD_AGE_MAX)
     }
 }
