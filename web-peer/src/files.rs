@@ -103,10 +103,9 @@ pub fn run() {
 
 fn read(target: &JsValue, name: &str, encoding: Option<&str>, blob: Blob) -> Result<(), JsValue> {
     let encoding = encoding.and_then(|label| Encoding::for_label(label.as_bytes()));
-    let mut teller = Teller { target, text: None };
-    if let Err(why) = texts::read(name, BlobFile::new(blob), Options { encoding, column: None }, &mut teller)
-    {
-        let _torn_down = teller.refused(name, why);
+    let mut sink = PageSink { target, text: None };
+    if let Err(why) = texts::read(name, BlobFile::new(blob), Options { encoding, column: None }, &mut sink) {
+        let _torn_down = sink.refused(name, why);
     }
     post(target, &FromFiles::Done)
 }
@@ -135,12 +134,12 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
 }
 
 /// Posts each extracted text to the page.
-struct Teller<'a> {
+struct PageSink<'a> {
     target: &'a JsValue,
-    text: Option<Text>,
+    text: Option<PendingText>,
 }
 
-struct Text {
+struct PendingText {
     name: String,
     kind: Kind,
     parts: Array,
@@ -148,10 +147,10 @@ struct Text {
     foreign: Vec<String>,
 }
 
-impl TextSink for Teller<'_> {
+impl TextSink for PageSink<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
         let (name, parts) = (name.to_owned(), Array::new());
-        self.text = Some(Text { name, kind, parts, waiting: Vec::new(), foreign: Vec::new() });
+        self.text = Some(PendingText { name, kind, parts, waiting: Vec::new(), foreign: Vec::new() });
         Ok(())
     }
 
@@ -179,8 +178,8 @@ impl TextSink for Teller<'_> {
             words_by_space: None,
             characters: None,
         };
-        let told = TextOfFile { name: text.name, origin, notes, foreign: text.foreign };
-        post_with(self.target, &FromFiles::Text(told), Attachment::Blob(blob)).map_err(failure)
+        let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign };
+        post_with(self.target, &FromFiles::Text(extracted), Attachment::Blob(blob)).map_err(failure)
     }
 
     fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
@@ -194,7 +193,7 @@ impl TextSink for Teller<'_> {
     }
 }
 
-impl Text {
+impl PendingText {
     fn hand_over(&mut self) -> io::Result<()> {
         let part = Array::of1(&Uint8Array::from(self.waiting.as_slice()));
         self.parts.push(&blob_of(&part)?.into());

@@ -16,11 +16,11 @@ pub use texts::{
 pub const ENCODINGS_HINT: &str = "try utf-8, utf-16le, windows-1251, iso-8859-2, shift_jis or gb18030";
 
 /// The number of events to read ahead.
-const TOLD_WAITING: usize = 4;
+const READ_AHEAD: usize = 4;
 
 /// An event of reading a file. Each text has a `Begin`, any number of `Text`s and an `End`, unless it is `Refused`.
 #[derive(Debug)]
-pub enum Told {
+pub enum ReadEvent {
     Begin {
         name: String,
         kind: Kind,
@@ -37,21 +37,21 @@ pub enum Told {
 }
 
 /// Starts reading a file. The thread stops when the receiver is dropped.
-pub fn read(name: String, file: impl Read + Send + 'static, options: Options) -> mpsc::Receiver<Told> {
-    let (sender, told) = mpsc::channel(TOLD_WAITING);
+pub fn read(name: String, file: impl Read + Send + 'static, options: Options) -> mpsc::Receiver<ReadEvent> {
+    let (sender, events) = mpsc::channel(READ_AHEAD);
     let failed = sender.clone();
     let reading = move || {
         let read = std::panic::catch_unwind(AssertUnwindSafe(|| {
-            texts::read(&name, file, options, &mut Teller(sender))
+            texts::read(&name, file, options, &mut ChannelSink(sender))
         }));
         let read = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "what is in it cannot be followed")));
         if let Err(refusal) = read {
             // The receiver may have been dropped.
-            let _ = failed.blocking_send(Told::Failed(refusal));
+            let _ = failed.blocking_send(ReadEvent::Failed(refusal));
         }
     };
     std::thread::spawn(reading);
-    told
+    events
 }
 
 /// Reads a file's first text into memory. Meant for small files such as word lists.
@@ -109,28 +109,31 @@ pub fn origin(kind: Kind, about: &Metadata) -> Origin {
     }
 }
 
-struct Teller(mpsc::Sender<Told>);
+struct ChannelSink(mpsc::Sender<ReadEvent>);
 
-impl Teller {
-    fn tell(&mut self, told: Told) -> io::Result<()> {
-        self.0.blocking_send(told).map_err(|_| io::ErrorKind::BrokenPipe.into())
+impl ChannelSink {
+    fn send(&mut self, event: ReadEvent) -> io::Result<()> {
+        self.0.blocking_send(event).map_err(|_| io::ErrorKind::BrokenPipe.into())
     }
 }
 
-impl TextSink for Teller {
+impl TextSink for ChannelSink {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
-        self.tell(Told::Begin { name: name.to_owned(), kind })
+        self.send(ReadEvent::Begin { name: name.to_owned(), kind })
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
-        self.tell(Told::Text(Bytes::copy_from_slice(piece)))
+        self.send(ReadEvent::Text(Bytes::copy_from_slice(piece)))
     }
 
     fn end(&mut self, about: Metadata) -> io::Result<()> {
-        self.tell(Told::End(about))
+        self.send(ReadEvent::End(about))
     }
 
     fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
-        self.tell(Told::Refused { name: name.to_owned(), why })
+        self.send(ReadEvent::Refused { name: name.to_owned(), why })
     }
 }
+
+#[doc(hidden)] // The released name.
+pub type Told = ReadEvent;

@@ -4,7 +4,7 @@ use super::chosen::AllFields;
 use super::names::some_of;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Kind, Metadata, Options, Refusal, Told};
+use crate::intake::{self, Kind, Metadata, Options, ReadEvent, Refusal};
 use base::ids::DocumentId;
 use base::limits;
 use bytes::{Buf as _, Bytes};
@@ -101,9 +101,9 @@ impl NodeHandle {
     ) -> Result<Taken, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let told = intake::read(name, Source::new(source), options);
+        let events = intake::read(name, Source::new(source), options);
         let (flight, taken) = (FuturesOrdered::new(), Taken::default());
-        let mut storing = Storing { node: self, retention, id: &id, told, flight, taken };
+        let mut storing = Storing { node: self, retention, id: &id, events, flight, taken };
         let mut stored = tokio::select! {
             stored = storing.store() => stored,
             Err(broken) = feed(file, pieces) => Err(broken),
@@ -156,7 +156,7 @@ struct Storing<'a, I> {
     node: &'a NodeHandle,
     retention: Retention,
     id: &'a I,
-    told: mpsc::Receiver<Told>,
+    events: mpsc::Receiver<ReadEvent>,
     /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
     taken: Taken,
@@ -166,28 +166,28 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     async fn store<E: From<RequestError> + From<Refusal>>(&mut self) -> Result<(), E> {
         while let Some(next) = self.next().await? {
             match next {
-                Told::Begin { name, kind } => self.take::<E>(document_name(name), kind).await?,
-                Told::Refused { name, why } => self.taken.refused.push((name, why)),
-                Told::Failed(why) => return Err(why.into()),
-                Told::Text(_) | Told::End(_) => return Err(unexpected_reply().into()),
+                ReadEvent::Begin { name, kind } => self.take::<E>(document_name(name), kind).await?,
+                ReadEvent::Refused { name, why } => self.taken.refused.push((name, why)),
+                ReadEvent::Failed(why) => return Err(why.into()),
+                ReadEvent::Text(_) | ReadEvent::End(_) => return Err(unexpected_reply().into()),
             }
         }
-        Ok(self.land().await?)
+        Ok(self.drain().await?)
     }
 
     /// Returns the reader's next event, driving the texts in flight while it waits.
-    async fn next(&mut self) -> ServiceResult<Option<Told>> {
+    async fn next(&mut self) -> ServiceResult<Option<ReadEvent>> {
         loop {
             let has_room = self.flight.len() < SMALL_TEXTS_AT_ONCE;
             tokio::select! {
                 biased;
                 Some(text) = self.flight.next() => self.taken.texts.push(text?),
-                next = self.told.recv(), if has_room => return Ok(next),
+                next = self.events.recv(), if has_room => return Ok(next),
             }
         }
     }
 
-    async fn land(&mut self) -> ServiceResult<()> {
+    async fn drain(&mut self) -> ServiceResult<()> {
         while let Some(text) = self.flight.next().await {
             self.taken.texts.push(text?);
         }
@@ -204,34 +204,34 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         // The first text may be the only one, so it is always streamed.
         while number > 0 && bytes <= SMALL_BYTES {
             match self.next().await? {
-                Some(Told::Text(piece)) => {
+                Some(ReadEvent::Text(piece)) => {
                     bytes += piece.len();
                     begun.push(piece);
                 }
-                Some(Told::End(about)) => {
+                Some(ReadEvent::End(about)) => {
                     self.send((self.id)(number), name, begun, kind, about);
                     return Ok(());
                 }
-                Some(Told::Refused { name, why }) => {
+                Some(ReadEvent::Refused { name, why }) => {
                     self.taken.refused.push((name, why));
                     return Ok(());
                 }
-                Some(Told::Failed(why)) => return Err(why.into()),
-                Some(Told::Begin { .. }) | None => return Err(unexpected_reply().into()),
+                Some(ReadEvent::Failed(why)) => return Err(why.into()),
+                Some(ReadEvent::Begin { .. }) | None => return Err(unexpected_reply().into()),
             }
         }
-        self.land().await?;
-        let (about, told) = (OnceLock::new(), &mut self.told);
+        self.drain().await?;
+        let (about, events) = (OnceLock::new(), &mut self.events);
         let rest = futures_util::stream::poll_fn(|context| {
-            told.poll_recv(context).map(|next| match next {
-                Some(Told::Text(piece)) => Some(Ok(piece)),
-                Some(Told::End(of)) => {
+            events.poll_recv(context).map(|next| match next {
+                Some(ReadEvent::Text(piece)) => Some(Ok(piece)),
+                Some(ReadEvent::End(of)) => {
                     let _only_one = about.set(of);
                     None
                 }
-                Some(Told::Refused { name, why }) => Some(Err(End::Refused(name, why))),
-                Some(Told::Failed(why)) => Some(Err(End::Failed(why))),
-                Some(Told::Begin { .. }) | None => Some(Err(End::Request(unexpected_reply()))),
+                Some(ReadEvent::Refused { name, why }) => Some(Err(End::Refused(name, why))),
+                Some(ReadEvent::Failed(why)) => Some(Err(End::Failed(why))),
+                Some(ReadEvent::Begin { .. }) | None => Some(Err(End::Request(unexpected_reply()))),
             })
         });
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);

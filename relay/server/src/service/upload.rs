@@ -53,21 +53,21 @@ async fn store<E: From<RequestError>>(
         return Err(unexpected_reply().into());
     };
     let mut open = OpenUpload { node, upload, finished: false };
-    let (window, told_at) = (FuturesUnordered::new(), Instant::now());
-    let mut flight = Flight { node, upload, position: 0, window, told_at };
+    let (window, sent_at) = (FuturesUnordered::new(), Instant::now());
+    let mut flight = InFlight { node, upload, position: 0, window, sent_at };
     let mut chunker = Chunker::new();
     let mut text = pin!(text);
     loop {
         let piece = tokio::select! {
             // Poll the window first: a chunk is not sent until its future is polled.
             biased;
-            Some(landed) = flight.window.next() => {
-                landed?;
+            Some(stored) = flight.window.next() => {
+                stored?;
                 continue;
             }
             piece = text.next() => piece,
             // Some formats yield no text until the whole file has arrived.
-            () = tokio::time::sleep_until(flight.told_at + keep_interval) => {
+            () = tokio::time::sleep_until(flight.sent_at + keep_interval) => {
                 flight.keep(keep_interval).await?;
                 continue;
             }
@@ -82,7 +82,7 @@ async fn store<E: From<RequestError>>(
     while let Some(chunk) = chunker.finish() {
         flight.send(chunk).await?;
     }
-    flight.land().await?;
+    flight.drain().await?;
     let origin = origin().map(|origin| origin.counted_by(&chunker));
     let finished = node.request(Request::FinishUpload { upload, origin }).await?;
     open.finished = true;
@@ -92,47 +92,47 @@ async fn store<E: From<RequestError>>(
     }
 }
 
-type Landing<'a> = Pin<Box<dyn Future<Output = ServiceResult<Reply>> + Send + 'a>>;
+type PendingChunk<'a> = Pin<Box<dyn Future<Output = ServiceResult<Reply>> + Send + 'a>>;
 
 /// The chunks in flight. A full window applies back-pressure to the client.
-struct Flight<'a> {
+struct InFlight<'a> {
     node: &'a NodeHandle,
     upload: UploadId,
     position: u32,
-    window: FuturesUnordered<Landing<'a>>,
+    window: FuturesUnordered<PendingChunk<'a>>,
     /// When the node last heard of the upload.
-    told_at: Instant,
+    sent_at: Instant,
 }
 
-impl Flight<'_> {
+impl InFlight<'_> {
     async fn send(&mut self, bytes: Bytes) -> ServiceResult<()> {
         while self.window.len() >= limits::UPLOAD_WINDOW_CHUNKS {
-            self.land_one().await?;
+            self.wait_for_one().await?;
         }
         let (upload, position, hash) = (self.upload, self.position, Hash::of(&bytes));
         let (node, chunk) = (self.node, Request::UploadChunk { upload, position, hash, bytes });
         self.window.push(Box::pin(async move { node.request(chunk).await.map_err(given_up) }));
         self.position += 1;
-        self.told_at = Instant::now();
+        self.sent_at = Instant::now();
         Ok(())
     }
 
     /// Sends a keep-alive. The node sees only whole chunks, and would otherwise take a slow upload for an abandoned one.
     async fn keep(&mut self, interval: Duration) -> ServiceResult<()> {
-        if self.told_at.elapsed() >= interval {
-            self.told_at = Instant::now();
+        if self.sent_at.elapsed() >= interval {
+            self.sent_at = Instant::now();
             self.node.request(Request::KeepUpload { upload: self.upload }).await.map_err(given_up)?;
         }
         Ok(())
     }
 
-    async fn land_one(&mut self) -> ServiceResult<()> {
-        self.window.next().await.map_or(Ok(()), |landed| landed.map(drop))
+    async fn wait_for_one(&mut self) -> ServiceResult<()> {
+        self.window.next().await.map_or(Ok(()), |stored| stored.map(drop))
     }
 
-    async fn land(&mut self) -> ServiceResult<()> {
+    async fn drain(&mut self) -> ServiceResult<()> {
         while !self.window.is_empty() {
-            self.land_one().await?;
+            self.wait_for_one().await?;
         }
         Ok(())
     }
@@ -157,7 +157,7 @@ impl Drop for OpenUpload<'_> {
             let (node, upload) = (self.node.clone(), self.upload);
             tokio::spawn(async move {
                 // If this fails, the node drops the upload after its idle timeout.
-                let _told = node.request(Request::AbortUpload { upload }).await;
+                let _best_effort = node.request(Request::AbortUpload { upload }).await;
             });
         }
     }

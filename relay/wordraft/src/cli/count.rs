@@ -8,7 +8,7 @@ use super::local::{Counted, Words};
 use super::output::Output;
 use super::reading::{self, Reading};
 use super::table_file::TableFile;
-use super::texts::{Text, Texts};
+use super::texts::{InputResults, TextResult};
 use super::{Global, input, local, progress, report};
 use base::limits;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
@@ -35,7 +35,7 @@ const PLACE: &str = "On the cluster, or without one";
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     #[command(flatten)]
-    counting: Counting,
+    counting: CountOptions,
     /// Count only words, lines and bytes, which is as fast as reading the text. A word hyphenated at the end of a line counts as two
     #[arg(long, help_heading = None, requires = "local", conflicts_with_all = ["csv", "top", "min", "output", "stop_words", "without"])]
     totals: bool,
@@ -43,7 +43,7 @@ pub struct Arguments {
 
 // Options shared by `count` and `ngrams`. A doc comment here would replace the command's description.
 #[derive(Debug, clap::Args)]
-pub struct Counting {
+pub struct CountOptions {
     /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input
     #[arg(required_unless_present = "documents", value_name = "FILE")]
     pub files: Vec<PathBuf>,
@@ -93,7 +93,7 @@ impl Arguments {
     }
 }
 
-impl Counting {
+impl CountOptions {
     pub fn check_local(&self) -> Result<(), Failure> {
         match self.verify {
             ..=1 => Ok(()),
@@ -206,8 +206,8 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
 /// Returns the texts of all inputs with their document names, and the unreadable files.
 pub fn all_texts<T>(
     inputs: &[Input],
-    per_input: Vec<Texts<T>>,
-) -> (Vec<(String, Text<T>)>, Vec<RefusedFile>) {
+    per_input: Vec<InputResults<T>>,
+) -> (Vec<(String, TextResult<T>)>, Vec<RefusedFile>) {
     let (mut texts, mut refused) = (Vec::new(), Vec::new());
     for ((input, name), found) in inputs.iter().zip(input::document_names(inputs)).zip(per_input) {
         let is_one = found.made.len() == 1;
@@ -225,19 +225,19 @@ pub fn all_texts<T>(
 
 /// Returns each text's totals, if there are several texts.
 pub fn per_document<T>(
-    texts: &[(String, Text<T>)],
+    texts: &[(String, TextResult<T>)],
     totals: impl Iterator<Item = Totals>,
 ) -> Vec<ReportDocument> {
-    let of = |((name, text), totals): (&(String, Text<T>), Totals)| {
+    let of = |((name, text), totals): (&(String, TextResult<T>), Totals)| {
         ReportDocument::new(text.name.clone(), Some(name.clone()), totals)
     };
     texts.iter().filter(|_| texts.len() > 1).zip(totals).map(of).collect()
 }
 
 fn local_report(
-    arguments: &Counting,
+    arguments: &CountOptions,
     overview: &Overview,
-    texts: &[(String, Text<Counted>)],
+    texts: &[(String, TextResult<Counted>)],
     seconds: f64,
 ) -> CountReport {
     let documents: Vec<String> = texts.iter().map(|(_, text)| text.name.clone()).collect();
@@ -281,7 +281,7 @@ fn top_of(table: &Table, limit: usize, hidden: &Hidden) -> Vec<CountedWord> {
 
 fn write_csv(
     table: &Table,
-    arguments: &Counting,
+    arguments: &CountOptions,
     hidden: &Hidden,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -298,7 +298,7 @@ fn write_csv(
 /// Writes CSV. `rows` must be sorted by descending count.
 pub fn write_rows(
     rows: impl Iterator<Item = (impl AsRef<[u8]>, u64)>,
-    arguments: &Counting,
+    arguments: &CountOptions,
     hidden: &Hidden,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -315,3 +315,6 @@ pub fn write_rows(
     }
     Ok(())
 }
+
+#[doc(hidden)] // The released name.
+pub type Counting = CountOptions;

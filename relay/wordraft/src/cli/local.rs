@@ -4,7 +4,7 @@ use super::failure::Failure;
 use super::input::Input;
 use super::pieces::Pieces;
 use super::reading::Reading;
-use super::texts::{self, Texts};
+use super::texts::{self, InputResults};
 use indicatif::ProgressBar;
 use node::storage::ReadBuffer;
 use server::service::Whole;
@@ -38,12 +38,13 @@ pub fn count(
     reading: &Reading,
     threads: NonZeroUsize,
     progress: &ProgressBar,
-) -> Result<(Words, Vec<Texts<Counted>>), Failure> {
+) -> Result<(Words, Vec<InputResults<Counted>>), Failure> {
     let whole = Whole::new(mode);
     let per_input = for_each(inputs, threads, |input, threads| {
         let find = |pieces: &Pieces| {
-            let mut lanes: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
-            Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut lanes, progress)?.find(&at_once, lanes))
+            let mut counters: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
+            Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut counters, progress)?
+                .find(&at_once, counters))
         };
         texts::for_each(input, reading, find, |found| {
             let counted = Counted { totals: found.totals(&at_once), sums: found.sums() };
@@ -76,11 +77,12 @@ pub fn sums(
     reading: &Reading,
     threads: NonZeroUsize,
     progress: &ProgressBar,
-) -> Result<Vec<Texts<Sums>>, Failure> {
+) -> Result<Vec<InputResults<Sums>>, Failure> {
     for_each(inputs, threads, |input, threads| {
         let count = |pieces: &Pieces| {
-            let mut lanes: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::of_sums(mode)).collect();
-            Ok(count_text(EdgeMerger::of_sums(mode), input, pieces, &mut lanes, progress)?.sums(&lanes))
+            let mut counters: Vec<ThreadCounter> =
+                (0..threads).map(|_| ThreadCounter::of_sums(mode)).collect();
+            Ok(count_text(EdgeMerger::of_sums(mode), input, pieces, &mut counters, progress)?.sums(&counters))
         };
         texts::for_each(input, reading, count, |sums| sums)
     })
@@ -122,37 +124,38 @@ pub fn for_each<T: Send>(
 }
 
 fn count_text(
-    seam: EdgeMerger,
+    merger: EdgeMerger,
     input: &Input,
     pieces: &Pieces,
-    lanes: &mut [ThreadCounter],
+    counters: &mut [ThreadCounter],
     progress: &ProgressBar,
 ) -> Result<EdgeMerger, Failure> {
-    let text = Counting { input, pieces, seam: Mutex::new(seam), progress };
-    match lanes {
-        [lane] => text.count(lane)?,
-        lanes => std::thread::scope(|scope| {
-            let threads: Vec<_> = lanes.iter_mut().map(|lane| scope.spawn(|| text.count(lane))).collect();
+    let text = SharedCount { input, pieces, merger: Mutex::new(merger), progress };
+    match counters {
+        [counter] => text.count(counter)?,
+        counters => std::thread::scope(|scope| {
+            let threads: Vec<_> =
+                counters.iter_mut().map(|counter| scope.spawn(|| text.count(counter))).collect();
             threads.into_iter().try_for_each(|thread| thread.join().expect("counting does not panic"))
         })?,
     }
-    Ok(text.seam.into_inner().unwrap_or_else(PoisonError::into_inner))
+    Ok(text.merger.into_inner().unwrap_or_else(PoisonError::into_inner))
 }
 
 /// The state shared by the threads that count one text.
-struct Counting<'a> {
+struct SharedCount<'a> {
     input: &'a Input,
     pieces: &'a Pieces,
-    seam: Mutex<EdgeMerger>,
+    merger: Mutex<EdgeMerger>,
     progress: &'a ProgressBar,
 }
 
-impl Counting<'_> {
+impl SharedCount<'_> {
     /// Counts pieces until none are left. An error stops the other threads too.
-    fn count(&self, lane: &mut ThreadCounter) -> Result<(), Failure> {
+    fn count(&self, counter: &mut ThreadCounter) -> Result<(), Failure> {
         let mut buffer = ReadBuffer::new();
         loop {
-            let counted = self.count_next(lane, &mut buffer);
+            let counted = self.count_next(counter, &mut buffer);
             if !matches!(counted, Ok(true)) {
                 self.pieces.end();
                 return counted.map(drop);
@@ -161,13 +164,13 @@ impl Counting<'_> {
     }
 
     /// Whether there was another piece.
-    fn count_next(&self, lane: &mut ThreadCounter, buffer: &mut ReadBuffer) -> Result<bool, Failure> {
+    fn count_next(&self, counter: &mut ThreadCounter, buffer: &mut ReadBuffer) -> Result<bool, Failure> {
         let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
         let Some((index, bytes)) = next else { return Ok(false) };
         self.progress.inc(bytes.len() as u64);
-        let edges = lane.count(bytes);
-        let mut seam = lock(&self.seam);
-        (edges.and_then(|edges| seam.add(index, edges)))
+        let edges = counter.count(bytes);
+        let mut merger = lock(&self.merger);
+        (edges.and_then(|edges| merger.add(index, edges)))
             .map_err(|error| Failure::failed(format!("{} cannot be counted: {error}", self.input.name())))?;
         Ok(true)
     }
@@ -215,7 +218,7 @@ mod tests {
 
     #[test]
     fn many_threads_count_what_one_counts() {
-        let text = "Ein Text, naïvely cut anywhere; e.g. here\u{2028}or 3,4 there\r\n".repeat(100_000);
+        let text = "Ein TextResult, naïvely cut anywhere; e.g. here\u{2028}or 3,4 there\r\n".repeat(100_000);
         for mode in Mode::ALL {
             let whole = count_all(mode, [text.as_bytes()]).unwrap();
             for threads in [1, 2, 7] {

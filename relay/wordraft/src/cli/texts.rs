@@ -6,28 +6,28 @@ use super::pieces::Pieces;
 use super::reading::Reading;
 use bytes::{Buf as _, Bytes};
 use server::api::RefusedFile;
-use server::intake::{self, Metadata, Note, Refusal, Told};
+use server::intake::{self, Metadata, Note, ReadEvent, Refusal};
 use std::io::{self, Read};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::mpsc;
 
 /// The results for the texts of one input.
-pub struct Texts<T> {
-    pub made: Vec<Text<T>>,
+pub struct InputResults<T> {
+    pub made: Vec<TextResult<T>>,
     pub refused: Vec<RefusedFile>,
 }
 
-pub struct Text<T> {
+pub struct TextResult<T> {
     pub name: String,
     pub about: Metadata,
     pub made: T,
 }
 
-impl<T> Texts<T> {
-    fn one(input: &Input, made: T, notes: Vec<Note>) -> Texts<T> {
+impl<T> InputResults<T> {
+    fn one(input: &Input, made: T, notes: Vec<Note>) -> InputResults<T> {
         let about = Metadata { notes, ..Metadata::default() };
-        let text = Text { name: input.name().to_owned(), about, made };
-        Texts { made: vec![text], refused: Vec::new() }
+        let text = TextResult { name: input.name().to_owned(), about, made };
+        InputResults { made: vec![text], refused: Vec::new() }
     }
 }
 
@@ -37,9 +37,9 @@ pub fn for_each<M, T>(
     reading: &Reading,
     make: impl Fn(&Pieces) -> Result<M, Failure>,
     end: impl Fn(M) -> T,
-) -> Result<Texts<T>, Failure> {
+) -> Result<InputResults<T>, Failure> {
     let Some(options) = reading.options() else {
-        return Ok(Texts::one(input, end(make(&Pieces::of(input)?)?), Vec::new()));
+        return Ok(InputResults::one(input, end(make(&Pieces::of(input)?)?), Vec::new()));
     };
     // The fast path: all threads can read plain UTF-8 in parallel.
     if options.encoding.is_none()
@@ -48,21 +48,21 @@ pub fn for_each<M, T>(
     {
         let made = make(&pieces);
         if pieces.were_utf_8() {
-            return Ok(Texts::one(input, end(made?), intake::notes_on(input.name())));
+            return Ok(InputResults::one(input, end(made?), intake::notes_on(input.name())));
         }
     }
-    let told = intake::read(input.name().to_owned(), input.open()?, options);
-    let file = Arc::new(Mutex::new(Reader { told, piece: Bytes::new(), end: None }));
-    let (mut texts, mut is_over) = (Texts { made: Vec::new(), refused: Vec::new() }, false);
+    let events = intake::read(input.name().to_owned(), input.open()?, options);
+    let file = Arc::new(Mutex::new(Reader { events, piece: Bytes::new(), end: None }));
+    let (mut texts, mut is_over) = (InputResults { made: Vec::new(), refused: Vec::new() }, false);
     while !is_over {
-        let next = lock(&file).told.blocking_recv();
+        let next = lock(&file).events.blocking_recv();
         let refused = match next {
             None => break,
-            Some(Told::Begin { name, .. }) => {
+            Some(ReadEvent::Begin { name, .. }) => {
                 let made = make(&Pieces::stream(Box::new(Source(file.clone()))));
                 match lock(&file).end.take() {
                     Some(End::Whole(about)) => {
-                        texts.made.push(Text { name, about, made: end(made?) });
+                        texts.made.push(TextResult { name, about, made: end(made?) });
                         continue;
                     }
                     Some(End::Refused(name, why)) => (name, why),
@@ -74,10 +74,10 @@ pub fn for_each<M, T>(
                     None => return Err(made.err().unwrap_or_else(|| out_of_order(input))),
                 }
             }
-            Some(Told::Refused { name, why }) => (name, why),
-            Some(Told::Failed(Refusal::Io(error))) => return Err(Failure::input(input.name(), &error)),
-            Some(Told::Failed(why)) => (input.name().to_owned(), why),
-            Some(Told::Text(_) | Told::End(_)) => return Err(out_of_order(input)),
+            Some(ReadEvent::Refused { name, why }) => (name, why),
+            Some(ReadEvent::Failed(Refusal::Io(error))) => return Err(Failure::input(input.name(), &error)),
+            Some(ReadEvent::Failed(why)) => (input.name().to_owned(), why),
+            Some(ReadEvent::Text(_) | ReadEvent::End(_)) => return Err(out_of_order(input)),
         };
         texts.refused.push(RefusedFile::new(&refused.0, &refused.1));
     }
@@ -94,7 +94,7 @@ fn out_of_order(input: &Input) -> Failure {
 }
 
 struct Reader {
-    told: mpsc::Receiver<Told>,
+    events: mpsc::Receiver<ReadEvent>,
     piece: Bytes,
     /// How the current text ended, if it has.
     end: Option<End>,
@@ -120,12 +120,12 @@ impl Read for Source {
             if file.end.is_some() {
                 return Ok(0);
             }
-            match file.told.blocking_recv() {
-                Some(Told::Text(piece)) => file.piece = piece,
-                Some(Told::End(about)) => file.end = Some(End::Whole(about)),
-                Some(Told::Refused { name, why }) => file.end = Some(End::Refused(name, why)),
-                Some(Told::Failed(why)) => file.end = Some(End::Failed(why)),
-                Some(Told::Begin { .. }) | None => return Err(io::ErrorKind::UnexpectedEof.into()),
+            match file.events.blocking_recv() {
+                Some(ReadEvent::Text(piece)) => file.piece = piece,
+                Some(ReadEvent::End(about)) => file.end = Some(End::Whole(about)),
+                Some(ReadEvent::Refused { name, why }) => file.end = Some(End::Refused(name, why)),
+                Some(ReadEvent::Failed(why)) => file.end = Some(End::Failed(why)),
+                Some(ReadEvent::Begin { .. }) | None => return Err(io::ErrorKind::UnexpectedEof.into()),
             }
         }
         let bytes = file.piece.len().min(room.len());
@@ -133,3 +133,9 @@ impl Read for Source {
         Ok(bytes)
     }
 }
+
+#[doc(hidden)] // The released name.
+pub type Text<T> = TextResult<T>;
+
+#[doc(hidden)] // The released name.
+pub type Texts<T> = InputResults<T>;

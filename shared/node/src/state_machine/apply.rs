@@ -7,7 +7,7 @@ use super::key::KeyEvent;
 use super::policies::{MemberPolicy, PolicyRecord};
 use super::sessions::{Admission, Call};
 use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use crate::naming::{distinct, friendly_name};
 use crate::program::Level;
 use base::codec::DecodeError;
@@ -53,7 +53,7 @@ impl StateMachine {
     /// Returns the hash of the whole state. Members at the same applied index must agree on it.
     pub fn digest(&self) -> u64 {
         let counters = (self.state.keys.version(), self.state.sessions.opened());
-        self.sums.digest ^ Print::of("counters", &(), &counters).hash
+        self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash
     }
 
     pub fn snapshot(&self) -> Vec<u8> {
@@ -63,11 +63,11 @@ impl StateMachine {
     pub fn restore(snapshot: &[u8]) -> Result<StateMachine, DecodeError> {
         let mut state = State::decode(snapshot)?;
         let mut sums = Sums::default();
-        let documents = state.documents.values().map(Document::print);
-        let removed = state.removed.iter().map(|(id, at)| Print::of("removed", id, at));
-        let jobs = state.jobs.values().map(Job::print);
-        let members = state.members.iter().map(|(id, record)| Print::of("member", id, record));
-        documents.chain(removed).chain(jobs).chain(members).for_each(|print| sums.count_in(print));
+        let documents = state.documents.values().map(Document::fingerprint);
+        let removed = state.removed.iter().map(|(id, at)| Fingerprint::of("removed", id, at));
+        let jobs = state.jobs.values().map(Job::fingerprint);
+        let members = state.members.iter().map(|(id, record)| Fingerprint::of("member", id, record));
+        documents.chain(removed).chain(jobs).chain(members).for_each(|fingerprint| sums.add(fingerprint));
         state.quarantined.restore(&mut sums);
         state.keys.restore(&mut sums);
         state.sessions.restore(&mut sums);
@@ -271,7 +271,7 @@ impl StateMachine {
             return Err(Rejection::Invalid("the kind of a file has a longer name than any".to_owned()));
         }
         self.check_room()?;
-        self.sums.count_in(document.print());
+        self.sums.add(document.fingerprint());
         self.state.documents.insert(id, document);
         changes.push(Change::DocumentAdded(id));
         Ok(())
@@ -307,9 +307,9 @@ impl StateMachine {
             return Err(Rejection::DocumentInUse { document: id, job });
         }
         let document = self.state.documents.remove(&id).ok_or(Rejection::NoDocument(id))?;
-        self.sums.count_out(document.print());
+        self.sums.remove(document.fingerprint());
         self.state.fields.forget(id, &mut self.sums);
-        self.sums.count_in(Print::of("removed", &id, &at));
+        self.sums.add(Fingerprint::of("removed", &id, &at));
         self.state.removed.insert(id, at);
         changes.push(Change::DocumentRemoved(id));
         Ok(())
@@ -327,7 +327,7 @@ impl StateMachine {
         let is_old =
             |_: &DocumentId, removed_at: &mut Time| at.since(*removed_at) >= limits::REMOVED_DOCUMENT_AGE_MAX;
         let forgotten: Vec<(DocumentId, Time)> = self.state.removed.extract_if(.., is_old).collect();
-        forgotten.iter().for_each(|(id, at)| self.sums.count_out(Print::of("removed", id, at)));
+        forgotten.iter().for_each(|(id, at)| self.sums.remove(Fingerprint::of("removed", id, at)));
     }
 
     fn set_policy(
@@ -371,14 +371,14 @@ impl StateMachine {
             return Ok(());
         }
         if let Some(record) = &record {
-            self.sums.count_in(Print::of("member", &node, record));
+            self.sums.add(Fingerprint::of("member", &node, record));
         }
         let before = match record {
             Some(record) => self.state.members.insert(node, record),
             None => self.state.members.remove(&node),
         };
         if let Some(before) = before {
-            self.sums.count_out(Print::of("member", &node, &before));
+            self.sums.remove(Fingerprint::of("member", &node, &before));
         }
         changes.push(Change::MemberChanged(node));
         Ok(())

@@ -1,7 +1,7 @@
 //! User-defined metadata of texts, such as author or year.
 
 use super::command::Rejection;
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use base::ids::DocumentId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -48,7 +48,7 @@ impl Fields {
         for (id, fields) in changed {
             self.forget(id, sums);
             if !fields.is_empty() {
-                sums.count_in(Print::of("fields", &id, &fields));
+                sums.add(Fingerprint::of("fields", &id, &fields));
                 self.texts.insert(id, fields);
             }
         }
@@ -58,12 +58,12 @@ impl Fields {
     /// Removes the fields of a deleted text.
     pub(super) fn forget(&mut self, id: DocumentId, sums: &mut Sums) {
         if let Some(fields) = self.texts.remove(&id) {
-            sums.count_out(Print::of("fields", &id, &fields));
+            sums.remove(Fingerprint::of("fields", &id, &fields));
         }
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
-        self.texts.iter().for_each(|(id, fields)| sums.count_in(Print::of("fields", id, fields)));
+        self.texts.iter().for_each(|(id, fields)| sums.add(Fingerprint::of("fields", id, fields)));
     }
 }
 

@@ -112,9 +112,9 @@ impl StateMachine {
         self.forget_oldest_jobs(changes)?;
         self.check_room()?;
         let job = Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by };
-        self.sums.count_in(job.print());
+        self.sums.add(job.fingerprint());
         if let Some(before) = self.state.jobs.insert(id, job) {
-            self.sums.count_out(before.print());
+            self.sums.remove(before.fingerprint());
         }
         changes.push(Change::JobSubmitted(id));
         Ok(())
@@ -135,7 +135,7 @@ impl StateMachine {
             if !is_full(jobs, bytes) {
                 break;
             }
-            (jobs, bytes) = (jobs - 1, bytes - job.print().bytes);
+            (jobs, bytes) = (jobs - 1, bytes - job.fingerprint().bytes);
             oldest.push(job.id);
         }
         // At lower levels, members evict the jobs and then reject the new one anyway.
@@ -148,7 +148,7 @@ impl StateMachine {
 
     fn remove_job(&mut self, id: JobId, changes: &mut Vec<Change>) {
         if let Some(job) = self.state.jobs.remove(&id) {
-            self.sums.count_out(job.print());
+            self.sums.remove(job.fingerprint());
             changes.push(Change::JobForgotten(id));
         }
     }
@@ -173,11 +173,11 @@ impl StateMachine {
         if job.state != JobState::Running {
             return Ok(());
         }
-        let before = job.print();
+        let before = job.fingerprint();
         job.state = end;
-        let after = job.print();
-        self.sums.count_out(before);
-        self.sums.count_in(after);
+        let after = job.fingerprint();
+        self.sums.remove(before);
+        self.sums.add(after);
         changes.push(Change::JobEnded(id));
         Ok(())
     }
@@ -198,11 +198,11 @@ impl StateMachine {
         let Some(job) = self.state.jobs.get_mut(&id) else { return };
         let JobState::Done(result) = &job.state else { return };
         let deleted = DeletedResult { at, why, totals: result.summary.totals, micros: result.micros };
-        let before = job.print();
+        let before = job.fingerprint();
         job.state = JobState::Deleted(deleted);
-        let after = job.print();
-        self.sums.count_out(before);
-        self.sums.count_in(after);
+        let after = job.fingerprint();
+        self.sums.remove(before);
+        self.sums.add(after);
         changes.push(Change::ResultDeleted(id));
     }
 }

@@ -7,7 +7,7 @@ use super::apply::Change;
 use super::command::{Outcome, Rejection};
 use super::key::{Condition, Entry, Key, KeyChange, KeyEvent, KeyHappened, KeyOperation, Version};
 use super::state::Author;
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
@@ -114,9 +114,9 @@ impl Keys {
     /// Sets an existing key's expiry time without changing its value or version.
     pub(super) fn end_at(&mut self, key: &Key, expires_at: Option<Time>, sums: &mut Sums) {
         let Some(entry) = self.entries.get_mut(key) else { return };
-        sums.count_out(print(key, entry));
+        sums.remove(fingerprint(key, entry));
         let before = std::mem::replace(&mut entry.expires_at, expires_at);
-        sums.count_in(print(key, entry));
+        sums.add(fingerprint(key, entry));
         self.ends.extend(expires_at.map(|at| (at, key.clone())));
         if let Some(before) = before.filter(|before| Some(*before) != expires_at) {
             self.ends.remove(&(before, key.clone()));
@@ -134,7 +134,7 @@ impl Keys {
         if value.len() > limits::VALUE_BYTES_MAX {
             return Err(Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 });
         }
-        let before = self.entries.get(&key).map(|entry| print(&key, entry));
+        let before = self.entries.get(&key).map(|entry| fingerprint(&key, entry));
         if before.is_none() && self.entries.len() >= limits::KEYS_MAX {
             return Err(Rejection::TooManyKeys { keys_max: limits::KEYS_MAX as u32 });
         }
@@ -142,7 +142,7 @@ impl Keys {
         // The expiry of the old value is a separate change, with the earlier version.
         let version = if is_over { self.version.next().next() } else { self.version.next() };
         let entry = Entry { value: value.clone(), version, expires_at, flags, by: by.clone() };
-        let after = print(&key, &entry);
+        let after = fingerprint(&key, &entry);
         // A full state still accepts changes that do not grow it.
         let grows = self.entries.get(&key).is_none_or(|entry| value.len() > entry.value.len());
         if grows && sums.bytes > limits::STATE_BYTES_MAX {
@@ -152,12 +152,12 @@ impl Keys {
             self.remove(key.clone(), KeyHappened::Expired, None, sums, changes);
         }
         self.version = version;
-        sums.count_in(after);
+        sums.add(after);
         if let Some(at) = expires_at {
             self.ends.insert((at, key.clone()));
         }
         if let Some(replaced) = self.entries.insert(key.clone(), entry) {
-            before.into_iter().for_each(|before| sums.count_out(before));
+            before.into_iter().for_each(|before| sums.remove(before));
             if replaced.expires_at != expires_at {
                 self.forget_end(&key, &replaced);
             }
@@ -176,7 +176,7 @@ impl Keys {
         changes: &mut Vec<Change>,
     ) {
         let Some(removed) = self.entries.remove(&key) else { return };
-        sums.count_out(print(&key, &removed));
+        sums.remove(fingerprint(&key, &removed));
         self.forget_end(&key, &removed);
         self.version = self.version.next();
         changes.push(Change::Key(KeyEvent { key, version: self.version, happened, by }));
@@ -201,7 +201,7 @@ impl Keys {
     pub(super) fn restore(&mut self, sums: &mut Sums) {
         for (key, entry) in &mut self.entries {
             entry.by = entry.by.take().map(|by| self.authors.share(Arc::unwrap_or_clone(by)));
-            sums.count_in(print(key, entry));
+            sums.add(fingerprint(key, entry));
             self.ends.extend(entry.expires_at.map(|at| (at, key.clone())));
         }
     }
@@ -246,11 +246,11 @@ impl PartialEq for Authors {
 }
 
 /// Omits unset flags and authors, so that older programs compute the same digest.
-fn print(key: &Key, entry: &Entry) -> Print {
+fn fingerprint(key: &Key, entry: &Entry) -> Fingerprint {
     match (entry.flags, &entry.by) {
-        (0, None) => Print::of("key", key, &entry.without_flags()),
-        (_, None) => Print::of("key", key, &entry.without_author()),
-        (_, Some(_)) => Print::of("key", key, entry),
+        (0, None) => Fingerprint::of("key", key, &entry.without_flags()),
+        (_, None) => Fingerprint::of("key", key, &entry.without_author()),
+        (_, Some(_)) => Fingerprint::of("key", key, entry),
     }
 }
 

@@ -3,7 +3,7 @@
 use super::apply::Change;
 use super::command::Rejection;
 use super::state::Author;
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use base::ids::NodeId;
 use base::limits;
 use base::time::Time;
@@ -63,7 +63,7 @@ impl Policies {
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
-        self.iter().for_each(|(node, record)| sums.count_in(print(node, record)));
+        self.iter().for_each(|(node, record)| sums.add(fingerprint(node, record)));
     }
 
     /// `None`: the leader decides again.
@@ -82,20 +82,20 @@ impl Policies {
             return Err(Rejection::Invalid(format!("{max} members have a policy, the limit: reset some")));
         }
         if let Some(record) = &record {
-            sums.count_in(print(node, record));
+            sums.add(fingerprint(node, record));
         }
         let before = match record {
             Some(record) => self.0.insert(node, record),
             None => self.0.remove(&node),
         };
         if let Some(before) = before {
-            sums.count_out(print(node, &before));
+            sums.remove(fingerprint(node, &before));
         }
         changes.push(Change::PolicyChanged(node));
         Ok(())
     }
 }
 
-fn print(node: NodeId, record: &PolicyRecord) -> Print {
-    Print::of("policy", &node, record)
+fn fingerprint(node: NodeId, record: &PolicyRecord) -> Fingerprint {
+    Fingerprint::of("policy", &node, record)
 }

@@ -1,7 +1,7 @@
 //! The cluster's protocol level, and the program that each member runs.
 
 use super::apply::Change;
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use crate::program::{Level, Program};
 use base::ids::NodeId;
 use serde::{Deserialize, Serialize};
@@ -26,9 +26,9 @@ impl Programs {
 
     pub(super) fn restore(&self, sums: &mut Sums) {
         if self.level > Level::FIRST {
-            sums.count_in(print_level(self.level));
+            sums.add(level_fingerprint(self.level));
         }
-        self.of.iter().for_each(|(node, program)| sums.count_in(print(*node, program)));
+        self.of.iter().for_each(|(node, program)| sums.add(fingerprint(*node, program)));
     }
 
     /// Ignores duplicate and delayed commands.
@@ -37,9 +37,9 @@ impl Programs {
             return;
         }
         if self.level > Level::FIRST {
-            sums.count_out(print_level(self.level));
+            sums.remove(level_fingerprint(self.level));
         }
-        sums.count_in(print_level(level));
+        sums.add(level_fingerprint(level));
         self.level = level;
         changes.push(Change::LevelRaised(level));
     }
@@ -50,22 +50,22 @@ impl Programs {
             return;
         }
         if let Some(program) = &program {
-            sums.count_in(print(node, program));
+            sums.add(fingerprint(node, program));
         }
         let before = match program {
             Some(program) => self.of.insert(node, program),
             None => self.of.remove(&node),
         };
         if let Some(before) = before {
-            sums.count_out(print(node, &before));
+            sums.remove(fingerprint(node, &before));
         }
     }
 }
 
-fn print_level(level: Level) -> Print {
-    Print::of("level", &(), &level)
+fn level_fingerprint(level: Level) -> Fingerprint {
+    Fingerprint::of("level", &(), &level)
 }
 
-fn print(node: NodeId, program: &Program) -> Print {
-    Print::of("program", &node, program)
+fn fingerprint(node: NodeId, program: &Program) -> Fingerprint {
+    Fingerprint::of("program", &node, program)
 }

@@ -2,7 +2,7 @@
 
 use super::apply::Change;
 use super::command::Rejection;
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::Time;
@@ -34,7 +34,7 @@ impl Quarantined {
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
-        self.0.iter().for_each(|(node, quarantine)| sums.count_in(print(*node, quarantine)));
+        self.0.iter().for_each(|(node, quarantine)| sums.add(fingerprint(*node, quarantine)));
     }
 
     /// Keeps the first reason for each member. If the list is full, the oldest entry is released.
@@ -55,7 +55,7 @@ impl Quarantined {
             self.release(oldest, sums, changes);
         }
         let quarantine = Quarantine { job, since: at };
-        sums.count_in(print(node, &quarantine));
+        sums.add(fingerprint(node, &quarantine));
         self.0.insert(node, quarantine);
         changes.push(Change::Quarantined(node));
     }
@@ -80,12 +80,12 @@ impl Quarantined {
 
     pub(super) fn release(&mut self, node: NodeId, sums: &mut Sums, changes: &mut Vec<Change>) {
         if let Some(quarantine) = self.0.remove(&node) {
-            sums.count_out(print(node, &quarantine));
+            sums.remove(fingerprint(node, &quarantine));
             changes.push(Change::Pardoned(node));
         }
     }
 }
 
-fn print(node: NodeId, quarantine: &Quarantine) -> Print {
-    Print::of("quarantine", &node, quarantine)
+fn fingerprint(node: NodeId, quarantine: &Quarantine) -> Fingerprint {
+    Fingerprint::of("quarantine", &node, quarantine)
 }

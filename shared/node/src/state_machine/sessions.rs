@@ -6,7 +6,7 @@
 //! evicting the sessions of others.
 
 use super::command::{Outcome, Rejection};
-use super::sums::{Print, Sums};
+use super::sums::{Fingerprint, Sums};
 use base::ids::NodeId;
 use base::limits;
 use base::time::{Duration, Time};
@@ -116,7 +116,7 @@ impl Sessions {
         }
         self.last.0 += 1;
         let session = Session { owner, used_at: at, lowest_open: Sequence(0), answers: BTreeMap::new() };
-        sums.count_in(session_print(self.last, &session));
+        sums.add(session_print(self.last, &session));
         self.by_use.insert((at, self.last));
         self.open.insert(self.last, session);
         self.last
@@ -141,18 +141,18 @@ impl Sessions {
             return Err(Rejection::OutOfSequence);
         }
         if at.since(session.used_at) >= USE_GRAIN {
-            sums.count_out(session_print(id, session));
+            sums.remove(session_print(id, session));
             self.by_use.remove(&(session.used_at, id));
             session.used_at = at;
             self.by_use.insert((at, id));
-            sums.count_in(session_print(id, session));
+            sums.add(session_print(id, session));
         }
         session.lowest_open = session.lowest_open.max(call.lowest_open);
         while let Some(answer) = session.answers.first_entry()
             && *answer.key() < session.lowest_open
         {
             let (sequence, outcome) = answer.remove_entry();
-            sums.count_out(answer_print(id, sequence, &outcome));
+            sums.remove(answer_print(id, sequence, &outcome));
             self.answers -= 1;
         }
         Ok(session.answers.get(&call.sequence).cloned().map_or(Admission::New, Admission::Again))
@@ -161,7 +161,7 @@ impl Sessions {
     pub(super) fn remember(&mut self, call: &Call, outcome: &Outcome, sums: &mut Sums) {
         let Some(session) = self.open.get_mut(&call.session) else { return };
         session.answers.insert(call.sequence, outcome.clone());
-        sums.count_in(answer_print(call.session, call.sequence, outcome));
+        sums.add(answer_print(call.session, call.sequence, outcome));
         self.answers += 1;
         let owner = session.owner;
         while self.answers > limits::ANSWERS_MAX {
@@ -189,9 +189,9 @@ impl Sessions {
     fn close(&mut self, (used_at, id): (Time, SessionId), sums: &mut Sums) {
         self.by_use.remove(&(used_at, id));
         let Some(session) = self.open.remove(&id) else { return };
-        sums.count_out(session_print(id, &session));
+        sums.remove(session_print(id, &session));
         for (sequence, outcome) in &session.answers {
-            sums.count_out(answer_print(id, *sequence, outcome));
+            sums.remove(answer_print(id, *sequence, outcome));
         }
         self.answers -= session.answers.len();
     }
@@ -199,9 +199,9 @@ impl Sessions {
     /// Rebuilds derived data after loading a snapshot.
     pub(super) fn restore(&mut self, sums: &mut Sums) {
         for (id, session) in &self.open {
-            sums.count_in(session_print(*id, session));
+            sums.add(session_print(*id, session));
             for (sequence, outcome) in &session.answers {
-                sums.count_in(answer_print(*id, *sequence, outcome));
+                sums.add(answer_print(*id, *sequence, outcome));
             }
             self.by_use.insert((session.used_at, *id));
             self.answers += session.answers.len();
@@ -209,10 +209,10 @@ impl Sessions {
     }
 }
 
-fn session_print(id: SessionId, session: &Session) -> Print {
-    Print::of("session", &id, &(session.owner, session.used_at))
+fn session_print(id: SessionId, session: &Session) -> Fingerprint {
+    Fingerprint::of("session", &id, &(session.owner, session.used_at))
 }
 
-fn answer_print(id: SessionId, sequence: Sequence, outcome: &Outcome) -> Print {
-    Print::of("answer", &(id, sequence), outcome)
+fn answer_print(id: SessionId, sequence: Sequence, outcome: &Outcome) -> Fingerprint {
+    Fingerprint::of("answer", &(id, sequence), outcome)
 }

@@ -8,7 +8,7 @@ use super::policies::Policies;
 use super::programs::Programs;
 use super::quarantine::Quarantined;
 use super::sessions::Sessions;
-use super::sums::Print;
+use super::sums::Fingerprint;
 use super::versions::StoredOrigin;
 use crate::block::BlockRef;
 use crate::program::Level;
@@ -93,11 +93,11 @@ impl Document {
     }
 
     /// Omits an unset origin and author, so that older programs compute the same digest.
-    pub(super) fn print(&self) -> Print {
+    pub(super) fn fingerprint(&self) -> Fingerprint {
         match (&self.origin, &self.by) {
-            (None, None) => Print::of("document", &self.id, &self.without_origin()),
-            (Some(_), None) => Print::of("document", &self.id, &self.without_author()),
-            (_, Some(_)) => Print::of("document", &self.id, self),
+            (None, None) => Fingerprint::of("document", &self.id, &self.without_origin()),
+            (Some(_), None) => Fingerprint::of("document", &self.id, &self.without_author()),
+            (_, Some(_)) => Fingerprint::of("document", &self.id, self),
         }
     }
 }
@@ -204,11 +204,11 @@ impl Job {
     }
 
     /// Omits the default kind and an unset author, so that older programs compute the same digest.
-    pub(super) fn print(&self) -> Print {
+    pub(super) fn fingerprint(&self) -> Fingerprint {
         match (self.kind, &self.by) {
-            (JobKind::Words, None) => Print::of("job", &self.id, &self.without_kind()),
-            (_, None) => Print::of("job", &self.id, &self.without_author()),
-            (_, Some(_)) => Print::of("job", &self.id, self),
+            (JobKind::Words, None) => Fingerprint::of("job", &self.id, &self.without_kind()),
+            (_, None) => Fingerprint::of("job", &self.id, &self.without_author()),
+            (_, Some(_)) => Fingerprint::of("job", &self.id, self),
         }
     }
 }

@@ -15,29 +15,29 @@ pub(super) struct Sums {
 
 /// What one entry of the state adds to the sums.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Print {
+pub(super) struct Fingerprint {
     pub hash: u64,
     pub bytes: u64,
 }
 
-impl Print {
+impl Fingerprint {
     /// The digest is the exclusive or of all entries' hashes.
-    pub fn of<K: Serialize, V: Serialize>(table: &str, key: &K, value: &V) -> Print {
+    pub fn of<K: Serialize, V: Serialize>(table: &str, key: &K, value: &V) -> Fingerprint {
         let entry = codec::encode(DIGEST_VERSION, &(table, key, value));
         let mut first = [0; 8];
         first.copy_from_slice(&blake3::hash(&entry).as_bytes()[..8]);
-        Print { hash: u64::from_le_bytes(first), bytes: entry.len() as u64 }
+        Fingerprint { hash: u64::from_le_bytes(first), bytes: entry.len() as u64 }
     }
 }
 
 impl Sums {
-    pub fn count_in(&mut self, print: Print) {
-        self.digest ^= print.hash;
-        self.bytes += print.bytes;
+    pub fn add(&mut self, fingerprint: Fingerprint) {
+        self.digest ^= fingerprint.hash;
+        self.bytes += fingerprint.bytes;
     }
 
-    pub fn count_out(&mut self, print: Print) {
-        self.digest ^= print.hash;
-        self.bytes -= print.bytes;
+    pub fn remove(&mut self, fingerprint: Fingerprint) {
+        self.digest ^= fingerprint.hash;
+        self.bytes -= fingerprint.bytes;
     }
 }

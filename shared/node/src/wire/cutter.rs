@@ -3,7 +3,7 @@
 //! The piece size adapts to the connection's speed, which bounds head-of-line blocking of heartbeats.
 
 use super::PIECES_SINCE;
-use super::outbox::{Outbox, Wanted};
+use super::outbox::{Outbox, SizeLimits};
 use super::pieces::{Cut, LANES, Lane};
 use super::session::{Carrier, Class};
 use base::limits;
@@ -33,7 +33,7 @@ impl Cutter {
     /// Returns the next message, from a frame in progress or from `take`, or `None` if there is nothing to send.
     pub fn next<T: Carrier>(
         &mut self,
-        mut take: impl FnMut(Wanted) -> Option<(Class, T)>,
+        mut take: impl FnMut(SizeLimits) -> Option<(Class, T)>,
     ) -> Option<Vec<u8>> {
         loop {
             let taken = self.wanted().and_then(&mut take);
@@ -53,17 +53,17 @@ impl Cutter {
 
     /// Returns which frames may overtake those in progress. A fast connection keeps each class in order, so that the receiver
     /// does not request data that is already in flight.
-    fn wanted(&self) -> Option<Wanted> {
+    fn wanted(&self) -> Option<SizeLimits> {
         let [control, short, bulk] = self.lanes.each_ref().map(Option::is_some);
         let passing = if self.is_slow() { self.piece_bytes } else { 0 };
         match (control, short || bulk) {
             (true, _) if !self.is_slow() => None,
-            (true, _) => Some(Wanted { control_up_to: passing, bulk_up_to: 0 }),
+            (true, _) => Some(SizeLimits { control_up_to: passing, bulk_up_to: 0 }),
             (false, true) => {
                 let bulk_up_to = if self.is_slow() && !short { SHORT_BULK_BYTES } else { 0 };
-                Some(Wanted { control_up_to: usize::MAX, bulk_up_to })
+                Some(SizeLimits { control_up_to: usize::MAX, bulk_up_to })
             }
-            (false, false) => Some(Wanted::ANYTHING),
+            (false, false) => Some(SizeLimits::ANYTHING),
         }
     }
 

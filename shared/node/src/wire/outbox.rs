@@ -25,13 +25,13 @@ pub enum Offered {
 
 /// The size limits for the next frame, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct SizeLimits {
     pub control_up_to: usize,
     pub bulk_up_to: usize,
 }
 
-impl Wanted {
-    pub const ANYTHING: Wanted = Wanted { control_up_to: usize::MAX, bulk_up_to: usize::MAX };
+impl SizeLimits {
+    pub const ANYTHING: SizeLimits = SizeLimits { control_up_to: usize::MAX, bulk_up_to: usize::MAX };
 }
 
 #[derive(Debug)]
@@ -60,7 +60,7 @@ impl<T> Outbox<T> {
     }
 
     /// The next frame to send.
-    pub fn take(&mut self, wanted: Wanted) -> Option<(Class, T)> {
+    pub fn take(&mut self, wanted: SizeLimits) -> Option<(Class, T)> {
         let control = self.control.pop_up_to(wanted.control_up_to).map(|frame| (Class::Control, frame));
         control.or_else(|| Some((Class::Bulk, self.bulk.pop_up_to(wanted.bulk_up_to)?)))
     }
@@ -109,6 +109,9 @@ impl<T> Queue<T> {
     }
 }
 
+#[doc(hidden)] // The released name.
+pub type Wanted = SizeLimits;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -122,7 +125,7 @@ mod tests {
             assert_eq!(outbox.offer(class, 10, frame), Offered::Queued);
         }
         let order: Vec<_> =
-            std::iter::from_fn(|| outbox.take(Wanted::ANYTHING)).map(|(_, frame)| frame).collect();
+            std::iter::from_fn(|| outbox.take(SizeLimits::ANYTHING)).map(|(_, frame)| frame).collect();
         assert_eq!(order, ["c1", "c2", "b1", "b2"]);
     }
 
@@ -133,7 +136,7 @@ mod tests {
             outbox.offer(Class::Control, bytes, frame);
             outbox.offer(Class::Bulk, bytes, frame);
         }
-        let mut take = |control_up_to, bulk_up_to| outbox.take(Wanted { control_up_to, bulk_up_to });
+        let mut take = |control_up_to, bulk_up_to| outbox.take(SizeLimits { control_up_to, bulk_up_to });
         assert_eq!(take(100, 100), Some((Class::Control, "small")));
         assert_eq!(take(100, 100), Some((Class::Control, "tiny")));
         assert_eq!(take(100, 100), Some((Class::Bulk, "small")));
@@ -154,8 +157,8 @@ mod tests {
         }
         assert_eq!(outbox.offer(Class::Bulk, megabyte, fitting), Offered::Dropped);
         assert_eq!(outbox.offer(Class::Control, 10, 99), Offered::Queued);
-        assert_eq!(outbox.take(Wanted::ANYTHING), Some((Class::Control, 99)));
-        assert_eq!(outbox.take(Wanted::ANYTHING), Some((Class::Bulk, 0)));
+        assert_eq!(outbox.take(SizeLimits::ANYTHING), Some((Class::Control, 99)));
+        assert_eq!(outbox.take(SizeLimits::ANYTHING), Some((Class::Bulk, 0)));
         assert_eq!(outbox.offer(Class::Bulk, megabyte, fitting), Offered::Queued, "what was read makes room");
     }
 
