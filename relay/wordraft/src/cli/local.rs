@@ -7,9 +7,9 @@ use super::reading::Reading;
 use super::texts::{self, InputResults};
 use indicatif::ProgressBar;
 use node::storage::ReadBuffer;
+use parking_lot::Mutex;
 use server::service::Whole;
 use std::num::NonZeroUsize;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use words::{EdgeMerger, Mode, Overview, Sums, Table, Task, ThreadCounter, Totals};
 
 /// Inputs up to this size are counted on one thread each, in parallel.
@@ -97,12 +97,13 @@ pub fn for_each<T: Send>(
     let is_small = |input: &Input| input.bytes().is_some_and(|bytes| bytes <= SMALL_BYTES);
     let (small, large): (Vec<_>, Vec<_>) = inputs.iter().enumerate().partition(|(_, input)| is_small(input));
     let small = Mutex::new(small.into_iter());
+    let next_small = || small.lock().next();
     let take_small = || {
         let mut counted = Vec::new();
-        while let Some((at, input)) = small.lock().ok().and_then(|mut small| small.next()) {
+        while let Some((at, input)) = next_small() {
             let result = count(input, 1);
-            if let (Err(_), Ok(mut others)) = (&result, small.lock()) {
-                others.by_ref().for_each(drop);
+            if result.is_err() {
+                small.lock().by_ref().for_each(drop);
             }
             counted.push((at, result?));
         }
@@ -139,7 +140,7 @@ fn count_text(
             threads.into_iter().try_for_each(|thread| thread.join().expect("counting does not panic"))
         })?,
     }
-    Ok(text.merger.into_inner().unwrap_or_else(PoisonError::into_inner))
+    Ok(text.merger.into_inner())
 }
 
 /// The state shared by the threads that count one text.
@@ -169,15 +170,15 @@ impl SharedCount<'_> {
         let Some((index, bytes)) = next else { return Ok(false) };
         self.progress.inc(bytes.len() as u64);
         let edges = counter.count(bytes);
-        let mut merger = lock(&self.merger);
+        let mut merger = self.merger.lock();
         (edges.and_then(|edges| merger.add(index, edges)))
             .map_err(|error| Failure::failed(format!("{} cannot be counted: {error}", self.input.name())))?;
         Ok(true)
     }
 }
 
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -5,10 +5,11 @@ use super::input::Input;
 use super::pieces::Pieces;
 use super::reading::Reading;
 use bytes::{Buf as _, Bytes};
+use parking_lot::Mutex;
 use server::api::RefusedFile;
 use server::intake::{self, Metadata, Note, ReadEvent, Refusal};
 use std::io::{self, Read};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use tokio::sync::mpsc;
 
 /// The results for the texts of one input.
@@ -55,12 +56,12 @@ pub fn for_each<M, T>(
     let file = Arc::new(Mutex::new(Reader { events, piece: Bytes::new(), end: None }));
     let (mut texts, mut is_over) = (InputResults { made: Vec::new(), refused: Vec::new() }, false);
     while !is_over {
-        let next = lock(&file).events.blocking_recv();
+        let next = file.lock().events.blocking_recv();
         let refused = match next {
             None => break,
             Some(ReadEvent::Begin { name, .. }) => {
                 let made = make(&Pieces::stream(Box::new(Source(file.clone()))));
-                match lock(&file).end.take() {
+                match file.lock().end.take() {
                     Some(End::Whole(about)) => {
                         texts.made.push(TextResult { name, about, made: end(made?) });
                         continue;
@@ -106,16 +107,12 @@ enum End {
     Failed(Refusal),
 }
 
-fn lock(file: &Mutex<Reader>) -> std::sync::MutexGuard<'_, Reader> {
-    file.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Reads the current text to its end.
 struct Source(Arc<Mutex<Reader>>);
 
 impl Read for Source {
     fn read(&mut self, room: &mut [u8]) -> io::Result<usize> {
-        let mut file = lock(&self.0);
+        let mut file = self.0.lock();
         while file.piece.is_empty() {
             if file.end.is_some() {
                 return Ok(0);
