@@ -81,7 +81,7 @@ pub fn ResultView(props: &Props) -> Html {
                 <Search job={props.job.id} result={props.result.clone()} />
             }
             if !props.result.documents.is_empty() {
-                <Documents {entries} names={props.texts.names.clone()} totals={props.result.documents.clone()} />
+                <Documents {entries} texts={props.texts.clone()} totals={props.result.documents.clone()} />
             }
             if !is_hidden {
                 <p class="choices left">
@@ -158,7 +158,7 @@ fn bars(top: Option<Result<Top, String>>, title: impl Fn(&[Bar]) -> String) -> H
 struct DocumentsProps {
     /// What was counted.
     entries: &'static str,
-    names: Vec<String>,
+    texts: TextsOfJob,
     totals: Vec<Totals>,
 }
 
@@ -166,9 +166,11 @@ struct DocumentsProps {
 #[component]
 fn Documents(props: &DocumentsProps) -> Html {
     let more = props.totals.len().saturating_sub(DOCUMENTS_SHOWN);
-    let documents = props.names.iter().zip(&props.totals).take(DOCUMENTS_SHOWN);
+    let TextsOfJob { names, characters, .. } = &props.texts;
+    let has_characters = characters.iter().any(Option::is_some);
+    let documents = names.iter().zip(&props.totals).zip(characters).take(DOCUMENTS_SHOWN);
     html! {
-        <div id="per-document" tabindex="0" role="region" aria-label="What each text has">
+        <div id="per-document" tabindex="0" role="region" aria-label="Totals by text">
             <h3>{ "By text" }</h3>
             <table>
                 <thead>
@@ -176,16 +178,24 @@ fn Documents(props: &DocumentsProps) -> Html {
                         <th scope="col">{ "Text" }</th>
                         <th scope="col" class="number">{ props.entries }</th>
                         <th scope="col" class="number">{ "Different" }</th>
+                        if has_characters {
+                            <th scope="col" class="number">{ "Characters" }</th>
+                            <th scope="col" class="number">{ "Without spaces" }</th>
+                        }
                         <th scope="col" class="number">{ "Lines" }</th>
                         <th scope="col" class="number">{ "Size" }</th>
                     </tr>
                 </thead>
                 <tbody>
-                    { for documents.map(|(name, totals)| html! {
+                    { for documents.map(|((name, totals), characters)| html! {
                         <tr>
                             <th scope="row">{ name }</th>
                             <td class="number">{ count(totals.total) }</td>
                             <td class="number">{ count(totals.unique) }</td>
+                            if has_characters {
+                                <td class="number">{ characters.map(|of| count(of.with_spaces)).unwrap_or_default() }</td>
+                                <td class="number">{ characters.map(|of| count(of.without_spaces)).unwrap_or_default() }</td>
+                            }
                             <td class="number">{ count(totals.lines) }</td>
                             <td class="number">{ bytes(totals.bytes) }</td>
                         </tr>
