@@ -107,6 +107,7 @@ impl StateMachine {
         self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected)
     }
 
+    #[expect(clippy::too_many_lines, reason = "one arm per command")]
     fn execute(
         &mut self,
         at: Time,
