@@ -156,7 +156,7 @@ fn bars(top: Option<Result<Top, String>>, title: impl Fn(&[Bar]) -> String) -> H
 
 #[derive(PartialEq, Properties)]
 struct DocumentsProps {
-    /// What was counted.
+    /// "Words" or "Phrases".
     entries: &'static str,
     texts: TextsOfJob,
     totals: Vec<Totals>,

@@ -132,7 +132,7 @@ mod tests {
             frame
         }
 
-        /// What arrives next, and the messages that it took.
+        /// Returns the next frame to arrive, and the messages that it took.
         fn next(&mut self, took: Duration) -> Option<(usize, ClientFrame)> {
             for messages in 1.. {
                 let message = self.cutter.next(|wanted| self.outbox.take(wanted))?;

@@ -135,7 +135,7 @@ pub enum BlockMessage {
         lacking_bytes: u64,
         reading: Vec<JobId>,
     },
-    /// From the leader to everybody: all texts with parts that no connected member has. Since the same level.
+    /// From the leader to all members: all texts with parts that no connected member has. Since the same level.
     Incomplete {
         texts: Vec<IncompleteText>,
     },
@@ -235,19 +235,19 @@ pub enum TaskFailure {
 pub enum Gossip {
     /// To the leader, a few times a second.
     Status(NodeStatus),
-    /// From the leader to everybody.
+    /// From the leader to all members.
     Statuses(Vec<(NodeId, NodeStatus)>),
-    /// From the leader to everybody while jobs run.
+    /// From the leader to all members while jobs run.
     Progress(Vec<JobProgress>),
     /// To the leader, with each `Status`. This and all below only for members that speak
     /// [`Level::RETENTION`](crate::program::Level::RETENTION).
     Machine(MachineStatus),
-    /// From the leader to everybody, with `Statuses`.
+    /// From the leader to all members, with `Statuses`.
     Machines(Vec<(NodeId, MachineView)>),
     /// Requests any member's own view of the cluster.
     Ask(Ticket),
     Answer(Ticket, OwnView),
-    /// From the leader to everybody: members that have lost entries of their logs.
+    /// From the leader to all members: members that have lost entries of their logs.
     LostEntries(Vec<(NodeId, LostEntries)>),
 }
 

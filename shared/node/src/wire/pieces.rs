@@ -44,7 +44,7 @@ pub const LANES: usize = 3;
 #[derive(Debug)]
 pub struct Cut {
     lane: Lane,
-    /// What is left of envelope, head and bulk.
+    /// The unsent bytes of envelope, head and bulk.
     parts: [Bytes; 3],
 }
 

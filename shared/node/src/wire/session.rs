@@ -86,7 +86,7 @@ pub enum Claim {
 pub struct Profile {
     pub name: String,
     pub kind: Kind,
-    /// Where this node answers HTTP, if it does.
+    /// The HTTP address of this node, if any.
     pub http: Option<String>,
     /// Counting threads or workers.
     pub threads: u16,
@@ -223,7 +223,7 @@ pub struct Welcome {
     pub founder: bool,
     /// Whether the room is reserved for this cluster. If not, the cluster can lose it until it stores data.
     pub reserved: bool,
-    /// Everybody else who is connected to the room.
+    /// The other nodes connected to the room.
     pub present: Vec<Peer>,
 }
 

@@ -78,7 +78,7 @@ impl Scanner {
     }
 }
 
-/// Runs a [`Scanner`] in a pass of its own.
+/// Runs a [`Scanner`] in a separate pass.
 pub fn scan(instructions: InstructionSet, text: &[u8]) -> (u64, CharacterCounts) {
     instructions.run(Scan(text))
 }

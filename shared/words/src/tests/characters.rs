@@ -12,7 +12,8 @@ pub fn count_naively(text: &[u8]) -> CharacterCounts {
         characters.extend(chunk.valid().chars().filter(|character| !SKIPPED.contains(*character)));
         characters.extend(chunk.invalid().iter().filter(|byte| **byte >= 0xc0).map(|_| '?'));
     }
-    let without_spaces = characters.iter().filter(|character| !character.is_whitespace()).count() as u64;
+    let without_spaces =
+        characters.iter().filter(|character| !crate::unicode::is_white_space(**character)).count() as u64;
     CharacterCounts { with_spaces: characters.len() as u64, without_spaces }
 }
 
