@@ -3,7 +3,7 @@
 use crate::world::START;
 use base::ids::NodeId;
 use base::time::Time;
-use node::recording::{Teller, Told};
+use node::recording::{Transcriber, TranscriptLine};
 use node::wire::session::Profile;
 use node::{Input, Inspection, Ready};
 use std::fmt::Write as _;
@@ -14,7 +14,7 @@ pub struct Transcript {
     lines: String,
     /// In order of joining.
     nodes: Vec<(NodeId, Profile)>,
-    tellers: Vec<Teller>,
+    tellers: Vec<Transcriber>,
 }
 
 impl Transcript {
@@ -29,7 +29,7 @@ impl Transcript {
 
     pub fn meet(&mut self, node: NodeId, profile: &Profile) {
         self.nodes.push((node, profile.clone()));
-        self.tellers.push(Teller::default());
+        self.tellers.push(Transcriber::default());
         for teller in &mut self.tellers {
             self.nodes.iter().for_each(|(node, profile)| teller.meet(*node, profile));
         }
@@ -48,19 +48,19 @@ impl Transcript {
         self.nodes.iter().fold(text.to_owned(), name)
     }
 
-    fn teller(&mut self, node: NodeId) -> Option<&mut Teller> {
+    fn teller(&mut self, node: NodeId) -> Option<&mut Transcriber> {
         let at = self.nodes.iter().position(|(known, _)| *known == node)?;
         self.tellers.get_mut(at)
     }
 
     /// Describes an input.
-    pub fn hears(&mut self, node: NodeId, input: &Input) -> Vec<Told> {
+    pub fn hears(&mut self, node: NodeId, input: &Input) -> Vec<TranscriptLine> {
         let told = self.wanted.then(|| self.teller(node).map(|teller| teller.input(input)));
         told.flatten().into_iter().collect()
     }
 
     /// Describes the resulting output.
-    pub fn does(&mut self, node: NodeId, ready: &Ready, told: &mut Vec<Told>) {
+    pub fn does(&mut self, node: NodeId, ready: &Ready, told: &mut Vec<TranscriptLine>) {
         if self.wanted
             && let Some(teller) = self.teller(node)
         {
@@ -69,7 +69,7 @@ impl Transcript {
     }
 
     /// Writes the step with the node's new state. Routine inputs without effect are omitted.
-    pub fn stands(&mut self, at: Time, node: NodeId, seen: &Inspection, mut told: Vec<Told>) {
+    pub fn stands(&mut self, at: Time, node: NodeId, seen: &Inspection, mut told: Vec<TranscriptLine>) {
         if !self.wanted {
             return;
         }

@@ -502,6 +502,18 @@ pub const LINES_PAGE_MAX: u64 = 1_000;
 /// Concurrent searches per process. Further ones wait.
 pub const SEARCHES_MAX: usize = 4;
 
+/// Questions per process that hold a thread, while they search or wait for a count. Further ones wait without one.
+pub const QUESTIONS_MAX: usize = 64;
+
+/// Rows of a frequency table.
+pub const FREQUENCY_WORDS_MAX: usize = 1_000;
+
+/// Rows of a frequency table that are phrases or have wildcards. Each takes a search of its own.
+pub const FREQUENCY_PATTERNS_MAX: usize = 100;
+
+/// Words times texts of a frequency table on a server.
+pub const FREQUENCY_CELLS_MAX: usize = 1_000_000;
+
 /// Texts whose total word count a process caches.
 pub const SIZES_KNOWN_MAX: usize = 100_000;
 

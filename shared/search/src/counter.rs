@@ -1,8 +1,8 @@
 //! Counts the words of segments during a search, so that measures that need frequencies or text sizes take no second pass.
 
 use crate::segment::Segment;
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use words::{
     CountError, EdgeMerger, Edges, Mode, SINGLE_THREAD, Table, ThreadCounter, WordCounts, for_each_token,
 };
@@ -29,7 +29,7 @@ impl Counter {
     pub fn add(&self, segment: &Segment) -> Result<usize, CountError> {
         let (edges, bytes) = self.counters.count(segment.own())?;
         let apart = ThreadCounter::of_sums(self.mode).count(APART)?;
-        let (next, merger) = &mut *lock(&self.merger);
+        let (next, merger) = &mut *self.merger.lock();
         for edges in [edges, apart] {
             merger.add(*next, edges)?;
             *next += 1;
@@ -44,7 +44,7 @@ impl Counter {
 
     /// Returns the counts without sorting them.
     pub fn into_words(self) -> WordCounts {
-        let (_, merger) = self.merger.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let (_, merger) = self.merger.into_inner();
         merger.find(SINGLE_THREAD, self.counters.into_idle())
     }
 }
@@ -53,25 +53,25 @@ impl Counter {
 #[derive(Debug)]
 pub struct Sizes {
     mode: Mode,
-    idle: Mutex<Vec<ThreadCounter>>,
+    idle: Pool<ThreadCounter>,
 }
 
 impl Sizes {
     /// Creates an instance that any number of threads can share.
     pub fn new(mode: Mode) -> Sizes {
-        Sizes { mode, idle: Mutex::default() }
+        Sizes { mode, idle: Pool::default() }
     }
 
     /// Returns the number of words in the segment's own text.
     pub fn words(&self, segment: &Segment) -> Result<u64, CountError> {
-        let mut counter = lock(&self.idle).pop().unwrap_or_else(|| ThreadCounter::of_sums(self.mode));
         let counted = |counter: &ThreadCounter| {
             EdgeMerger::of_sums(self.mode).sums(std::slice::from_ref(counter)).total
         };
-        let before = counted(&counter);
-        let edges = counter.count(segment.own())?;
-        let mut words = counted(&counter) - before;
-        lock(&self.idle).push(counter);
+        let count = |counter: &mut ThreadCounter| {
+            let before = counted(counter);
+            counter.count(segment.own()).map(|edges| (edges, counted(counter) - before))
+        };
+        let (edges, mut words) = self.idle.with(|| ThreadCounter::of_sums(self.mode), count)?;
         let ends = match edges {
             Edges::Open(all) => [all, Vec::new()],
             Edges::Cut { head, tail } => [head, tail],
@@ -81,40 +81,63 @@ impl Sizes {
     }
 }
 
-/// A pool of counters. Each caller borrows an idle one, so no lock is held while counting.
+/// A pool of counters that tracks their memory.
 #[derive(Debug)]
 pub struct CounterPool {
     mode: Mode,
-    idle: Mutex<Vec<ThreadCounter>>,
+    idle: Pool<ThreadCounter>,
     /// The memory use of all counters.
     bytes: AtomicUsize,
 }
 
 impl CounterPool {
     pub fn new(mode: Mode) -> CounterPool {
-        CounterPool { mode, idle: Mutex::default(), bytes: AtomicUsize::new(0) }
+        CounterPool { mode, idle: Pool::default(), bytes: AtomicUsize::new(0) }
     }
 
     /// Counts a text. Returns its open edges, and the approximate memory use of all counters.
     pub fn count(&self, text: &[u8]) -> Result<(Edges, usize), CountError> {
-        let idle = lock(&self.idle).pop();
-        let before = idle.as_ref().map_or(0, ThreadCounter::memory_bytes);
-        let mut counter = idle.unwrap_or_else(|| ThreadCounter::new(self.mode));
-        let edges = counter.count(text)?;
-        // A counter never shrinks.
-        let more = counter.memory_bytes().saturating_sub(before);
-        let bytes = self.bytes.fetch_add(more, Ordering::Relaxed) + more;
-        lock(&self.idle).push(counter);
-        Ok((edges, bytes))
+        let grow = |bytes| self.bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
+        let new = || {
+            let counter = ThreadCounter::new(self.mode);
+            grow(counter.memory_bytes());
+            counter
+        };
+        self.idle.with(new, |counter| {
+            let before = counter.memory_bytes();
+            Ok((counter.count(text)?, grow(counter.memory_bytes().saturating_sub(before))))
+        })
     }
 
     pub fn into_idle(self) -> Vec<ThreadCounter> {
-        self.idle.into_inner().unwrap_or_else(PoisonError::into_inner)
+        self.idle.take()
     }
 }
 
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+/// Accumulators that threads share. Each caller borrows an idle one, so no lock is held while it works.
+#[derive(Debug)]
+pub struct Pool<T>(Mutex<Vec<T>>);
+
+impl<T> Default for Pool<T> {
+    fn default() -> Pool<T> {
+        Pool(Mutex::default())
+    }
+}
+
+impl<T> Pool<T> {
+    /// Runs `work` with an idle accumulator, or with a `new` one.
+    pub fn with<R>(&self, new: impl FnOnce() -> T, work: impl FnOnce(&mut T) -> R) -> R {
+        let idle = self.0.lock().pop();
+        let mut accumulator = idle.unwrap_or_else(new);
+        let result = work(&mut accumulator);
+        self.0.lock().push(accumulator);
+        result
+    }
+
+    /// Removes and returns the idle accumulators.
+    pub fn take(&self) -> Vec<T> {
+        std::mem::take(&mut self.0.lock())
+    }
 }
 
 #[cfg(test)]
@@ -126,7 +149,7 @@ mod tests {
         let counters = CounterPool::new(Mode::Words);
         let count = || counters.count(b"the deep sea\n").unwrap().1;
         let one = count();
-        let busy = lock(&counters.idle).pop();
+        let busy = counters.idle.take().pop();
         assert!(busy.is_some() && one > 0);
         assert_eq!((count(), count()), (2 * one, 2 * one));
     }

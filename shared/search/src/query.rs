@@ -25,10 +25,10 @@ type Phrase = Vec<Pattern>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QueryError {
     /// The query, or one of its alternatives, contains no word.
-    #[error("there is no word in what is searched for")]
+    #[error("the search contains no word")]
     NoWord,
     /// The query is too long.
-    #[error("what is searched for has more than {max} bytes")]
+    #[error("the search is longer than {max} bytes")]
     TooLong {
         /// The limit in bytes.
         max: usize,

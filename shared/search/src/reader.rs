@@ -1,10 +1,10 @@
 //! Tokenizes a text's segments in parallel and delivers the words in text order, as vocabulary richness measures need.
 
-use crate::counter::{CounterPool, lock};
+use crate::counter::CounterPool;
 use crate::segment::Segment;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
-use std::sync::{Mutex, PoisonError};
 use words::{CountError, EdgeMerger, Mode, SINGLE_THREAD, WordCounts, for_each_token};
 
 /// Feeds the hash of each word to a listener, in text order. A word hyphenated at a line end counts as two.
@@ -44,7 +44,7 @@ impl<V: Extend<u64>> Reader<V> {
             hasher.write(word);
             words.push(hasher.finish());
         });
-        let mut order = lock(&self.order);
+        let mut order = self.order.lock();
         let Order { next, waiting, listener } = &mut *order;
         waiting.insert(segment.number(), words);
         while let Some(words) = waiting.remove(next) {
@@ -54,19 +54,16 @@ impl<V: Extend<u64>> Reader<V> {
         drop(order);
         let Some((counters, merger)) = &self.counted else { return Ok(0) };
         let (edges, bytes) = counters.count(segment.own())?;
-        lock(merger).add(segment.number(), edges)?;
+        merger.lock().add(segment.number(), edges)?;
         Ok(bytes)
     }
 
     /// Returns the listener, and the word list if one was requested. All segments must have been added.
     pub fn finish(self) -> (V, Option<WordCounts>) {
-        let order = self.order.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let words = self.counted.map(|(counters, merger)| {
-            merger
-                .into_inner()
-                .unwrap_or_else(PoisonError::into_inner)
-                .find(SINGLE_THREAD, counters.into_idle())
-        });
+        let order = self.order.into_inner();
+        let words = self
+            .counted
+            .map(|(counters, merger)| merger.into_inner().find(SINGLE_THREAD, counters.into_idle()));
         (order.listener, words)
     }
 }

@@ -56,8 +56,11 @@ impl Sheet<'_> {
     /// Writes the table as CSV. Returns how many cells were [escaped](super::escape_formulas).
     pub fn write_csv(&self, out: impl io::Write) -> io::Result<u64> {
         let mut out = csv_writer(out)?;
-        out.write_record(&self.head)?;
         let mut formulas = 0;
+        // Headers can be the names of texts or fields.
+        out.write_record(
+            self.head.iter().map(|name| escape_and_count(name.as_bytes().into(), &mut formulas)),
+        )?;
         for row in &self.rows {
             for cell in row {
                 match cell {
@@ -117,10 +120,10 @@ mod tests {
     #[test]
     fn texts_stay_texts_and_numbers_numbers() {
         let row = vec!["=1+1;a;-2".into(), Cell::from(-2.5), 7.into(), None::<f64>.into()];
-        let sheet = Sheet { name: "words", head: vec!["word", "G2", "count", "%DIFF"], rows: vec![row] };
+        let sheet = Sheet { name: "words", head: vec!["word", "G2", "=count", "%DIFF"], rows: vec![row] };
         let mut csv = Vec::new();
-        assert_eq!(sheet.write_csv(&mut csv).unwrap(), 1);
-        assert_eq!(csv, "\u{feff}word,G2,count,%DIFF\r\n'=1+1;a;'-2,-2.5,7,\r\n".as_bytes());
+        assert_eq!(sheet.write_csv(&mut csv).unwrap(), 2);
+        assert_eq!(csv, "\u{feff}word,G2,'=count,%DIFF\r\n'=1+1;a;'-2,-2.5,7,\r\n".as_bytes());
         let mut workbook = Vec::new();
         sheet.write_workbook(&mut workbook).unwrap();
         assert!(workbook.starts_with(b"PK"));

@@ -1,6 +1,6 @@
-//! What the relay answers to questions of the page.
+//! Fetches JSON from the relay's API, with hooks that abort outdated requests.
 
-use super::place::Place;
+use super::place::RoomAddress;
 use js_sys::{JSON, Reflect, Uint8Array, encode_uri_component};
 use serde::de::DeserializeOwned;
 use std::rc::Rc;
@@ -10,7 +10,7 @@ use web_sys::{AbortController, AbortSignal, ReadableStreamDefaultReader, Respons
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// The relay takes no longer addresses. Only the ids of thousands of texts come near.
+/// The longest URL that the relay accepts. It takes thousands of ids to reach it.
 pub const ADDRESS_BYTES_MAX: usize = 60_000;
 
 /// The answer to `GET path`, below the room's address; otherwise why there is none.
@@ -21,13 +21,13 @@ async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, S
         );
     }
     let lost = "the relay cannot be reached";
-    let answer = Place::here()?.fetch(path, Some(stop)).await.map_err(|_| lost)?;
+    let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| lost)?;
     let (text, is_whole) = read(&answer).await;
     if !answer.ok() {
         return Err(said(&text).unwrap_or_else(|| status_of(&answer)));
     }
     if !is_whole {
-        // What fails late says why, and breaks off.
+        // A late failure sends its error in the body, then breaks the stream.
         return Err(said(&text).unwrap_or_else(|| lost.to_owned()));
     }
     serde_json::from_str(&text)
@@ -43,7 +43,7 @@ fn status_of(answer: &Response) -> String {
     format!("the relay answers with {}", answer.status())
 }
 
-/// What has come, and whether that is all.
+/// Reads the body, and reports whether it is complete.
 async fn read(answer: &Response) -> (String, bool) {
     let Some(body) = answer.body() else { return (String::new(), true) };
     let (body, mut bytes) = (body.get_reader().unchecked_into(), Vec::new());
@@ -56,7 +56,7 @@ async fn read(answer: &Response) -> (String, bool) {
     (String::from_utf8_lossy(&bytes).into_owned(), is_whole)
 }
 
-/// `None`: that was all.
+/// Returns `None` at the end of the stream.
 pub async fn next_piece(body: &ReadableStreamDefaultReader) -> Result<Option<Vec<u8>>, JsValue> {
     let piece = Reflect::get(&JsFuture::from(body.read()).await?, &"value".into())?;
     Ok((!piece.is_undefined()).then(|| Uint8Array::new(&piece).to_vec()))
@@ -88,7 +88,7 @@ impl Drop for Stop {
     }
 }
 
-/// Calls `take` with the answer, unless nobody waits for it any more.
+/// Calls `take` with the answer, unless the request was aborted.
 pub fn ask_until<T: DeserializeOwned + 'static>(
     stop: &Stop,
     path: String,
@@ -113,14 +113,14 @@ pub fn parameters(given: &[(&str, &str)]) -> String {
 
 pub type Answer<T> = Rc<Result<T, String>>;
 
-/// Asks anew whenever the path is another. `None`: the answer is on its way.
+/// Fetches again when the path changes. Returns `None` while loading.
 #[hook]
 pub fn use_answer<T: DeserializeOwned + 'static>(path: String) -> Option<Answer<T>> {
     let latest = use_latest(path.clone());
     latest.filter(|(asked, _)| *asked == path).map(|(_, answer)| answer)
 }
 
-/// The newest answer with the path that it is about: until it comes, the one before. An empty path asks nothing.
+/// The latest answer and its path, kept until the next arrives. An empty path fetches nothing.
 #[hook]
 pub fn use_latest<T: DeserializeOwned + 'static>(path: String) -> Option<(String, Answer<T>)> {
     let latest = use_state(|| None);

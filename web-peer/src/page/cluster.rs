@@ -4,7 +4,7 @@ use super::controller::Controller;
 use super::format::{bytes, count};
 use super::map::Map;
 use super::model::Model;
-use super::place::{self, Place};
+use super::place::{self, RoomAddress};
 use super::text;
 use crate::bridge::StorageView;
 use node::api::{BlockedView, ClusterView, MemberView, RoleView};
@@ -176,7 +176,7 @@ fn state(view: &ClusterView, member: &MemberView) -> String {
 #[component]
 pub fn Recording() -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    if !Place::here().is_ok_and(|place| place.record) {
+    if !RoomAddress::here().is_ok_and(|place| place.record) {
         return Html::default();
     }
     let save = Callback::from(move |_: MouseEvent| controller.download_recording());

@@ -3,7 +3,7 @@
 use super::deletion::Timers;
 use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
-use super::place::{self, Place};
+use super::place::{self, RoomAddress};
 use super::{link, script, storage, table, watcher};
 use crate::bridge::{Client, ClientError, Connection, Notice, Start};
 use crate::files::TextsOfJob;
@@ -74,7 +74,7 @@ impl Controller {
     pub fn start(&self) {
         place::set_theme(&place::remembered_theme());
         lifecycle::follow_links();
-        if let Ok(place) = Place::here()
+        if let Ok(place) = RoomAddress::here()
             && place.watches().is_some()
         {
             let controller = self.clone();
@@ -91,7 +91,7 @@ impl Controller {
     }
 
     fn connect(&self) -> Result<Client, String> {
-        let place = Place::here()?;
+        let place = RoomAddress::here()?;
         let start = Start {
             url: place.socket_url(),
             room: place.room.clone(),

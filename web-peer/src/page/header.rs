@@ -3,7 +3,7 @@
 use super::controller::Controller;
 use super::link::LinkForm;
 use super::model::Model;
-use super::place::Place;
+use super::place::RoomAddress;
 use super::{format, place, text};
 use crate::bridge::Connection;
 use yew::prelude::*;
@@ -63,7 +63,7 @@ pub fn Header(props: &Props) -> Html {
 #[component]
 fn Sentence(props: &Props) -> Html {
     let Model { cluster, connection, .. } = &*props.model;
-    let Ok(place) = Place::here() else { return Html::default() };
+    let Ok(place) = RoomAddress::here() else { return Html::default() };
     let title = match place.pass() {
         None => "This room is protected",
         Some(_) if place.has_ended() => "This link has expired",

@@ -1,7 +1,7 @@
 //! The invitation card: links, their QR codes, and the command for servers.
 
 use super::copyable::Copyable;
-use super::place::{Address, LinksOfRelay, Place};
+use super::place::{Address, LinksOfRelay, RoomAddress};
 use super::text;
 use base::time::{Duration, Time};
 use node::wire::fragment::Pass;
@@ -24,7 +24,7 @@ pub fn Invite(props: &Props) -> Html {
     let (known, chosen) = (use_links(props.connected), use_state(|| 0));
     // Computed once, so that a link does not change after it was copied.
     let until = use_state(end_of_invitations);
-    let Ok(place) = Place::here() else { return Html::default() };
+    let Ok(place) = RoomAddress::here() else { return Html::default() };
     let addresses = place.addresses(&known);
     let Some(address) = addresses.get(*chosen).or(addresses.first()) else { return Html::default() };
     let links = links(&place, *until);
@@ -78,7 +78,7 @@ pub fn use_links(connected: bool) -> UseStateHandle<LinksOfRelay> {
             }
             spawn_local(async move {
                 // On failure, the page's own address is used.
-                let links = match Place::here() {
+                let links = match RoomAddress::here() {
                     Ok(place) => place.links_of_relay().await.unwrap_or_default(),
                     Err(_) => LinksOfRelay::default(),
                 };
@@ -105,7 +105,7 @@ struct Links {
 }
 
 /// New invitations need the secret. A page opened with an invitation can only pass that on.
-fn links(place: &Place, until: Option<Minute>) -> Links {
+fn links(place: &RoomAddress, until: Option<Minute>) -> Links {
     match place.pass() {
         None => Links { contribute: Some(None), view: None, manage: Some(None) },
         Some(pass @ Pass::Secret(secret)) => {

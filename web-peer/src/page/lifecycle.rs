@@ -2,7 +2,7 @@
 //! and has only milliseconds to say so.
 
 use super::link;
-use super::place::{self, Place};
+use super::place::{self, RoomAddress};
 use crate::bridge::Client;
 use std::cell::Cell;
 use std::rc::Rc;
@@ -95,7 +95,7 @@ pub fn watch(client: Client) -> Watch {
 
 /// Reloads when the user enters another link. Browsers do not reload if only the fragment changes.
 pub fn follow_links() {
-    let pass = || Place::here().map(|place| place.fragment().clone());
+    let pass = || RoomAddress::here().map(|place| place.fragment().clone());
     let (Some(window), Ok(loaded)) = (window(), pass()) else { return };
     let follow = move || {
         // Navigating between questions also changes the fragment.

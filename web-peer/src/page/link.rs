@@ -1,7 +1,7 @@
 //! The secret or invitation in the link that opened this page. The page removes it from the address bar, where others could read it, and
 //! stores it for when the tab is reloaded.
 
-use super::place::{Place, reload, session};
+use super::place::{RoomAddress, reload, session};
 use super::storage;
 use base::ids::{Hash, RoomName};
 use node::wire::fragment::{Fragment, Pass, split_question};
@@ -39,7 +39,7 @@ pub fn fragment_of_address() -> Fragment {
 
 /// Stores the link's secret, or restores it after a reload. Call it before the first render.
 pub async fn recall() {
-    let (Ok(place), Some(session)) = (Place::here(), session()) else { return };
+    let (Ok(place), Some(session)) = (RoomAddress::here(), session()) else { return };
     let pass = match place.pass().cloned() {
         Some(pass) => {
             let given = pass.clone();
@@ -68,7 +68,7 @@ async fn keep(room: &RoomName, pass: &Pass) -> Result<(), JsValue> {
 
 /// Deletes what this tab has stored of its link.
 pub async fn forget() {
-    if let (Ok(place), Some(session)) = (Place::here(), session()) {
+    if let (Ok(place), Some(session)) = (RoomAddress::here(), session()) {
         storage::forget(&session, &format!("{LINK_KEY}{}", place.room)).await;
     }
 }
@@ -97,7 +97,7 @@ pub fn leaves_no_history() -> bool {
 
 /// Opens the room of a pasted link, or this room with its secret.
 pub async fn enter(text: &str) -> Result<(), String> {
-    let (here, text) = (Place::here()?, text.trim());
+    let (here, text) = (RoomAddress::here()?, text.trim());
     let location = window().ok_or("there is no window")?.location();
     let (room, pass) = match url_of(text, &here) {
         // To open it from here would put it into the browser's history.
@@ -127,7 +127,7 @@ pub async fn enter(text: &str) -> Result<(), String> {
 }
 
 /// `None` if the text is not a URL, and so is taken as a secret.
-fn url_of(text: &str, here: &Place) -> Option<Url> {
+fn url_of(text: &str, here: &RoomAddress) -> Option<Url> {
     let is_web = |url: &Url| matches!(url.protocol().as_str(), "http:" | "https:");
     let scheme = here.origin.split_once("://").map_or("https", |(scheme, _)| scheme);
     let url = match text.contains("://") {

@@ -1,7 +1,7 @@
 //! Problems and warnings, shown at the bottom of the window so that they do not shift the layout.
 
 use super::model::Model;
-use super::place::Place;
+use super::place::RoomAddress;
 use super::{format, text};
 use crate::bridge::Connection;
 use gloo_timers::callback::Timeout;
@@ -51,7 +51,7 @@ struct TroubleProps {
 #[component]
 fn Trouble(props: &TroubleProps) -> Html {
     let view = &props.view;
-    let new_room = use_memo((), |()| Place::here().ok().and_then(|place| place.link_to_new_room()));
+    let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
     let (trouble, remedy) = match view.trouble_code {
         Some(TroubleCode::NotLetIn) => {
             (Some(text::not_admitted(view).to_owned()), Some(text::UNTIL_ADMITTED.to_owned()))

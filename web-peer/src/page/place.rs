@@ -31,7 +31,7 @@ const THEME_KEY: &str = "wordraft theme";
 const MODE_KEY: &str = "wordraft mode words";
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Place {
+pub struct RoomAddress {
     pub origin: String,
     pub room: RoomName,
     /// `?record`: whether the node records its inputs.
@@ -39,9 +39,9 @@ pub struct Place {
     fragment: Fragment,
 }
 
-impl Place {
+impl RoomAddress {
     /// From `http://HOST:PORT/r/ROOM#SECRET`; the bare address is the lobby.
-    pub fn here() -> Result<Place, String> {
+    pub fn here() -> Result<RoomAddress, String> {
         let location = window().ok_or("there is no window")?.location();
         let text = |part: Result<String, _>| part.map_err(|_| "the address cannot be read".to_owned());
         let path = text(location.pathname())?;
@@ -51,7 +51,7 @@ impl Place {
         };
         let record = text(location.search())?.trim_start_matches('?').split('&').any(|word| word == "record");
         let fragment = link::fragment();
-        Ok(Place { origin: text(location.origin())?, room, record, fragment })
+        Ok(RoomAddress { origin: text(location.origin())?, room, record, fragment })
     }
 
     /// The fragment of the link that opened this page.
@@ -194,13 +194,13 @@ impl Address {
 }
 
 pub fn permission() -> Permission {
-    let place = Place::here().ok();
+    let place = RoomAddress::here().ok();
     place.and_then(|place| Some(place.pass()?.credential().permission())).unwrap_or(Permission::Manage)
 }
 
 /// Whether the page is view-only.
 pub fn only_watches() -> bool {
-    Place::here().is_ok_and(|place| place.watches().is_some())
+    RoomAddress::here().is_ok_and(|place| place.watches().is_some())
 }
 
 /// Whether this is a secure context (HTTPS or loopback), which disk storage requires.

@@ -4,7 +4,7 @@ use super::chart::{Bar, BarTable, Histogram};
 use super::controller::Controller;
 use super::format::{bytes, count, percent, plural, seconds};
 use super::hiding::{Hidden, Hiding, use_hidden};
-use super::top::{SHOWN, Top, Wanted, use_top, use_typed};
+use super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
 use super::{place, text};
 use crate::files::TextsOfJob;
 use base::ids::JobId;
@@ -113,7 +113,7 @@ struct TableProps {
 #[component]
 fn MostFrequent(props: &TableProps) -> Html {
     let hidden = use_hidden();
-    let top = use_top(props.job, &props.result, Wanted { prefix: "", hidden: &hidden, limit: SHOWN });
+    let top = use_top(props.job, &props.result, WordRequest { prefix: "", hidden: &hidden, limit: SHOWN });
     html! {
         <div id="most-frequent">
             <Hiding />
@@ -126,7 +126,7 @@ fn MostFrequent(props: &TableProps) -> Html {
 #[component]
 fn Search(props: &TableProps) -> Html {
     let (prefix, on_input) = use_typed();
-    let wanted = Wanted { prefix: &prefix, hidden: &Hidden::default(), limit: SHOWN };
+    let wanted = WordRequest { prefix: &prefix, hidden: &Hidden::default(), limit: SHOWN };
     let found = use_top(props.job, &props.result, wanted);
     let title = |found: &[Bar]| match found {
         [] => format!("No word begins with {}.", *prefix),

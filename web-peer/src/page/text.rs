@@ -1,17 +1,18 @@
-//! Every sentence that the page says on its own. Names of controls stand where the controls are.
+//! The page's sentences, in one place so that they stay consistent. Labels are with their controls.
 
-use super::ask::{Chosen, Spread};
+use super::ask::Chosen;
 use super::fields::Value;
 use super::format::{bytes, count, figure, plural, seconds};
 use super::model::Model;
-use super::place::{self, Place};
+use super::place::{self, RoomAddress};
 use crate::bridge::{Connection, StoragePlace, StorageView};
 use node::api::trouble::NOTHING_SURVIVES;
 use node::api::{ClusterView, IncompleteView, MemberView, RoleView};
 use node::state_machine::{DeletedResult, Deletion, Job, JobState, TextFields};
 use node::wire::fragment::Pass;
 use node::wire::peer::{JobProgress, Stage};
-use node::{NoVote, Standing};
+use node::{NoVote, VotingStatus};
+use questions::dispersion::SpreadList;
 use words::Mode;
 
 pub fn connection(model: &Model) -> String {
@@ -66,7 +67,7 @@ pub fn readers(view: Option<&ClusterView>) -> &'static str {
     }
 }
 
-/// " 0.2.0", where the member's program tells.
+/// " 0.2.0", if the member reports its version.
 pub fn version(member: &MemberView) -> String {
     let version = member.program.iter().map(|program| &program.version).find(|version| !version.is_empty());
     version.map_or_else(String::new, |version| format!(" {version}"))
@@ -76,8 +77,8 @@ pub fn disk(member: &MemberView) -> &'static str {
     if member.durable == Some(false) { "no disk, " } else { "" }
 }
 
-/// Whether this tab votes, counts or watches, and why no more.
-pub fn standing(model: &Model, place: &Place) -> String {
+/// Whether this tab votes, counts or only views, and why.
+pub fn standing(model: &Model, place: &RoomAddress) -> String {
     let view = model.cluster.as_deref();
     let me = view.and_then(|view| view.members.iter().find(|member| model.is_me(member.node)));
     match (&model.connection, place.watches(), view.zip(me)) {
@@ -101,16 +102,16 @@ pub fn standing(model: &Model, place: &Place) -> String {
 }
 
 fn part_of(me: &MemberView, view: &ClusterView) -> String {
-    let standing = Standing::of(me, view);
+    let standing = VotingStatus::of(me, view);
     if me.quarantine.is_some() {
         let vote =
-            if matches!(standing, Standing::Helps(_)) { "does not vote either" } else { "still votes" };
+            if matches!(standing, VotingStatus::Helps(_)) { "does not vote either" } else { "still votes" };
         return format!("This tab counted wrong. It gets no more tasks, and {vote}.");
     }
     let why = match standing {
-        Standing::Leads => return "You’re in. This tab is the leader.".to_owned(),
-        Standing::Votes => return "You’re in. This tab counts and votes.".to_owned(),
-        Standing::Helps(why) => why,
+        VotingStatus::Leads => return "You’re in. This tab is the leader.".to_owned(),
+        VotingStatus::Votes => return "You’re in. This tab counts and votes.".to_owned(),
+        VotingStatus::Helps(why) => why,
     };
     let why = match why {
         NoVote::New => "it has just joined".to_owned(),
@@ -195,7 +196,7 @@ pub fn job_state(job: &Job, progress: Option<&JobProgress>) -> String {
 }
 
 /// How a word is spread over texts, in one sentence.
-pub fn spread(spread: &Spread) -> String {
+pub fn spread(spread: &SpreadList) -> String {
     let [_, all] = spread.range;
     match spread.dp {
         _ if spread.hits == 0 => format!("In none of {}.", plural(all, "text", "texts")),
@@ -231,7 +232,7 @@ pub fn group(group: &Value, texts: usize) -> String {
     format!("{}, {}", group.label, plural(texts as u64, "text", "texts"))
 }
 
-/// Beside the menus that choose them.
+/// Next to the menus that select texts.
 pub fn asked_texts(chosen: &Chosen<'_>, some: usize, all: usize) -> String {
     match chosen {
         Chosen::All => format!("In all {}", plural(all as u64, "text", "texts")),
@@ -253,21 +254,21 @@ pub const WILDCARDS: &str = "sea* also finds seas and seaside; went|gone finds b
 pub const COLLOCATES: &str = "Words within five words of it. logDice measures how exclusively two words occur together: 14 means always, \
     and each point more means twice as often. Click = for the formulas.";
 
-/// Above typical words.
+/// Above the keywords.
 pub const EVIDENCE: &str = "Evidence (G2): above 15.13, chance explains the difference in less than 1 of 10,000 \
     cases. ";
 pub const SIZE: &str = "Size (log ratio): 1 means twice as frequent, 2 four times. ";
 pub const FORMULAS: &str = "Click = for the formulas.";
 
-/// Above those that are below that.
+/// Above keywords with weak evidence.
 pub const UNSURE: &str = "Weaker evidence, below 15.13";
 
-/// What else than usual counts as a word.
+/// Describes word rules other than the default.
 pub fn rules(mode_of_page: Mode) -> Option<String> {
     (mode_of_page != Mode::Words).then(|| format!("Word rules: {}.", recipe(mode_of_page)))
 }
 
-/// Where somebody had counted by others.
+/// Shown if the count used other word rules.
 pub fn other_rules(counted: Mode) -> String {
     format!("Counted with other word rules: {}.", recipe(counted))
 }
@@ -289,7 +290,6 @@ pub fn spread_of_words(texts: u64) -> String {
     )
 }
 
-/// Above them.
 pub fn phrases(length: u8, texts: usize) -> String {
     match texts {
         0 => format!("Phrases of {length} words"),
@@ -303,7 +303,7 @@ pub const PHRASES: &str = "The most frequent phrases (n-grams). Click one to see
 
 pub const NO_PHRASES: &str = "No results. Show all words, or search for something else.";
 
-/// From either, a text could be put together again.
+/// Concordances and phrases would reveal the text.
 pub const NO_LINES: &str = "View-only links show no passages or phrases.";
 
 /// Above the link with this invitation; `None` where the room has no secret.
@@ -326,7 +326,7 @@ pub fn unsaid(field: &str) -> String {
     format!("without {field}")
 }
 
-/// What tables leave out.
+/// Describes the hidden words.
 pub fn hidden<'a>(lists: impl IntoIterator<Item = &'a String>, own: usize) -> String {
     let lists = lists.into_iter().map(|list| format!("{} stop words", capitalised(list)));
     let own = (own > 0).then(|| format!("{} of your own", plural(own as u64, "word", "words")));

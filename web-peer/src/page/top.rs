@@ -31,7 +31,7 @@ pub struct Word {
 }
 
 #[derive(Clone, Copy)]
-pub struct Wanted<'a> {
+pub struct WordRequest<'a> {
     pub prefix: &'a str,
     pub hidden: &'a Hidden,
     pub limit: u64,
@@ -44,8 +44,8 @@ pub struct Top {
 
 /// `None` while loading. The first words come from the job's summary, and a list stays visible while more are loaded.
 #[hook]
-pub fn use_top(job: JobId, result: &JobResult, wanted: Wanted<'_>) -> Option<Result<Top, String>> {
-    let Wanted { prefix, hidden, limit } = wanted;
+pub fn use_top(job: JobId, result: &JobResult, wanted: WordRequest<'_>) -> Option<Result<Top, String>> {
+    let WordRequest { prefix, hidden, limit } = wanted;
     let is_known = prefix.is_empty() && hidden.is_empty() && limit <= SHOWN;
     let [stop_words, without] = hidden.parameters();
     let limit = limit.to_string();

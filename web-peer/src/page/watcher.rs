@@ -2,7 +2,7 @@
 
 use super::answer::{Stop, next_piece, reason_of};
 use super::model::Action;
-use super::place::Place;
+use super::place::RoomAddress;
 use crate::bridge::{Connection, Notice};
 use base::time::Duration;
 use futures_util::future::{Either, select};
@@ -30,7 +30,7 @@ enum StreamError {
 }
 
 /// Dispatches events, and reconnects until the link is refused.
-pub async fn watch(place: Place, dispatch: impl Fn(Action)) {
+pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
     loop {
         dispatch(Notice::Connection(Connection::Connecting).into());
         let trouble = match follow(&place, &dispatch).await {
@@ -53,7 +53,7 @@ pub async fn watch(place: Place, dispatch: impl Fn(Action)) {
     }
 }
 
-async fn follow(place: &Place, dispatch: &impl Fn(Action)) -> Result<(), StreamError> {
+async fn follow(place: &RoomAddress, dispatch: &impl Fn(Action)) -> Result<(), StreamError> {
     let unreachable = |_| StreamError::Broken("the relay cannot be reached".to_owned());
     let stop = Stop::new();
     let answer = in_time(place.fetch("cluster/live", Some(&stop.signal()))).await?.map_err(unreachable)?;

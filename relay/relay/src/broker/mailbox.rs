@@ -5,7 +5,7 @@ use base::limits;
 use bytes::Bytes;
 use futures_util::{Sink, SinkExt as _};
 use node::wire::cutter::Cutter;
-use node::wire::outbox::Wanted;
+use node::wire::outbox::SizeLimits;
 use node::wire::session::{Carrier, Class, Refusal};
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -62,7 +62,7 @@ impl<T> Mailbox<T> {
 
     /// The next frame, or the reason why the connection was closed. One reader at a time.
     pub async fn next(&self) -> Result<T, Refusal> {
-        self.until(|| self.take(Wanted::ANYTHING).map(|(_, frame)| frame)).await
+        self.until(|| self.take(SizeLimits::ANYTHING).map(|(_, frame)| frame)).await
     }
 
     /// Like [`Mailbox::next`], but encoded as a WebSocket message: a frame, or a piece of one.
@@ -85,7 +85,7 @@ impl<T> Mailbox<T> {
         }
     }
 
-    fn take(&self, wanted: Wanted) -> Option<(Class, T)> {
+    fn take(&self, wanted: SizeLimits) -> Option<(Class, T)> {
         self.0.content.lock().outbox.take(wanted)
     }
 

@@ -4,7 +4,7 @@ mod reservation;
 mod takeover;
 
 use super::*;
-use node::wire::outbox::Wanted;
+use node::wire::outbox::SizeLimits;
 use node::wire::session::Kind;
 use std::cell::RefCell;
 use std::fmt::Write as _;
@@ -123,7 +123,7 @@ impl Scene {
         let mut lines = Vec::new();
         for (who, (_, desk)) in &self.links {
             let mut desk = desk.0.borrow_mut();
-            while let Some((_, frame)) = desk.0.take(Wanted::ANYTHING) {
+            while let Some((_, frame)) = desk.0.take(SizeLimits::ANYTHING) {
                 lines.push(format!("{who} < {}", describe(&frame)));
             }
             if let Some(reason) = desk.1.take() {
@@ -371,7 +371,8 @@ fn a_slow_reader_loses_bulk_and_is_cut_when_control_does_not_fit() {
     for _ in 0..40 {
         scene.send('a', 'b', Class::Bulk, megabyte);
     }
-    let waiting = std::iter::from_fn(|| scene.links[&'b'].1.0.borrow_mut().0.take(Wanted::ANYTHING)).count();
+    let waiting =
+        std::iter::from_fn(|| scene.links[&'b'].1.0.borrow_mut().0.take(SizeLimits::ANYTHING)).count();
     assert_eq!(waiting, 31, "as many as fit below the limit");
 
     for _ in 0..15 {

@@ -4,7 +4,7 @@ use super::data_directory::{DataDirectory, DataError};
 use super::storage::{open_blocks, open_log};
 use base::ids::{ClusterId, NodeId};
 use node::BlockName;
-use node::founding::{Knowledge, UnknownState, founder};
+use node::founding::{RecoveredState, UnknownState, founder};
 use node::state_machine::StateMachine;
 use node::storage::{BlockStore, LogStore};
 use raft::Position;
@@ -33,7 +33,7 @@ pub struct IdleNode {
     log: LogStore,
     pub node: NodeId,
     pub cluster: ClusterId,
-    pub known: Knowledge,
+    pub known: RecoveredState,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -62,8 +62,8 @@ impl IdleNode {
         let directory = DataDirectory::open(path)?;
         let node = directory.identity()?.id();
         let (log, cluster, raft) = open_log(&directory)?;
-        let known =
-            Knowledge::read(&raft).map_err(|source| IdleError::Unknown { path: path.to_owned(), source })?;
+        let known = RecoveredState::read(&raft)
+            .map_err(|source| IdleError::Unknown { path: path.to_owned(), source })?;
         let cluster = cluster.ok_or_else(nothing)?;
         Ok(IdleNode { directory, log, node, cluster, known })
     }
@@ -94,7 +94,7 @@ impl IdleNode {
         };
         let path = self.path().to_owned();
         note().map_err(|source| DataError::Unwritable { path: path.clone(), source })?;
-        let Knowledge { machine, last, .. } = self.known;
+        let RecoveredState { machine, last, .. } = self.known;
         let beginning = founder(self.node, cluster, machine, last);
         self.log.apply(&beginning).map_err(|source| DataError::Storage { path, source })
     }

@@ -16,7 +16,7 @@ use node::wire::minute::Minute;
 use relay::os;
 use std::ops::Deref;
 use std::str::FromStr;
-use words::{Mode, Summary};
+use words::Summary;
 
 /// Names the cluster of a room whose members are all offline, so that a starting node can look for its data.
 pub const CLUSTER_HEADER: HeaderName = HeaderName::from_static("wordraft-cluster");
@@ -92,17 +92,7 @@ impl Access {
 
     /// Refuses n-grams and sentence-long tokens to view-only clients, who could reconstruct a text from them.
     pub fn check_passages(&self, are_shown: bool) -> ApiResult<()> {
-        if !are_shown || self.may_count() {
-            return Ok(());
-        }
-        Err(view_only(
-            "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words",
-        ))
-    }
-
-    /// An option that merges two words would reveal their positions through the change in other figures.
-    pub fn check_mode(&self, mode: Mode) -> ApiResult<()> {
-        self.check_passages(!matches!(mode, Mode::Words | Mode::Unicode))
+        if !are_shown || self.may_count() { Ok(()) } else { Err(passages_refused()) }
     }
 
     pub fn check_table(&self, job: &Job) -> ApiResult<()> {
@@ -112,6 +102,12 @@ impl Access {
     pub fn shown(&self, job: Job) -> Job {
         if self.may_count() { job } else { without_passages(job) }
     }
+}
+
+pub fn passages_refused() -> ApiError {
+    view_only(
+        "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words",
+    )
 }
 
 /// Strips a result down to its totals if it would reveal passages.

@@ -4,10 +4,10 @@
 //! [`crate::api`]. Any node answers for the whole cluster.
 
 pub(crate) mod access;
+mod ask;
 pub(crate) mod body;
 mod client;
 mod cluster;
-mod compare;
 mod count;
 mod description;
 mod docs;
@@ -17,9 +17,7 @@ pub(crate) mod events;
 mod faults;
 mod files;
 mod first_release;
-mod frequencies;
 mod health;
-mod hiding;
 mod idempotency;
 mod jobs;
 pub(crate) mod keep_alive;
@@ -30,12 +28,10 @@ mod packed;
 pub(crate) mod page;
 mod query;
 mod redirect;
-mod search;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls_onboarding;
 mod uploads;
-mod variety;
 mod words;
 
 use crate::driver::NodeHandle;
@@ -92,7 +88,7 @@ pub fn router(state: AppState) -> Router {
 }
 
 fn described(state: &AppState) -> Described {
-    Described::new(state)
+    questions::register(Described::new(state))
         .of_server(routes!(health::live))
         .of_server(routes!(health::ready))
         .of_server_with_secret(routes!(metrics::show))
@@ -112,13 +108,8 @@ fn described(state: &AppState) -> Described {
         .of_room(Contribute, routes!(jobs::cancel))
         .of_room(View, routes!(words::words))
         .of_room(View, routes!(events::of_job))
-        .of_room(View, routes!(compare::compare))
-        .of_room(View, routes!(frequencies::words))
-        .of_room(Contribute, routes!(search::find))
-        .of_room(Contribute, routes!(search::collocates))
-        .of_room(View, routes!(search::dispersion))
-        .of_room(View, routes!(variety::variety))
-        .of_room(View, routes!(hiding::stop_words))
+        .of_room(View, routes!(ask::compare))
+        .of_room(View, routes!(ask::stop_words))
         .of_room(Manage, routes!(cluster::backup))
         .of_room(Contribute, routes!(kv::list))
         .of_room(Contribute, routes!(kv::get))

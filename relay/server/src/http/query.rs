@@ -1,4 +1,4 @@
-//! The parameters after `?`.
+//! Extracts query parameters, and refuses unknown ones.
 
 use super::error::{ApiError, ApiResult};
 use super::redirect;
@@ -7,18 +7,18 @@ use axum::http::Uri;
 use axum::http::request::Parts;
 use serde::de::DeserializeOwned;
 
-/// What a route takes, or a part of it that others take, too.
+/// A group of parameters, which several routes may share.
 pub trait Parameters: DeserializeOwned {
     const NAMES: &'static [&'static str];
 }
 
-/// All that a route takes: one part or several.
-pub trait Asked: Sized {
+/// All parameters of a route: one group, or a tuple of groups.
+pub trait ParameterSet: Sized {
     fn names() -> Vec<&'static str>;
     fn read(uri: &Uri) -> ApiResult<Self>;
 }
 
-impl<T: Parameters> Asked for T {
+impl<T: Parameters> ParameterSet for T {
     fn names() -> Vec<&'static str> {
         T::NAMES.to_vec()
     }
@@ -28,7 +28,7 @@ impl<T: Parameters> Asked for T {
     }
 }
 
-impl<A: Parameters, B: Parameters> Asked for (A, B) {
+impl<A: Parameters, B: Parameters> ParameterSet for (A, B) {
     fn names() -> Vec<&'static str> {
         [A::NAMES, B::NAMES].concat()
     }
@@ -38,7 +38,7 @@ impl<A: Parameters, B: Parameters> Asked for (A, B) {
     }
 }
 
-impl<A: Parameters, B: Parameters, C: Parameters> Asked for (A, B, C) {
+impl<A: Parameters, B: Parameters, C: Parameters> ParameterSet for (A, B, C) {
     fn names() -> Vec<&'static str> {
         [A::NAMES, B::NAMES, C::NAMES].concat()
     }
@@ -50,10 +50,10 @@ impl<A: Parameters, B: Parameters, C: Parameters> Asked for (A, B, C) {
 
 pub struct Query<T>(pub T);
 
-/// Of a route that takes none.
+/// The extractor for routes without parameters.
 pub struct NoParameters;
 
-impl<T: Asked, S: Send + Sync> FromRequestParts<S> for Query<T> {
+impl<T: ParameterSet, S: Send + Sync> FromRequestParts<S> for Query<T> {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> ApiResult<Query<T>> {
@@ -70,8 +70,8 @@ impl<S: Send + Sync> FromRequestParts<S> for NoParameters {
     }
 }
 
-/// A condition that is spelt wrong must not count as none.
-fn check_names(uri: &Uri, known: &[&str]) -> ApiResult<()> {
+/// A misspelt condition must not be silently ignored.
+pub fn check_names(uri: &Uri, known: &[&str]) -> ApiResult<()> {
     let given: Vec<(String, String)> = read(uri)?;
     let names = given.iter().map(|(name, _)| name.as_str());
     let unknown: Vec<&str> =
@@ -83,7 +83,7 @@ fn check_names(uri: &Uri, known: &[&str]) -> ApiResult<()> {
     Err(ApiError::bad_request(format!("this route has no parameter {}", unknown.join(", "))).hint(hint))
 }
 
-fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {
+pub fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {
     axum::extract::Query::try_from_uri(uri).map(|axum::extract::Query(read)| read).map_err(|rejection| {
         let said = rejection.body_text();
         let why = said.strip_prefix("Failed to deserialize query string: ").unwrap_or(&said);

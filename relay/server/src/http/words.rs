@@ -1,14 +1,14 @@
-//! The table of a result: searched, page by page, or whole as CSV.
+//! The word list of a finished job, as pages of JSON or as a stream of CSV.
 
 use super::access::{Access, Id};
+use super::ask::Hiding;
 use super::documents::attachment;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
-use super::hiding::Hiding;
 use super::query::{self, Query};
 use crate::api::WordList;
 use crate::driver::NodeHandle;
-use crate::service::{Found, Order, Selection, result_of};
+use crate::service::{StoredTable, result_of};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
@@ -16,6 +16,7 @@ use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
 use base::limits;
 use node::state_machine::{Job, JobResult};
+use questions::word_list::{Order, Selection};
 use serde::Deserialize;
 use std::io;
 use tokio::sync::mpsc;
@@ -25,18 +26,18 @@ use words::{CSV_HEADER, ReportWord, prefix_as_counted, put_csv_line};
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Parameters {
-    /// Only words that begin so, in any case
+    /// Only words with this prefix, in upper or lower case
     #[serde(default)]
     prefix: String,
-    /// Only words that come so often at least
+    /// Minimum frequency
     #[serde(default)]
     min: u64,
     #[param(inline)]
     #[serde(default)]
     order: Order,
-    /// Words of a page, 1 to 10,000; by default 100. A table in CSV has as many as you say, by default all
+    /// Words per page, 1 to 10,000; by default 100. CSV has no maximum, and by default all words
     limit: Option<u64>,
-    /// Of the page before
+    /// The cursor of the previous page
     #[param(pattern = "^[0-9]+-[0-9]+$")]
     cursor: Option<String>,
     #[param(inline)]
@@ -56,7 +57,7 @@ enum Format {
     Csv,
 }
 
-/// Read the words of a job that is done
+/// Read the words of a finished job
 #[utoipa::path(
     get, path = "/jobs/{job}/words", tag = "counts", operation_id = "read_words",
     params(("job" = JobId, Path), Hiding, Parameters),
@@ -97,9 +98,9 @@ async fn page(
         return Err(ApiError::bad_request(format!("limit={limit} is not within 1 to {max}"))
             .hint("follow the cursor from page to page, or use format=csv"));
     }
-    let (found, last) = node.find_page(result, selection, limit).await?;
+    let (found, last) = StoredTable::new(node, result).select(selection, limit).await?;
     let cursor = last.map(|last| last.to_string());
-    let words = found.iter().map(|found| ReportWord::new(&found.word, found.place.count)).collect();
+    let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
     Ok(Json(WordList { words, cursor }))
 }
 
@@ -115,7 +116,7 @@ fn csv(node: NodeHandle, job: Job, selection: Selection, limit: u64, is_for_peop
     tokio::spawn(async move {
         let written = write_csv(&node, &job, selection, limit, is_for_people, &pieces).await;
         if let Err(error) = written {
-            // What has been sent cannot be called back: the broken stream tells the client.
+            // The status has been sent, so only a broken stream can signal the error.
             let _reader_is_there = pieces.send(Err(io::Error::other(error.code()))).await;
         }
     });
@@ -130,8 +131,8 @@ fn csv(node: NodeHandle, job: Job, selection: Selection, limit: u64, is_for_peop
 /// Words that are in memory at a time. A test has several batches.
 const BATCH_WORDS: u64 = if cfg!(test) { 2 } else { limits::CSV_BATCH_WORDS as u64 };
 
-/// Goes through the table as often as it takes to have all words in order, with a bounded number of them in memory. Most words are rare:
-/// where more than a batch come equally often, once is enough for all of them.
+/// Sorts in bounded memory, with one pass over the table per batch. Most words are rare: if more than a batch have the same
+/// frequency, one pass serves all of them.
 async fn write_csv(
     node: &NodeHandle,
     job: &Job,
@@ -143,10 +144,10 @@ async fn write_csv(
     let mut piece = CSV_HEADER.to_vec();
     loop {
         let batch = left.min(BATCH_WORDS);
-        let found = node.find_words(result_of(job)?, &selection, batch as usize).await?;
-        for Found { word, place } in &found {
+        let (found, _) = StoredTable::new(node, result_of(job)?).select(&selection, batch).await?;
+        for (word, rank) in &found {
             let word = if is_for_people { tables::escape_formulas(word.into()) } else { word.into() };
-            put_csv_line(&mut piece, &word, place.count);
+            put_csv_line(&mut piece, &word, rank.count);
             if piece.len() >= PIECE_BYTES && pieces.send(Ok(std::mem::take(&mut piece).into())).await.is_err()
             {
                 return Ok(());
@@ -157,7 +158,7 @@ async fn write_csv(
         if left == 0 || !is_full && selection.only.is_none() {
             break;
         }
-        let ends = found.first().zip(found.last()).map(|(first, last)| [first.place, last.place]);
+        let ends = found.first().zip(found.last()).map(|(first, last)| [first.1, last.1]);
         selection.after = ends.map(|[_, last]| last).or(selection.after);
         selection.only = ends
             .filter(|[first, last]| is_full && selection.order == Order::Count && first.count == last.count)

@@ -1,6 +1,6 @@
-//! The texts that a question is about: named one by one, or by what people have said about them.
+//! Selects stored texts by id, by name, or by conditions on their fields.
 
-use super::conditions::{Condition, has_condition, no_field, value_of};
+use super::conditions::{Condition, has_condition};
 use super::names::{Names, by_name, some_of, with_copies, without_copies};
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 
-/// Which of the texts that are stored several times.
+/// How to treat a text that is stored several times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stored {
     /// One of each, as questions take them.
@@ -25,24 +25,13 @@ pub enum Stored {
 }
 
 impl NodeHandle {
-    /// What people have said about the texts.
+    /// The fields of all texts.
     pub async fn fields(&self) -> ServiceResult<AllFields> {
         self.list_fields(None).await
     }
 
     pub async fn fields_of(&self, document: DocumentId) -> ServiceResult<TextFields> {
         Ok(self.list_fields(Some(document)).await?.remove(&document).unwrap_or_default())
-    }
-
-    /// What a field says of each of these texts, whichever letters of its name are capitals.
-    pub async fn values_of(&self, field: &str, texts: &[Document]) -> ServiceResult<Vec<Option<String>>> {
-        let fields = self.fields().await?;
-        let value = |text: &Document| value_of(fields.get(&text.id)?, field).cloned();
-        let values: Vec<_> = texts.iter().map(value).collect();
-        match values.iter().all(Option::is_none) && !texts.is_empty() {
-            true => Err(no_field(&fields, &format!("none of these texts has the field \"{field}\""))),
-            false => Ok(values),
-        }
     }
 
     async fn list_fields(&self, document: Option<DocumentId>) -> ServiceResult<AllFields> {
@@ -52,20 +41,16 @@ impl NodeHandle {
         }
     }
 
-    /// Those that `which` names, in the order of their names. Commas part ids, names, and conditions such as
-    /// `author=Jane Austen & year<1815`. Nothing stands for all texts that are kept; for those that go after a day if there are no others.
-    pub async fn choose_texts(&self, which: &str) -> ServiceResult<Vec<Document>> {
-        self.list_texts(which, Stored::Once).await.map(|(texts, _)| texts)
-    }
-
-    /// With what people have said about all texts.
+    /// The texts that `which` selects, sorted by name. Commas separate ids, names, and conditions such as
+    /// `author=Jane Austen & year<1815`. An empty string selects all permanent texts, or else the temporary ones.
+    /// Also returns the fields of all texts.
     pub async fn list_texts(&self, which: &str, stored: Stored) -> ServiceResult<(Vec<Document>, AllFields)> {
         let (texts, fields) = try_join(self.documents(), self.fields()).await?;
         list(texts, &fields, which, stored).map(|texts| (texts, fields))
     }
 }
 
-/// In a name that stands among others.
+/// Commas in one name of a list.
 const COMMAS_MAX: usize = 7;
 
 pub fn choose(texts: Vec<Document>, fields: &AllFields, which: &str) -> ServiceResult<Vec<Document>> {
@@ -127,7 +112,7 @@ fn list(
     Ok(texts)
 }
 
-/// What somebody had counted or searched, and did not keep, is in nobody else's answers while there is anything else.
+/// Drops texts that were uploaded only for a count or search, unless there are no others.
 fn kept<T: Borrow<Document>>(mut texts: Vec<T>) -> Vec<T> {
     let is_kept = |text: &T| text.borrow().expires_at.is_none();
     if texts.iter().any(is_kept) {
@@ -136,7 +121,7 @@ fn kept<T: Borrow<Document>>(mut texts: Vec<T>) -> Vec<T> {
     texts
 }
 
-/// What stands between commas, but for those in names and values.
+/// Splits at commas, except those in names and values.
 fn parts(names: &Names<'_>, which: &str) -> Vec<String> {
     let is_text = |part: &str| names.is_known(part) || part.parse::<DocumentId>().is_ok();
     if is_text(which) {

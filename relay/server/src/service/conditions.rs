@@ -1,4 +1,4 @@
-//! What is asked of texts by their fields, such as `author=Jane Austen & year<1815`.
+//! Parses and evaluates conditions on fields, such as `author=Jane Austen & year<1815`.
 
 use super::ServiceResult;
 use super::chosen::AllFields;
@@ -8,23 +8,23 @@ use node::state_machine::TextFields;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-/// Each begins what stands between the name of a field and a value.
+/// The first characters of the operators.
 const SIGNS: [char; 4] = ['=', '!', '<', '>'];
 
 pub fn has_condition(which: &str) -> bool {
     which.contains(SIGNS)
 }
 
-/// What a field has to be.
+/// A comparison of a field with a value.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Condition {
     name: String,
-    wanted: Wanted,
+    wanted: Operator,
     value: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Wanted {
+enum Operator {
     Equal,
     Other,
     Less,
@@ -33,18 +33,18 @@ enum Wanted {
     AtLeast,
 }
 
-/// Longer signs first.
-const WANTED: [(&str, Wanted); 6] = [
-    ("!=", Wanted::Other),
-    ("<=", Wanted::AtMost),
-    (">=", Wanted::AtLeast),
-    ("=", Wanted::Equal),
-    ("<", Wanted::Less),
-    (">", Wanted::More),
+/// Longer operators first.
+const WANTED: [(&str, Operator); 6] = [
+    ("!=", Operator::Other),
+    ("<=", Operator::AtMost),
+    (">=", Operator::AtLeast),
+    ("=", Operator::Equal),
+    ("<", Operator::Less),
+    (">", Operator::More),
 ];
 
 impl Condition {
-    /// `None`: this is no condition.
+    /// Returns `None` if the text is not a condition.
     pub fn all(text: &str) -> Option<Vec<Condition>> {
         let mut parts: Vec<String> = Vec::new();
         for part in text.split('&') {
@@ -64,7 +64,7 @@ impl Condition {
         (!name.is_empty()).then_some(Condition { name, wanted, value })
     }
 
-    /// What no text has is misspelt.
+    /// A field that no text has is probably misspelt.
     pub fn check(&self, fields: &AllFields) -> ServiceResult<()> {
         match fields.values().any(|fields| value_of(fields, &self.name).is_some()) {
             true => Ok(()),
@@ -72,26 +72,28 @@ impl Condition {
         }
     }
 
-    /// Numbers are compared as numbers, and nothing else is more or less than one. Nobody remembers which letters are capitals.
+    /// Ignores case. Numbers compare as numbers, and are unordered relative to names.
     pub fn holds(&self, fields: &TextFields) -> bool {
-        let Some(value) = value_of(fields, &self.name) else { return self.wanted == Wanted::Other };
+        let Some(value) = value_of(fields, &self.name) else { return self.wanted == Operator::Other };
         let value = neat(value);
-        // A date goes by its letters: 1813-06-01 is before 1814.
+        // Dates compare as strings: 1813-06-01 is before 1814.
         let is_number_like = value.starts_with(|letter: char| letter.is_ascii_digit());
         let order = match (value.parse::<f64>(), self.value.parse::<f64>()) {
             (Ok(value), Ok(than)) => value.total_cmp(&than),
-            (Err(_), Ok(_)) if !is_number_like && !matches!(self.wanted, Wanted::Equal | Wanted::Other) => {
+            (Err(_), Ok(_))
+                if !is_number_like && !matches!(self.wanted, Operator::Equal | Operator::Other) =>
+            {
                 return false;
             }
             _ => value.to_lowercase().cmp(&self.value.to_lowercase()),
         };
         match self.wanted {
-            Wanted::Equal => order == Ordering::Equal,
-            Wanted::Other => order != Ordering::Equal,
-            Wanted::Less => order == Ordering::Less,
-            Wanted::AtMost => order != Ordering::Greater,
-            Wanted::More => order == Ordering::Greater,
-            Wanted::AtLeast => order != Ordering::Less,
+            Operator::Equal => order == Ordering::Equal,
+            Operator::Other => order != Ordering::Equal,
+            Operator::Less => order == Ordering::Less,
+            Operator::AtMost => order != Ordering::Greater,
+            Operator::More => order == Ordering::Greater,
+            Operator::AtLeast => order != Ordering::Less,
         }
     }
 }
@@ -101,7 +103,7 @@ pub fn value_of<'a>(fields: &'a TextFields, name: &str) -> Option<&'a String> {
     fields.iter().find(|(known, _)| neat(known).to_lowercase() == name).map(|(_, value)| value)
 }
 
-/// Says which fields there are.
+/// An error whose hint lists the existing fields.
 pub fn no_field(fields: &AllFields, message: &str) -> RequestError {
     let names = fields.values().flat_map(BTreeMap::keys);
     let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();

@@ -2,7 +2,7 @@
 
 use super::files::{PIECES_WAITING, Source, document_name, feed};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Options, Refusal, Told};
+use crate::intake::{self, Options, ReadEvent, Refusal};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
@@ -27,7 +27,7 @@ impl NodeHandle {
         let store = async {
             let first = told.recv().await;
             let (name, first) = match first {
-                Some(Told::Failed(why)) if !matches!(why, Refusal::Io(_)) => {
+                Some(ReadEvent::Failed(why)) if !matches!(why, Refusal::Io(_)) => {
                     (document_name(format!("{name} (not counted: {why})")), None)
                 }
                 first => (name, first),
@@ -43,16 +43,16 @@ impl NodeHandle {
     }
 }
 
-fn joined<E: From<Refusal>>(told: impl Stream<Item = Told>) -> impl Stream<Item = Result<Bytes, E>> {
+fn joined<E: From<Refusal>>(told: impl Stream<Item = ReadEvent>) -> impl Stream<Item = Result<Bytes, E>> {
     let mut is_first = true;
     told.filter_map(move |told| {
         let piece = match told {
-            Told::Begin { .. } if std::mem::take(&mut is_first) => None,
-            Told::Begin { .. } => Some(Ok(BETWEEN)),
-            Told::Text(piece) => Some(Ok(piece)),
+            ReadEvent::Begin { .. } if std::mem::take(&mut is_first) => None,
+            ReadEvent::Begin { .. } => Some(Ok(BETWEEN)),
+            ReadEvent::Text(piece) => Some(Ok(piece)),
             // Files without text have no words.
-            Told::End(_) | Told::Refused { .. } => None,
-            Told::Failed(why) => Some(Err(why.into())),
+            ReadEvent::End(_) | ReadEvent::Refused { .. } => None,
+            ReadEvent::Failed(why) => Some(Err(why.into())),
         };
         std::future::ready(piece)
     })

@@ -1,41 +1,21 @@
-//! What is compared: two counts, of texts or jobs that somebody names.
+//! Finds or starts the counts that questions need. Concurrent questions about the same texts share one job.
 
 use super::ServiceResult;
 use super::chosen::{AllFields, choose};
 use super::conditions::has_condition;
 use super::names::with_copies;
-use super::words::result_of;
+use super::table::result_of;
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::{try_join, try_join3};
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{Document, Job, JobKind, JobOptions, JobResult, JobState};
+use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use words::Mode;
 
-/// Words in the summary of a count that a comparison asks for: as many as the page keeps of one.
+/// The length of the summary of such a count, the same as the page requests.
 const TOP: u32 = 50;
-
-/// Two finished counts, and what their texts are called.
-pub struct Pair {
-    pub names: [String; 2],
-    pub jobs: [Arc<Job>; 2],
-}
-
-impl Pair {
-    pub fn mode(&self) -> Mode {
-        self.jobs[0].options.mode
-    }
-
-    pub fn results(&self) -> ServiceResult<[&JobResult; 2]> {
-        let results = [result_of(&self.jobs[0])?, result_of(&self.jobs[1])?];
-        match results.iter().position(|result| result.summary.totals.total == 0) {
-            Some(side) => Err(refusal(format!("{} has no words", self.names[side]), "choose another text")),
-            None => Ok(results),
-        }
-    }
-}
 
 struct Side {
     name: String,
@@ -48,9 +28,15 @@ enum Counted {
 }
 
 impl NodeHandle {
-    /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Texts that nobody has
-    /// counted together are counted now, if this asker `may_count`.
-    pub async fn pair(&self, a: &str, b: &str, mode: Mode, may_count: bool) -> ServiceResult<Pair> {
+    /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
+    /// made now, if the client `may_count`.
+    pub async fn pair(
+        &self,
+        a: &str,
+        b: &str,
+        mode: Mode,
+        may_count: bool,
+    ) -> ServiceResult<[(String, Arc<Job>); 2]> {
         let (documents, fields, jobs) = try_join3(self.documents(), self.fields(), self.jobs()).await?;
         let sides = sides((&documents, &fields), &jobs, a, b)?;
         // Texts are counted as the job on the other side was.
@@ -66,13 +52,13 @@ impl NodeHandle {
             };
             return Err(refusal(message, "count the texts of one of them again"));
         }
-        let names = sides.each_ref().map(|side| side.name.clone());
+        let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
-        Ok(Pair { names, jobs: [a, b] })
+        Ok([(name_a, a), (name_b, b)])
     }
 
-    /// The count of exactly these texts. It is made now if nobody has counted them together, and this asker `may_count`.
+    /// The count of exactly these texts. If there is none, it is made now, provided that the client `may_count`.
     pub async fn count_together(
         &self,
         texts: &[Document],
@@ -126,7 +112,7 @@ impl NodeHandle {
         let documents: Vec<DocumentId> = documents.into_iter().collect();
         match self.submit_job(Some(common), documents.clone(), options, kind).await {
             Ok(job) if matches!(job.state, JobState::Running | JobState::Done(_)) => Ok(common),
-            // An earlier one came to nothing, or was counted by a cluster that did not know the mode.
+            // An earlier one failed, or was counted by a cluster that did not know the mode.
             Ok(_) | Err(RequestError { code: ErrorCode::Reused, .. }) => {
                 self.submit_job(None, documents, options, kind).await.map(|job| job.id)
             }
@@ -142,12 +128,12 @@ pub(super) fn is_count_of(job: &Job, documents: &BTreeSet<DocumentId>, rules: (M
         && job.documents.iter().copied().collect::<BTreeSet<_>>() == *documents
 }
 
-/// Texts, and what is said about them.
-type Texts<'a> = (&'a [Document], &'a AllFields);
+/// Texts and their fields.
+type Catalogue<'a> = (&'a [Document], &'a AllFields);
 
-fn sides(texts: Texts<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Side; 2]> {
+fn sides(texts: Catalogue<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Side; 2]> {
     if a.trim().is_empty() {
-        return Err(refusal("nothing says what to compare".to_owned(), "name texts, or a finished count"));
+        return Err(refusal("there is nothing to compare".to_owned(), "name texts, or a finished count"));
     }
     let a = side(texts, jobs, a)?;
     if !b.trim().is_empty() {
@@ -169,7 +155,7 @@ fn sides(texts: Texts<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Sid
     Ok([a, Side { name, counted: Counted::Texts(others) }])
 }
 
-fn side((documents, fields): Texts<'_>, jobs: &[Job], named: &str) -> ServiceResult<Side> {
+fn side((documents, fields): Catalogue<'_>, jobs: &[Job], named: &str) -> ServiceResult<Side> {
     let id = named.trim().parse::<JobId>().ok();
     if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
         result_of(job)?;

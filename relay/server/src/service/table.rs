@@ -1,11 +1,19 @@
-//! Reads a result's table out of the cluster, a block at a time.
+//! Reads the word list of a finished job from the cluster, a few blocks at a time: it may be larger than memory.
 
 use super::ServiceResult;
 use crate::driver::NodeHandle;
+use bytes::Bytes;
+use futures_util::stream::{self, BoxStream, StreamExt as _};
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::JobResult;
+use node::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState, TablePart};
+use questions::word_list::{Selected, Selection};
 use std::ops::ControlFlow;
-use words::{CountedWord, DecodeError, Entry, SummaryWord, TableReader, Top};
+use std::thread::available_parallelism;
+use tokio::runtime::Handle;
+use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
+
+/// The number of blocks to read ahead.
+pub const BLOCKS_AHEAD: usize = 4;
 
 /// The table of a result, and the node to get its blocks from.
 pub struct StoredTable<'a> {
@@ -18,8 +26,7 @@ impl<'a> StoredTable<'a> {
         StoredTable { node, result }
     }
 
-    /// Goes through the words in the order of their bytes until `visit` has seen enough. Words may be left out that come
-    /// before `word`, or before `offset` in the table.
+    /// Visits the entries in byte order. Those before `word`, or before `offset` in the table, may be skipped.
     pub async fn for_each_from(
         &self,
         word: &[u8],
@@ -43,6 +50,13 @@ impl<'a> StoredTable<'a> {
         Ok(())
     }
 
+    /// The first `limit` words of a selection.
+    pub async fn select(&self, selection: &Selection, limit: u64) -> ServiceResult<Selected> {
+        let mut selector = selection.first(limit as usize);
+        self.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry)).await?;
+        Ok(selector.finish())
+    }
+
     /// The `limit` most frequent words.
     pub async fn top(&self, limit: usize) -> ServiceResult<Vec<CountedWord>> {
         let mut top = Top::new(limit);
@@ -54,7 +68,7 @@ impl<'a> StoredTable<'a> {
         Ok(top.finish())
     }
 
-    /// The whole of a word that a summary may show cut.
+    /// Looks up a word that the summary has truncated.
     pub async fn whole_word(&self, word: &SummaryWord) -> ServiceResult<CountedWord> {
         if word.is_whole() {
             return Ok(CountedWord { word: word.prefix.clone(), count: word.count });
@@ -78,11 +92,124 @@ impl<'a> StoredTable<'a> {
     }
 }
 
-/// Blocks are verified by their hashes, so this would be a defect of whoever wrote the table.
+/// Blocks are verified by their hashes, so this would be a bug in the writer.
 pub fn damaged(error: DecodeError) -> RequestError {
     RequestError {
         code: ErrorCode::Internal,
         message: format!("the table of the result cannot be read: {error}"),
         hint: "count the documents again".to_owned(),
+    }
+}
+
+pub fn deleted_result(deleted: &DeletedResult) -> RequestError {
+    let (why, hint) = match deleted.why {
+        Deletion::WithText(_) => ("with one of its texts", "add the text again, and count it"),
+        Deletion::ForSpace => ("because members needed the space", "count the documents again"),
+    };
+    let message = format!("the result was deleted {why}");
+    RequestError { code: ErrorCode::NotFound, message, hint: hint.to_owned() }
+}
+
+/// The result of a job, or why it has none.
+pub fn result_of(job: &Job) -> ServiceResult<&JobResult> {
+    let (code, message, hint) = match &job.state {
+        JobState::Done(result) => return Ok(result),
+        JobState::Running => {
+            (ErrorCode::Conflict, "the job is still running", "GET jobs/ID/events reports when it is done")
+        }
+        JobState::Failed { .. } | JobState::Cancelled { .. } => {
+            (ErrorCode::NotFound, "the job ended without a result", "count the documents again")
+        }
+        JobState::Deleted(deleted) => return Err(deleted_result(deleted)),
+    };
+    Err(RequestError { code, message: message.to_owned(), hint: hint.to_owned() })
+}
+
+/// Splits the words into one range per core, of about equal size.
+pub fn slices(results: [&JobResult; 2]) -> Vec<WordRange> {
+    let ranges = results.map(|result| &result.ranges);
+    let larger = if ranges[0].len() > ranges[1].len() { ranges[0] } else { ranges[1] };
+    let slices = available_parallelism().map_or(1, usize::from).min(larger.len());
+    WordRange::cut_at((1..slices).map(|slice| larger[slice * larger.len() / slices].from.clone()))
+}
+
+/// Visits the words of a range with their frequency in both tables. Blocks the thread.
+pub fn join(
+    node: &NodeHandle,
+    results: [&JobResult; 2],
+    range: &WordRange,
+    mut each: impl FnMut(&[u8], [u64; 2]),
+) -> ServiceResult<()> {
+    let mut streams = Vec::new();
+    for (side, result) in results.into_iter().enumerate() {
+        let mut words = StoredWords::new(node, result, range, side);
+        if words.advance()? {
+            streams.push(words);
+        }
+    }
+    let mut merge = Merge::new(streams);
+    loop {
+        let mut counts = [0; 2];
+        let next = merge.next(StoredWords::advance, |words| counts[words.side] = words.count())?;
+        let Some((word, _)) = next else { return Ok(()) };
+        each(word, counts);
+    }
+}
+
+/// Streams the words of one table, with read-ahead.
+struct StoredWords<'a> {
+    /// The first block of each part of the table comes with that part.
+    blocks: BoxStream<'a, ServiceResult<(Option<TablePart<'a>>, Bytes)>>,
+    reader: TableReader,
+    range: &'a WordRange,
+    side: usize,
+}
+
+impl<'a> StoredWords<'a> {
+    fn new(
+        node: &'a NodeHandle,
+        result: &'a JobResult,
+        range: &'a WordRange,
+        side: usize,
+    ) -> StoredWords<'a> {
+        let parts = result.parts_from(&range.from, 0).take_while(|part| !range.is_behind(part.from));
+        let blocks = parts.flat_map(|part| {
+            part.blocks.iter().enumerate().map(move |(at, block)| ((at == 0).then_some(part), *block))
+        });
+        let read = move |(part, block)| async move { Ok((part, node.read_block(block).await?)) };
+        let blocks = stream::iter(blocks).map(read).buffered(BLOCKS_AHEAD).boxed();
+        StoredWords { blocks, reader: TableReader::new(), range, side }
+    }
+
+    fn advance(&mut self) -> ServiceResult<bool> {
+        loop {
+            if self.reader.advance().map_err(damaged)? {
+                let word = self.reader.entry().word;
+                if word >= self.range.from.as_slice() {
+                    return Ok(!self.range.is_behind(word));
+                }
+                continue;
+            }
+            let next = Handle::current().block_on(self.blocks.next()).transpose()?;
+            let begins = next.as_ref().is_none_or(|(part, _)| part.is_some());
+            if begins && !self.reader.is_drained() {
+                return Err(damaged(DecodeError::Truncated("table")));
+            }
+            let Some((part, block)) = next else { return Ok(false) };
+            if let Some(part) = part {
+                self.reader = part.reader();
+            }
+            self.reader.push(&block);
+        }
+    }
+}
+
+impl Stream for StoredWords<'_> {
+    fn word(&self) -> &[u8] {
+        self.reader.entry().word
+    }
+
+    fn count(&self) -> u64 {
+        self.reader.entry().count
     }
 }

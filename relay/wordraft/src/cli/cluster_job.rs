@@ -1,7 +1,7 @@
 //! Runs a count on the cluster: uploads the texts, submits the job and prints its result.
 
 use super::client::Client;
-use super::count::{Counting, write_report};
+use super::count::{CountOptions, write_report};
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::table_file::TableFile;
@@ -23,7 +23,7 @@ const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
 /// Counts n-grams of length `sequence`; 1 counts words.
 pub async fn run(
     global: &Global,
-    arguments: Counting,
+    arguments: CountOptions,
     sequence: u8,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -88,7 +88,7 @@ struct Submitted {
 
 async fn run_on_cluster(
     client: &Client,
-    arguments: &Counting,
+    arguments: &CountOptions,
     sequence: u8,
     cleanup: &Cleanup,
     output: &mut Output,
@@ -195,7 +195,7 @@ fn report_offline(members: &[String]) {
 /// Uploads the files. Returns the stored texts and the unreadable files.
 async fn upload_files(
     client: &Client,
-    arguments: &Counting,
+    arguments: &CountOptions,
     cleanup: &Cleanup,
 ) -> Result<(Vec<DocumentId>, Vec<RefusedFile>), Failure> {
     let inputs = input::all(arguments.files.clone())?;

@@ -12,8 +12,8 @@ use super::texts::{InputResults, TextResult};
 use super::{Global, input, local, progress, report};
 use base::limits;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
+use questions::Hidden;
 use server::api::RefusedFile;
-use server::service::Hidden;
 use std::ffi::OsStr;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -315,6 +315,3 @@ pub fn write_rows(
     }
     Ok(())
 }
-
-#[doc(hidden)] // The released name.
-pub type Counting = CountOptions;

@@ -1,10 +1,11 @@
-//! Words that are left out of what is shown. What is hidden still counts.
+//! The options `--stop-words` and `--without`, which hide words from tables.
 
 use super::failure::Failure;
 use super::reading::first_text;
 use clap::builder::PossibleValuesParser;
+use questions::Hidden;
 use server::api::url_part;
-use server::service::{Hidden, stop_lists};
+use server::service::{stop_list, stop_lists};
 use std::path::PathBuf;
 use words::Mode;
 
@@ -19,18 +20,19 @@ pub struct Hiding {
     without: Option<PathBuf>,
 }
 
-/// Longer addresses are refused on the way.
+/// Longer URLs are refused.
 const PARAMETER_BYTES_MAX: usize = 60_000;
 
 impl Hiding {
     pub fn read(&self, mode: Mode) -> Result<Hidden, Failure> {
         let mut hidden = Hidden::default();
-        self.stop_words.iter().for_each(|language| _ = hidden.add_language(mode, language));
+        let lists = self.stop_words.iter().filter_map(|language| stop_list(language));
+        lists.for_each(|list| hidden.add(mode, list.as_bytes()));
         hidden.add(mode, &self.own_words()?);
         Ok(hidden)
     }
 
-    /// The same for a relay.
+    /// The same as query parameters.
     pub fn parameters(&self) -> Result<Vec<(&'static str, String)>, Failure> {
         let own = String::from_utf8_lossy(&self.own_words()?).into_owned();
         if url_part(&own).len() > PARAMETER_BYTES_MAX {
@@ -41,11 +43,11 @@ impl Hiding {
         Ok(parameters.into_iter().filter(|(_, value)| !value.is_empty()).collect())
     }
 
-    /// Each line ends, so that nobody takes commas for what parts them.
+    /// Ends every line, so that the server does not split at commas.
     fn own_words(&self) -> Result<Vec<u8>, Failure> {
         let Some(path) = &self.without else { return Ok(Vec::new()) };
         let text = first_text(path)?;
-        // Lists of the Snowball project have remarks behind such a line.
+        // Lists of the Snowball project have comments after a `|`.
         let lines =
             text.split(|byte| *byte == b'\n').filter_map(|line| line.split(|byte| *byte == b'|').next());
         Ok(lines.flat_map(|line| [line.trim_ascii(), b"\n"]).flatten().copied().collect())

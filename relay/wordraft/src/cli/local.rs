@@ -8,7 +8,7 @@ use super::texts::{self, InputResults};
 use indicatif::ProgressBar;
 use node::storage::ReadBuffer;
 use parking_lot::Mutex;
-use server::service::Whole;
+use questions::MergedCounts;
 use std::num::NonZeroUsize;
 use words::{EdgeMerger, Mode, Overview, Sums, Table, Task, ThreadCounter, Totals};
 
@@ -39,7 +39,7 @@ pub fn count(
     threads: NonZeroUsize,
     progress: &ProgressBar,
 ) -> Result<(Words, Vec<InputResults<Counted>>), Failure> {
-    let whole = Whole::new(mode);
+    let whole = MergedCounts::new(mode);
     let per_input = for_each(inputs, threads, |input, threads| {
         let find = |pieces: &Pieces| {
             let mut counters: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
@@ -107,7 +107,7 @@ pub fn for_each<T: Send>(
             }
             counted.push((at, result?));
         }
-        Ok(counted)
+        Ok::<_, Failure>(counted)
     };
     let mut counted = std::thread::scope(|scope| {
         let others: Vec<_> = (1..threads.get()).map(|_| scope.spawn(take_small)).collect();
@@ -115,7 +115,7 @@ pub fn for_each<T: Send>(
         for other in others {
             counted.extend(other.join().expect("counting does not panic")?);
         }
-        Ok(counted)
+        Ok::<_, Failure>(counted)
     })?;
     for (at, input) in large {
         counted.push((at, count(input, threads.get())?));
@@ -175,10 +175,6 @@ impl SharedCount<'_> {
             .map_err(|error| Failure::failed(format!("{} cannot be counted: {error}", self.input.name())))?;
         Ok(true)
     }
-}
-
-pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
 #[cfg(test)]

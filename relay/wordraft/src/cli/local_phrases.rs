@@ -6,11 +6,11 @@ use super::input::Input;
 use super::local;
 use super::pieces::Pieces;
 use super::reading::Reading;
-use super::texts::{self, Text, Texts};
+use super::texts::{self, InputResults, TextResult};
 use indicatif::ProgressBar;
 use node::storage::ReadBuffer;
 use parking_lot::Mutex;
-use server::service::Hidden;
+use questions::Hidden;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::num::NonZeroUsize;
@@ -46,7 +46,7 @@ pub fn find(
     reading: &Reading,
     threads: NonZeroUsize,
     progress: &ProgressBar,
-) -> Result<(Phrases, Vec<Texts<()>>), Failure> {
+) -> Result<(Phrases, Vec<InputResults<()>>), Failure> {
     let bytes: Option<u64> = inputs.iter().map(Input::bytes).sum();
     let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
     let parts = parts.next_power_of_two() as usize;
@@ -71,8 +71,9 @@ pub fn find(
     let numbers: Vec<u32> = per_input.iter().flat_map(|texts| &texts.made).map(|text| text.made).collect();
     let count = counters.len();
     let found = NgramPartitions::of(counters.into_iter().map(|(_, counter)| counter).collect(), &numbers);
-    let without_number = |Text { name, about, .. }: Text<u32>| Text { name, about, made: () };
-    let per_input = per_input.into_iter().map(|Texts { made, refused }| Texts {
+    let without_number =
+        |TextResult { name, about, .. }: TextResult<u32>| TextResult { name, about, made: () };
+    let per_input = per_input.into_iter().map(|InputResults { made, refused }| InputResults {
         made: made.into_iter().map(without_number).collect(),
         refused,
     });

@@ -6,10 +6,13 @@ macro_rules! print_message {
     ($($text:tt)*) => { $crate::cli::output::message(format_args!($($text)*)) };
 }
 
+mod answer;
+mod ask;
 mod backup;
 mod client;
 mod cluster_job;
 mod compare;
+mod corpus;
 mod count;
 mod documents;
 mod failure;
@@ -41,7 +44,6 @@ mod report;
 mod retry;
 mod rollback;
 mod sample;
-mod search;
 mod signals;
 mod size;
 mod status;
@@ -89,13 +91,10 @@ enum Command {
     Relay(relay::Arguments),
     Node(node::Arguments),
     Count(count::Arguments),
-    Words(search::Words),
     Ngrams(ngrams::Arguments),
     Compare(compare::Arguments),
-    Find(search::Find),
-    Collocates(search::Collocates),
-    Dispersion(search::Dispersion),
-    Variety(search::Variety),
+    #[command(flatten)]
+    Question(ask::Arguments),
     Documents(documents::Arguments),
     Jobs(jobs::Arguments),
     Kv(kv::Arguments),
@@ -179,12 +178,8 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     }
     let needs_relay = match &command {
         Command::Compare(arguments) => arguments.needs_relay(),
+        Command::Question(arguments) => arguments.needs_relay(),
         Command::Relay(_)
-        | Command::Words(search::Words { texts: search::Texts { local: true, .. }, .. })
-        | Command::Find(search::Find { texts: search::Texts { local: true, .. }, .. })
-        | Command::Collocates(search::Collocates { texts: search::Texts { local: true, .. }, .. })
-        | Command::Dispersion(search::Dispersion { texts: search::Texts { local: true, .. }, .. })
-        | Command::Variety(search::Variety { texts: search::Texts { local: true, .. }, .. })
         | Command::Restore(_)
         | Command::Sample(_)
         | Command::Replay(_)
@@ -200,11 +195,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Count(arguments) => count::run(global, arguments, output).await,
         Command::Ngrams(arguments) => ngrams::run(global, arguments, output).await,
         Command::Compare(arguments) => compare::run(global, arguments, output).await,
-        Command::Words(arguments) => search::words(global, arguments, output).await,
-        Command::Find(arguments) => search::find(global, arguments, output).await,
-        Command::Collocates(arguments) => search::collocates(global, arguments, output).await,
-        Command::Dispersion(arguments) => search::dispersion(global, arguments, output).await,
-        Command::Variety(arguments) => search::variety(global, arguments, output).await,
+        Command::Question(arguments) => arguments.run(global, output).await,
         Command::Documents(arguments) => documents::run(global, arguments, output).await,
         Command::Jobs(arguments) => jobs::run(global, arguments, output).await,
         Command::Kv(arguments) => kv::run(global, arguments, output).await,

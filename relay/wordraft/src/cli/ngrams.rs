@@ -1,7 +1,7 @@
 //! `wordraft ngrams`.
 
 use super::cluster_job;
-use super::count::{self, Counting};
+use super::count::{self, CountOptions};
 use super::failure::Failure;
 use super::local_phrases;
 use super::output::Output;
@@ -19,7 +19,7 @@ pub struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=i64::from(NgramLength::MAX)))]
     length: u8,
     #[command(flatten)]
-    counting: Counting,
+    counting: CountOptions,
 }
 
 impl Arguments {

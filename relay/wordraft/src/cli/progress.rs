@@ -23,10 +23,10 @@ pub fn bytes(what: &str, total: Option<u64>) -> ProgressBar {
     bar
 }
 
-/// Counts the hits that have come from a cluster.
-pub fn hits() -> ProgressBar {
+/// Counts the rows of an answer that arrives in pages.
+pub fn rows(unit: &str) -> ProgressBar {
     let bar = ProgressBar::new_spinner();
-    bar.set_style(style("searching  {spinner} {human_pos} hits"));
+    bar.set_style(style(&format!("searching  {{spinner}} {{human_pos}} {unit}")));
     bar.enable_steady_tick(TICK);
     bar
 }

@@ -12,7 +12,7 @@ use node::state_machine::State;
 use server::api::ClusterView;
 use server::backup::{Manifest, manifest};
 use server::driver::idle::{IdleError, IdleNode};
-use server::recovery::{Missing, RecoveryError, Remains};
+use server::recovery::{Missing, Recovery, RecoveryError};
 use std::fmt::Write as _;
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
@@ -33,7 +33,7 @@ pub struct Arguments {
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let Arguments { data, yes } = arguments;
-    let remains = Remains::open(&data).map_err(refused)?;
+    let remains = Recovery::open(&data).map_err(refused)?;
     check_that_it_is_lost(global, &remains.survivor).await?;
     let missing = remains.missing().map_err(|error| unusable(&error))?;
     print_message!("{}", findings(&remains.survivor, &missing));
@@ -42,7 +42,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     }
     let program = if remains.is_of_relay() { "relay" } else { "node" };
     let (former, last) = (remains.survivor.cluster, remains.survivor.known.last);
-    let cluster = remains.go_on(global.relay.room()).map_err(refused)?;
+    let cluster = remains.recover(global.relay.room()).map_err(refused)?;
     print_message!(
         "Done. Start it as before: wordraft {program} --data {} …\nOther servers must join with new data folders. Tabs rejoin automatically.",
         data.display()

@@ -4,7 +4,9 @@ use super::failure::Failure;
 use super::output::{Output, printable};
 use super::size::thousands;
 use base::time::Time;
-use node::recording::{End, ReadError, Reader, Record, Replay, Rest, Start, Teller, Told, Topic};
+use node::recording::{
+    End, ReadError, Reader, Record, Replay, Rest, Start, Topic, Transcriber, TranscriptLine,
+};
 use serde_json::json;
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -164,7 +166,7 @@ impl RecordingFile {
 struct Transcript<'a> {
     arguments: &'a Arguments,
     output: &'a mut Output,
-    teller: Teller,
+    teller: Transcriber,
     began_at: Time,
     /// The number of inputs skipped since the last one shown.
     routine: u64,
@@ -177,7 +179,7 @@ impl<'a> Transcript<'a> {
         start: &Start,
         output: &'a mut Output,
     ) -> Result<Transcript<'a>, Failure> {
-        let mut teller = Teller::default();
+        let mut teller = Transcriber::default();
         teller.meet(start.me, &start.profile);
         if !output.is_json() {
             let stored = &start.stored;
@@ -195,13 +197,14 @@ impl<'a> Transcript<'a> {
         Ok(Transcript { arguments, output, teller, began_at: start.at, routine: 0, steps })
     }
 
-    fn show(&mut self, number: u64, at: Time, told: Vec<Told>) -> Result<(), Failure> {
+    fn show(&mut self, number: u64, at: Time, told: Vec<TranscriptLine>) -> Result<(), Failure> {
         let Arguments { only, all, from, .. } = self.arguments;
         if number < *from {
             return Ok(());
         }
-        let is_wanted =
-            |told: &Told| (*all || !told.is_routine) && (only.is_empty() || only.contains(&told.topic));
+        let is_wanted = |told: &TranscriptLine| {
+            (*all || !told.is_routine) && (only.is_empty() || only.contains(&told.topic))
+        };
         if !told.iter().any(is_wanted) {
             self.routine += 1;
             return Ok(());

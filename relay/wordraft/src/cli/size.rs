@@ -1,5 +1,7 @@
 //! Sizes as people write them: `50MB`, `1GiB`, `4096`.
 
+pub use questions::report::{counted, thousands};
+
 /// Reads a number of bytes with an optional decimal or binary unit.
 pub fn parse(text: &str) -> Result<u64, String> {
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
@@ -27,24 +29,6 @@ pub fn show(bytes: u64) -> String {
         _ => (1e9, "GB"),
     };
     format!("{:.1} {unit}", bytes as f64 / divisor)
-}
-
-/// Writes a whole number with commas between the thousands.
-pub fn thousands(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (position, digit) in digits.chars().enumerate() {
-        if position > 0 && (digits.len() - position).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
-
-/// Writes how many there are: `1 text`, `2 texts`.
-pub fn counted(number: u64, thing: &str) -> String {
-    format!("{} {thing}{}", thousands(number), if number == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]

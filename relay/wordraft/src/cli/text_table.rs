@@ -1,42 +1,42 @@
-//! Tables of text.
+//! Tables for a terminal, aligned by display width.
 
 use super::failure::Failure;
 use super::output::{Output, first_columns, printable};
 use unicode_width::UnicodeWidthStr as _;
 
-/// Columns of a word; a longer one is shown cut.
+/// Longer words are truncated.
 pub const WORD_COLUMNS_MAX: usize = 40;
 
-/// How the cells of a column stand in it.
+/// The alignment of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Align {
     Left,
-    /// The same for words and names that may be of any length: they are cut.
+    /// Left, and truncated: for words and names of any length.
     Word,
     Right,
 }
 
 /// Rows under a head, each column as wide as it has to be.
 pub struct TextTable {
-    head: Vec<(&'static str, Align)>,
+    head: Vec<(String, Align)>,
     rows: Vec<Vec<String>>,
 }
 
 impl TextTable {
-    pub fn new<const N: usize>(head: [(&'static str, Align); N]) -> TextTable {
-        TextTable { head: head.to_vec(), rows: Vec::new() }
+    pub fn new<'a>(head: impl IntoIterator<Item = (&'a str, Align)>) -> TextTable {
+        let head = head.into_iter().map(|(name, align)| (printable(name), align));
+        TextTable { head: head.collect(), rows: Vec::new() }
     }
 
-    pub fn row<const N: usize>(&mut self, cells: [String; N]) {
-        debug_assert_eq!(N, self.head.len(), "a cell for each column");
-        let shown = |(cell, (_, align)): (&String, &(_, Align))| match align {
-            Align::Word => first_columns(&printable(cell), WORD_COLUMNS_MAX),
-            Align::Left | Align::Right => printable(cell),
+    pub fn row(&mut self, cells: impl IntoIterator<Item = String>) {
+        let shown = |(cell, (_, align)): (String, &(_, Align))| match align {
+            Align::Word => first_columns(&printable(&cell), WORD_COLUMNS_MAX),
+            Align::Left | Align::Right => printable(&cell),
         };
-        self.rows.push(cells.iter().zip(&self.head).map(shown).collect());
+        self.rows.push(cells.into_iter().zip(&self.head).map(shown).collect());
     }
 
-    /// `empty` is said instead where there are no rows.
+    /// Prints `empty` instead if there are no rows.
     pub fn write(&self, empty: &str, output: &mut Output) -> Result<(), Failure> {
         if self.rows.is_empty() {
             return output.line(empty);
@@ -47,7 +47,7 @@ impl TextTable {
                 cells.chain([self.head[column].0.width()]).max().unwrap_or_default()
             })
             .collect();
-        let head: Vec<&str> = self.head.iter().map(|(name, _)| *name).collect();
+        let head: Vec<&str> = self.head.iter().map(|(name, _)| name.as_str()).collect();
         let head = output.bold(self.laid_out(&head, &widths));
         output.line(head)?;
         for row in &self.rows {

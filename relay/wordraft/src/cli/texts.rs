@@ -130,9 +130,3 @@ impl Read for Source {
         Ok(bytes)
     }
 }
-
-#[doc(hidden)] // The released name.
-pub type Text<T> = TextResult<T>;
-
-#[doc(hidden)] // The released name.
-pub type Texts<T> = InputResults<T>;

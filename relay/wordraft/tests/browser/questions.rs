@@ -327,3 +327,34 @@ async fn stop_words_are_hidden_until_somebody_shows_them() {
     assert!(errors.is_empty(), "{errors:?}");
     browser.close().await;
 }
+
+#[tokio::test]
+async fn given_words_are_tabulated_by_text_and_by_year() {
+    let relay = TestRelay::start(1).await;
+    store(&relay.room()).await;
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    let shows = |cells: &str| {
+        format!(
+            "[...document.querySelectorAll('.sheet tr > *')].map((it) => it.innerText).join(' ') == '{cells}'"
+        )
+    };
+    // U+E007 is the Enter key.
+    tab.type_into("#frequencies-input", "sea, old ship\u{e007}").await;
+    tab.until(&shows("word diary garden voyage sea 0 83,333 100,000 old ship 200,000 0 100,000"), PATIENCE)
+        .await;
+    tab.screenshot("frequencies").await;
+    tab.has_no_barriers("frequencies").await;
+    tab.choose("#frequencies select", "year").await;
+    tab.click("#frequencies [type=checkbox]").await;
+    let by_year = shows("word 1815 1820 1832 sea 30 40 0 old ship 30 0 20");
+    tab.until(&by_year, PATIENCE).await;
+
+    let other = browser.open(tab.run("return location.href").await.as_str().unwrap()).await;
+    other.until(&by_year, PATIENCE).await;
+    assert_eq!(other.run("return document.querySelector('#frequencies-input').value").await, "sea, old ship");
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+    browser.close().await;
+}

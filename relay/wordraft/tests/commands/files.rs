@@ -50,6 +50,30 @@ async fn a_folder_of_files_has_the_same_words_everywhere() {
 }
 
 #[tokio::test]
+async fn characters_are_the_same_locally_and_on_the_cluster() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("unix.txt"), "Café au lait,\nto\u{a0}go\n").unwrap();
+    std::fs::write(folder.path().join("windows.txt"), "\u{feff}Café au lait,\r\nto\u{a0}go\r\n").unwrap();
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see("the newest level", |view| view["level"] == Level::NEWEST.get()).await;
+    let (path, link) = (folder.path().to_str().unwrap(), relay.link());
+    for place in [&["--local"][..], &["--relay", &link]] {
+        let count =
+            async |options: &[&str]| wordraft(&[&["count", path][..], place, options].concat(), b"").await;
+        let report: Value = serde_json::from_slice(&count(&["--json"]).await.stdout).unwrap();
+        assert_eq!(report["characters"], json!({"with_spaces": 36, "without_spaces": 30}), "{place:?}");
+        for text in 0..2 {
+            assert_eq!(
+                report["per_document"][text]["characters"],
+                json!({"with_spaces": 18, "without_spaces": 15})
+            );
+        }
+        assert!(count(&[]).await.output().contains("30  without spaces"));
+        assert!(!count(&["--mode", "ascii"]).await.output().contains("characters  "));
+    }
+}
+
+#[tokio::test]
 async fn a_table_leaves_in_the_form_that_its_name_asks_for() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();

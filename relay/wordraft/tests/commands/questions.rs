@@ -329,3 +329,24 @@ async fn wrong_questions_are_told_what_is_wrong() {
         wordraft(&["collocates", "sea", "--min", "1", "--explain", "ocean", "--local", "-"], text).await;
     assert_eq!(other.code, Some(5), "{}", other.stderr);
 }
+
+#[tokio::test]
+async fn given_words_are_tabulated_alike_from_files_and_stored_texts() {
+    let (texts, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    write_texts(texts.path());
+    std::fs::rename(texts.path().join("d.txt"), texts.path().join("=d.txt")).unwrap();
+    let [list, table] = ["words.txt", "table.csv"].map(|name| folder.path().join(name).display().to_string());
+    // As Excel saves "Unicode text".
+    let words = "\u{feff}deep sea\r\ns*\r\n\r\n".encode_utf16().flat_map(u16::to_le_bytes);
+    std::fs::write(&list, words.collect::<Vec<_>>()).unwrap();
+    let relay = TestRelay::start(1).await;
+    let question = ["frequencies", "whale", "--words", &list, "--files", texts.path().to_str().unwrap()];
+    for place in [&["--local"][..], &["--relay", &relay.link()]] {
+        let done = wordraft(&[&question, place, &["--counts", "--output", &table]].concat(), b"").await;
+        assert_eq!(done.code, Some(0), "{}", done.stderr);
+        let expected = "\u{feff}word,'=d.txt,a.txt,b.txt,c.txt\r\nwhale,0,0,0,0\r\ndeep sea,0,5,5,10\r\ns*,0,10,10,20\r\n";
+        assert_eq!(std::fs::read_to_string(&table).unwrap(), expected);
+        let shown = String::from_utf8(wordraft(&[&question, place].concat(), b"").await.stdout).unwrap();
+        assert!(shown.contains("deep sea     0.0   5000.0  2500.0  3333.3"), "{shown}");
+    }
+}

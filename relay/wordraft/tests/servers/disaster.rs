@@ -1,7 +1,7 @@
 //! What people do when servers are gone for good: found the cluster anew with what is left, or restore a backup.
 
 use serde_json::Value;
-use server::recovery::{Missing, Remains};
+use server::recovery::{Missing, Recovery};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -200,7 +200,7 @@ async fn wait_for_copies(cluster: &Cluster, other: &mut TestNode) {
     until("copies of everything on another", PATIENCE, async || {
         cluster.see("most copies", is_near).await;
         other.stop().await;
-        let missing = Remains::open(other.data()).expect("a member's data").missing();
+        let missing = Recovery::open(other.data()).expect("a member's data").missing();
         other.restart();
         if missing.as_ref().is_ok_and(|missing| *missing == Missing::default()) {
             Ok(())

@@ -1,4 +1,4 @@
-//! Which texts a question is about: all, those of which something is true, or some by themselves.
+//! Selects the texts of a question: all, by field values, or one by one.
 
 use super::super::fields::{Field, Value, written};
 use super::super::format::plural;
@@ -11,13 +11,13 @@ use std::rc::Rc;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-/// What stands for texts in an address and in questions to the relay, as far as this page knows its meaning.
+/// The parsed `documents` parameter.
 pub enum Chosen<'a> {
     All,
     /// One value of each of these fields.
     Groups(Vec<(&'a Field, &'a Value)>),
     Texts(BTreeSet<DocumentId>),
-    /// Somebody wrote it by hand: `year<1815`, `emma.txt`.
+    /// An expression that only the relay evaluates: `year<1815`, `emma.txt`.
     Written(&'a str),
 }
 
@@ -55,14 +55,14 @@ impl<'a> Chosen<'a> {
         }
     }
 
-    /// What is said about them, if that is how they are chosen.
+    /// A label, if the texts are selected by fields.
     pub fn groups(&self) -> Option<String> {
         let Chosen::Groups(groups) = self else { return None };
         let labels: Vec<&str> = groups.iter().map(|(_, value)| &*value.label).collect();
         Some(labels.join(", "))
     }
 
-    /// In a few words; `None`: all are meant.
+    /// A short label, or `None` for all texts.
     pub fn name(&self, texts: &[Rc<Document>]) -> Option<String> {
         match self {
             Chosen::All => None,
@@ -85,16 +85,16 @@ pub fn still_there(chosen: &str, is_there: impl Fn(&DocumentId) -> bool) -> Stri
 
 const AND: &str = " & ";
 
-/// More menus stand with the single texts.
+/// Further menus are shown with the list of texts.
 const MENUS_MAX: usize = 6;
 
-/// Texts of which all this is true; `None` for nothing, which is true of all.
+/// The texts that have all these values, or `None` if there are no conditions.
 fn common<'a>(mut values: impl Iterator<Item = &'a Value>) -> Option<BTreeSet<DocumentId>> {
     let first = values.next()?.texts.clone();
     Some(values.fold(first, |common, value| &common & &value.texts))
 }
 
-/// As questions have it.
+/// Formats the selection as a parameter.
 fn all_of(values: &[&Value]) -> String {
     let conditions: Option<Vec<&str>> = values.iter().map(|value| value.condition.as_deref()).collect();
     match conditions {
@@ -111,7 +111,7 @@ pub struct Props {
     pub on_choose: Callback<String>,
 }
 
-/// A menu for each field, and all texts to tick. Nothing is chosen: all are meant.
+/// A menu for each field, and a check box for each text. An empty selection means all texts.
 #[component]
 pub fn Texts(props: &Props) -> Html {
     let Props { texts, fields, chosen, on_choose } = props;
@@ -126,7 +126,7 @@ pub fn Texts(props: &Props) -> Html {
             groups.iter().filter(|(other, _)| other.name != field.name).map(|(_, value)| *value).collect();
         let among = common(others.iter().copied());
         let now = groups.iter().find(|(other, _)| other.name == field.name).map(|(_, value)| *value);
-        // Those that no text has together with the others are left out.
+        // Omit values that would select no text.
         let options = field.choices().filter_map(|value| {
             let texts = among.as_ref().map_or(value.texts.len(), |among| (among & &value.texts).len());
             (texts > 0).then(|| html! {
@@ -152,7 +152,7 @@ pub fn Texts(props: &Props) -> Html {
         html! {
             <label key={field.name.clone()} class="pair">
                 <bdi>{ field.name.clone() }</bdi>
-                // Browsers do not look at what is `selected` where somebody has chosen before.
+                // Browsers ignore `selected` once the user has made a choice.
                 <select ~value={now.map_or_else(String::new, |value| value.label.clone())} onchange={choose} autocomplete="off">
                     <option value="" selected={now.is_none()}>{ "any" }</option>
                     { for options }

@@ -1,13 +1,13 @@
-//! What stands beside a word.
+//! The collocates of a word, ranked by logDice.
 
 use super::super::answer::{parameters, use_answer};
 use super::super::format::count;
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, bar, largest, save_csv, shown, without};
-use serde::Deserialize;
-use tables::{Cell, Sheet};
+use super::figures::{Row, bar, export, largest, shown, without};
+use questions::Answer as _;
+use questions::collocates::{CollocateList, CollocateView};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -15,25 +15,6 @@ pub struct Props {
     pub phrase: String,
     pub texts: String,
     pub on_word: Callback<String>,
-}
-
-#[derive(Deserialize)]
-struct Answer {
-    collocates: Vec<Collocate>,
-}
-
-#[derive(Deserialize)]
-struct Collocate {
-    word: String,
-    together: u64,
-    left: u64,
-    right: u64,
-    count: u64,
-    log_dice: Option<f64>,
-    mi: Option<f64>,
-    g2: Option<f64>,
-    t: Option<f64>,
-    formulas: Vec<String>,
 }
 
 #[component]
@@ -48,25 +29,25 @@ pub fn Collocates(props: &Props) -> Html {
         ("stop_words", &stop_words),
         ("without", &without_these),
     ];
-    let answer = use_answer::<Answer>(format!("collocates?{}", parameters(&asked)));
+    let answer = use_answer::<CollocateList>(format!("collocates?{}", parameters(&asked)));
     let found = match answer.as_deref() {
-        Some(Ok(Answer { collocates })) => table(phrase, collocates, on_word),
+        Some(Ok(list)) => table(list, on_word),
         _ => without(answer.as_deref()),
     };
     html! { <div id="collocates"><Hiding />{ found }</div> }
 }
 
-fn table(phrase: &str, collocates: &[Collocate], on_word: &Callback<String>) -> Html {
-    let (sheet, name) = (sheet(collocates), format!("beside {phrase}"));
-    let export = move |_: MouseEvent| save_csv(&name, &sheet);
-    let closest = largest(collocates.iter().map(|word| &word.log_dice));
+fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
+    let (collocates, export) =
+        (&list.collocates, export(&format!("collocates of {}", list.word), list.sheet()));
+    let closest = largest(collocates.iter().map(|word| Some(word.log_dice)));
     // 1 more is twice as close.
     let closeness = |log_dice: f64| (log_dice - closest).exp2();
-    let row = |word: &Collocate| {
+    let row = |word: &CollocateView| {
         html! {
             <Row key={word.word.clone()} word={word.word.clone()} columns=3 formulas={word.formulas.clone()} on_word={on_word.clone()}>
                 <td class="number">{ count(word.together) }</td>
-                <td class="number">{ shown(word.log_dice) }{ bar(word.log_dice.map(closeness), 1.0) }</td>
+                <td class="number">{ shown(Some(word.log_dice)) }{ bar(Some(closeness(word.log_dice)), 1.0) }</td>
             </Row>
         }
     };
@@ -91,18 +72,5 @@ fn table(phrase: &str, collocates: &[Collocate], on_word: &Callback<String>) -> 
                 <p class="choices left"><button onclick={export}>{ "As CSV" }</button></p>
             }
         </>
-    }
-}
-
-fn sheet(collocates: &[Collocate]) -> Sheet<'static> {
-    let row = |word: &Collocate| {
-        let counts = [word.together, word.left, word.right, word.count].map(Cell::from);
-        let measures = [word.log_dice, word.mi, word.g2, word.t].map(Cell::from);
-        [Cell::from(word.word.as_str())].into_iter().chain(counts).chain(measures).collect()
-    };
-    Sheet {
-        name: "collocates",
-        head: vec!["word", "together", "left", "right", "count", "logDice", "MI", "G2", "t"],
-        rows: collocates.iter().map(row).collect(),
     }
 }

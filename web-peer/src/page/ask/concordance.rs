@@ -1,19 +1,18 @@
-//! How a word is used: each place with what stands to its left and right.
+//! The concordance, which loads more hits as the reader scrolls.
 
 use super::super::answer::{Stop, ask_until, parameters};
 use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::save_csv;
+use super::figures::export;
 use super::passage::Passage;
-use base::ids::DocumentId;
-use serde::Deserialize;
+use questions::Answer as _;
+use questions::concordance::{LineList, LineView};
 use std::rc::Rc;
-use tables::{Cell, Sheet};
 use web_sys::{Element, HtmlSelectElement};
 use yew::prelude::*;
 
-/// Who scrolls so near to the end, in pixels, gets more lines.
+/// Scrolling within this many pixels of the end loads the next page.
 const NEAR_THE_END: i32 = 300;
 
 const ORDERS: [(&str, &str); 3] =
@@ -26,57 +25,45 @@ pub struct Props {
     pub texts: String,
 }
 
-#[derive(Deserialize)]
-pub struct Answer {
-    hits: Option<u64>,
-    pub lines: Vec<Line>,
-    cursor: Option<String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-pub struct Line {
-    document: DocumentId,
-    name: String,
-    pub at: u64,
-    left: String,
-    #[serde(rename = "match")]
-    pub place: String,
-    right: String,
-}
-
 #[derive(Clone, Debug, Default, PartialEq)]
-struct Lines {
-    hits: Option<u64>,
-    lines: Rc<Vec<Line>>,
-    cursor: Option<String>,
+struct Pages {
+    list: Option<Rc<LineList>>,
     trouble: Option<String>,
     is_waiting: bool,
 }
 
-/// Lines as far as they were wanted, and how to get more.
+impl Pages {
+    fn cursor(&self) -> Option<&str> {
+        self.list.as_ref()?.cursor.as_deref()
+    }
+}
+
+/// The pages loaded so far, and a callback that loads the next.
 #[hook]
-fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Lines>, Callback<()>) {
-    let lines = use_state(Lines::default);
+fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, Callback<()>) {
+    let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
     let mode = use_mode();
     let path =
         parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str()), ("sort", order)]);
     let load = {
         let (lines, path) = (lines.clone(), path.clone());
-        move |known: Lines| {
-            let cursor = known.cursor.as_deref().unwrap_or_default();
+        move |known: Pages| {
+            let cursor = known.cursor().unwrap_or_default();
             let path = format!("find?{path}&{}", parameters(&[("limit", "50"), ("cursor", cursor)]));
-            lines.set(Lines { is_waiting: true, ..known.clone() });
+            lines.set(Pages { is_waiting: true, ..known.clone() });
             let (lines, stop) = (lines.clone(), Stop::new());
-            ask_until::<Answer>(&stop, path, move |answer| {
+            ask_until::<LineList>(&stop, path, move |answer| {
                 lines.set(match answer {
-                    Ok(Answer { hits, lines, cursor }) => {
-                        let lines: Vec<Line> = known.lines.iter().cloned().chain(lines).collect();
-                        // Whoever has seen all knows how many there are.
-                        let hits = hits.or_else(|| cursor.is_none().then_some(lines.len() as u64));
-                        Lines { hits, lines: Rc::new(lines), cursor, trouble: None, is_waiting: false }
+                    Ok(page) => {
+                        let mut list = known.list.map(Rc::unwrap_or_clone);
+                        match &mut list {
+                            Some(list) => list.append(page),
+                            None => list = Some(page),
+                        }
+                        Pages { list: list.map(Rc::new), ..Pages::default() }
                     }
-                    Err(reason) => Lines { trouble: Some(reason), is_waiting: false, ..known },
+                    Err(reason) => Pages { trouble: Some(reason), is_waiting: false, ..known },
                 });
             });
             latest.replace(Some(stop));
@@ -84,12 +71,12 @@ fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Lines>, 
     };
     use_effect_with(path, {
         let load = load.clone();
-        move |_| load(Lines::default())
+        move |_| load(Pages::default())
     });
     let more = {
         let lines = lines.clone();
         Callback::from(move |()| {
-            if lines.cursor.is_some() && !lines.is_waiting {
+            if lines.cursor().is_some() && !lines.is_waiting {
                 load((*lines).clone());
             }
         })
@@ -123,18 +110,15 @@ pub fn Concordance(props: &Props) -> Html {
             order.set(event.target_unchecked_into::<HtmlSelectElement>().value())
         })
     };
-    let export = {
-        let (lines, name) = (lines.lines.clone(), format!("lines with {phrase}"));
-        Callback::from(move |_: MouseEvent| save_csv(&name, &sheet(&lines)))
-    };
+    let shown = lines.list.as_ref().map_or(&[][..], |list| &list.lines);
     let has_texts = model.documents.len() > 1;
-    let row = |(at, line): (usize, &Line)| {
+    let row = |(at, line): (usize, &LineView)| {
         let is_open = *opened == Some(at);
         let toggle = {
             let opened = opened.clone();
             move |_: MouseEvent| opened.set((!is_open).then_some(at))
         };
-        let document = model.documents.get(&line.document).filter(|_| is_open);
+        let document = is_open.then(|| model.documents.get(&line.document.parse().ok()?)).flatten();
         html! {
             <>
                 <tr dir="auto" class={is_open.then_some("open")} onclick={toggle}>
@@ -142,7 +126,7 @@ pub fn Concordance(props: &Props) -> Html {
                         <td class="name"><bdi>{ line.name.clone() }</bdi></td>
                     }
                     <td class="before"><div><bdi>{ line.left.clone() }</bdi></div></td>
-                    <td class="place"><button class="link" aria-expanded={is_open.to_string()}>{ line.place.clone() }</button></td>
+                    <td class="place"><button class="link" aria-expanded={is_open.to_string()}>{ line.hit.clone() }</button></td>
                     <td class="after"><div><bdi>{ line.right.clone() }</bdi></div></td>
                 </tr>
                 if let Some(document) = document {
@@ -150,7 +134,7 @@ pub fn Concordance(props: &Props) -> Html {
                         if has_texts {
                             <p class="quiet"><bdi>{ line.name.clone() }</bdi></p>
                         }
-                        <Passage document={document.clone()} at={line.at} length={line.place.len()} />
+                        <Passage document={document.clone()} at={line.at} length={line.hit.len()} />
                     </td></tr>
                 }
             </>
@@ -169,8 +153,8 @@ pub fn Concordance(props: &Props) -> Html {
                     </select>
                 </span>
             </div>
-            if !lines.lines.is_empty() || !lines.is_waiting && lines.trouble.is_none() {
-                <p class="quiet" role="status">{ text::lines(lines.hits, lines.lines.len()) }</p>
+            if let Some(list) = &lines.list {
+                <p class="quiet" role="status">{ text::lines(list.hits, shown.len()) }</p>
             }
             <div class="scroll" tabindex="0" role="region" aria-label="Lines" onscroll={on_scroll}>
                 <table class="lines">
@@ -179,10 +163,10 @@ pub fn Concordance(props: &Props) -> Html {
                             if has_texts {
                                 <th scope="col">{ "Text" }</th>
                             }
-                            <th scope="col">{ "Before" }</th><th scope="col">{ "Place" }</th><th scope="col">{ "After" }</th>
+                            <th scope="col">{ "Before" }</th><th scope="col">{ "Hit" }</th><th scope="col">{ "After" }</th>
                         </tr>
                     </thead>
-                    <tbody>{ for lines.lines.iter().enumerate().map(row) }</tbody>
+                    <tbody>{ for shown.iter().enumerate().map(row) }</tbody>
                 </table>
             </div>
             if let Some(trouble) = &lines.trouble {
@@ -191,25 +175,14 @@ pub fn Concordance(props: &Props) -> Html {
             if lines.is_waiting {
                 <p class="quiet">{ "Searching …" }</p>
             }
-            if !lines.lines.is_empty() {
+            if let Some(list) = lines.list.as_ref().filter(|_| !shown.is_empty()) {
                 <p class="choices left">
-                    if lines.cursor.is_some() {
+                    if lines.cursor().is_some() {
                         <button onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
                     }
-                    <button onclick={export}>{ "These as CSV" }</button>
+                    <button onclick={export(&format!("concordance of {phrase}"), list.sheet())}>{ "These as CSV" }</button>
                 </p>
             }
         </div>
-    }
-}
-
-fn sheet(lines: &[Line]) -> Sheet<'static> {
-    let row = |line: &Line| {
-        [&line.name, &line.left, &line.place, &line.right].map(|text| Cell::from(text.as_str()))
-    };
-    Sheet {
-        name: "lines",
-        head: vec!["text", "before", "place", "after"],
-        rows: lines.iter().map(|line| row(line).to_vec()).collect(),
     }
 }

@@ -1,16 +1,16 @@
-//! Where in the texts a word is.
+//! The dispersion plot: a strip for each text, with a mark for each hit.
 
 use super::super::answer::Answer;
 use super::super::format::count;
 use super::super::model::Model;
 use super::super::place;
 use super::super::text;
-use super::figures::{Formulas, save_csv};
+use super::figures::{Formulas, export};
 use super::passage::Marked;
 use base::ids::DocumentId;
-use serde::Deserialize;
+use questions::Answer as _;
+use questions::dispersion::{SpreadList, SpreadView};
 use std::fmt::Write as _;
-use tables::{Cell, Sheet};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -18,28 +18,7 @@ use yew::prelude::*;
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
-    pub answer: Answer<Spread>,
-}
-
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-pub struct Spread {
-    pub hits: u64,
-    /// Texts that have it, and all.
-    pub range: [u64; 2],
-    pub dp: Option<f64>,
-    pub texts: Vec<Text>,
-    formulas: Vec<String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-pub struct Text {
-    pub document: DocumentId,
-    pub name: String,
-    pub total: u64,
-    pub hits: u64,
-    pub per_million: f64,
-    /// From 0, the beginning of the text, to 1.
-    places: Vec<f64>,
+    pub answer: Answer<SpreadList>,
 }
 
 #[component]
@@ -48,21 +27,14 @@ pub fn Dispersion(props: &Props) -> Html {
     // Which text, and which of its places.
     let opened = use_state(|| None::<(DocumentId, usize)>);
     let Ok(spread) = &**answer else { return Html::default() };
-    let export = {
-        let (answer, name) = (answer.clone(), format!("where {phrase} is"));
-        Callback::from(move |_: MouseEvent| {
-            if let Ok(spread) = &*answer {
-                save_csv(&name, &sheet(&spread.texts));
-            }
-        })
-    };
+    let export = export(&format!("dispersion of {phrase}"), spread.sheet());
     let open = |document: DocumentId| {
         let opened = opened.clone();
         Callback::from(move |place: usize| opened.set(Some((document, place))))
     };
     let may_read = !place::only_watches();
     let passage = opened.and_then(|(id, place)| {
-        let text = spread.texts.iter().find(|text| text.document == id)?;
+        let text = spread.texts.iter().find(|text| text.document == id.to_string())?;
         let (document, share) = (model.documents.get(&id)?, text.places.get(place)?);
         let step = |to: usize, label: &'static str| html! {
             <button disabled={to >= text.places.len()} onclick={open(id).reform(move |_: MouseEvent| to)}>{ label }</button>
@@ -102,7 +74,7 @@ pub fn Dispersion(props: &Props) -> Html {
                     </thead>
                     <tbody>
                         { for spread.texts.iter().map(|text| html! {
-                            <Line key={text.document.to_string()} text={text.clone()} on_open={may_read.then(|| open(text.document))} />
+                            <Strip key={text.document.to_string()} text={text.clone()} on_open={text.document.parse().ok().filter(|_| may_read).map(open)} />
                         }) }
                     </tbody>
                 </table>
@@ -119,16 +91,16 @@ pub fn Dispersion(props: &Props) -> Html {
 }
 
 #[derive(PartialEq, Properties)]
-struct LineProps {
-    text: Text,
-    /// `None`: its text is not for who looks at this.
+struct StripProps {
+    text: SpreadView,
+    /// `None` for view-only links.
     on_open: Option<Callback<usize>>,
 }
 
-/// A mark for each place. A click opens the nearest; who uses no mouse begins with the first.
+/// A click opens the nearest hit. For keyboard users, the count opens the first.
 #[component]
-fn Line(props: &LineProps) -> Html {
-    let LineProps { text, on_open } = props;
+fn Strip(props: &StripProps) -> Html {
+    let StripProps { text, on_open } = props;
     let marks = text.places.iter().fold(String::new(), |mut marks, place| {
         let _to_a_string = write!(marks, "M{:.1} 2V18", place * 1000.0);
         marks
@@ -153,7 +125,7 @@ fn Line(props: &LineProps) -> Html {
             <th scope="row" class="name"><bdi>{ text.name.clone() }</bdi></th>
             <td class="number">
                 if let Some(on_open) = on_open.as_ref().filter(|_| text.hits > 0) {
-                    <button class="link" aria-label={format!("Read the {} places in {}", text.hits, text.name)}
+                    <button class="link" aria-label={format!("Read the {} hits in {}", text.hits, text.name)}
                         onclick={on_open.reform(|_: MouseEvent| 0)}>{ count(text.hits) }</button>
                 } else {
                     { count(text.hits) }
@@ -171,12 +143,4 @@ fn Line(props: &LineProps) -> Html {
             }
         </tr>
     }
-}
-
-fn sheet(texts: &[Text]) -> Sheet<'static> {
-    let row = |text: &Text| {
-        vec![text.name.as_str().into(), text.total.into(), text.hits.into(), text.per_million.into()]
-    };
-    let rows: Vec<Vec<Cell>> = texts.iter().map(row).collect();
-    Sheet { name: "dispersion", head: vec!["text", "words", "times", "per million"], rows }
 }

@@ -20,20 +20,20 @@ pub fn shown(value: Option<f64>) -> String {
     value.map_or_else(|| "–".to_owned(), figure)
 }
 
-pub fn largest<'a>(values: impl Iterator<Item = &'a Option<f64>>) -> f64 {
+pub fn largest(values: impl Iterator<Item = Option<f64>>) -> f64 {
     values.flatten().fold(0.0f64, |largest, value| largest.max(value.abs()))
 }
 
 #[derive(PartialEq, Properties)]
 pub struct RowProps {
-    /// Or what else the figures are about.
+    /// The row's header.
     pub word: String,
-    /// How many columns there are with that of the word.
+    /// The number of columns, including the header.
     pub columns: usize,
     pub formulas: Vec<String>,
     #[prop_or_default]
     pub on_word: Option<Callback<String>>,
-    /// The other cells. The last of them has the figure that everybody looks at.
+    /// The other cells.
     pub children: Html,
 }
 
@@ -81,17 +81,20 @@ pub fn Formulas(props: &FormulasProps) -> Html {
     html! { <ul class="formulas">{ for props.formulas.iter().map(|formula| html! { <li>{ formula.clone() }</li> }) }</ul> }
 }
 
-/// A table for spreadsheets.
-pub fn save_csv(name: &str, sheet: &Sheet<'_>) {
-    let mut csv = Vec::new();
-    // There is always room in memory for what is on the page.
-    let written = sheet.write_csv(&mut csv);
-    if let (Ok(_), Some(file)) = (written, blob_of(&csv)) {
-        save(&format!("{name}.csv"), &file);
-    }
+/// A click handler that saves a table as `NAME.csv`.
+pub fn export(name: &str, sheet: Sheet<'_>) -> Callback<MouseEvent> {
+    let head: Vec<String> = sheet.head.iter().map(ToString::to_string).collect();
+    let (file, rows) = (format!("{name}.csv"), sheet.rows);
+    Callback::from(move |_| {
+        let sheet = Sheet { name: "", head: head.iter().map(String::as_str).collect(), rows: rows.clone() };
+        let mut csv = Vec::new();
+        if let (Ok(_), Some(blob)) = (sheet.write_csv(&mut csv), blob_of(&csv)) {
+            save(&file, &blob);
+        }
+    })
 }
 
-/// What stands where an answer will be, or why there is none.
+/// A placeholder while an answer loads, or its error.
 pub fn without<T>(answer: Option<&Result<T, String>>) -> Html {
     match answer {
         Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },

@@ -1,4 +1,4 @@
-//! Where questions are put.
+//! The forms of all questions, which share one selection of texts.
 
 use super::super::fields::fields_of;
 use super::super::model::Model;
@@ -7,11 +7,12 @@ use super::super::{place, text};
 use super::chosen::{Texts, still_there};
 use super::question::{LENGTHS, Question};
 use super::sides::Sides;
+use super::tabular::{TABLES, TableForm};
 use gloo_timers::callback::Timeout;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
-/// Where nobody has chosen: words of a phrase, and of the parts of texts.
+/// The default lengths of n-grams and of windows.
 const LENGTH: u8 = 3;
 const WINDOW: u32 = 1000;
 
@@ -27,7 +28,6 @@ pub struct Props {
     pub on_change: Callback<Question>,
 }
 
-/// Where all questions are put.
 #[component]
 pub fn Forms(props: &Props) -> Html {
     let Props { model, asked, on_ask, on_change } = props;
@@ -93,6 +93,7 @@ pub fn Forms(props: &Props) -> Html {
                     <label for="rich">{ "Vocabulary richness" }</label>
                     <div class="choices left"><button id="rich" type="submit">{ "Show" }</button></div>
                 </form>
+                { for (0..TABLES.len()).map(|index| html! { <TableForm {index} asked={asked.clone()} texts={(*chosen).clone()} {on_ask} /> }) }
             </div>
             if let Some(rules) = text::rules(*mode) {
                 <p class="quiet">{ rules }</p>
@@ -123,7 +124,7 @@ fn WordForm(props: &WordProps) -> Html {
         Some(Question::Word { phrase, .. }) => phrase.clone(),
         _ => String::new(),
     };
-    // Only when another question is asked: what somebody is typing stays whatever happens in the cluster.
+    // Set only when the question changes, so that cluster events do not overwrite typing.
     use_effect_with(phrase, {
         let input = input.clone();
         move |phrase| {

@@ -1,4 +1,4 @@
-//! The word list of texts: how often each word comes, in how many texts, and how evenly.
+//! The word list: frequency, range and dispersion of each word.
 
 use super::super::answer::{parameters, use_answer};
 use super::super::format::{count, rate};
@@ -6,9 +6,9 @@ use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
 use super::super::top::use_typed;
-use super::figures::{bar, save_csv, shown, without};
-use serde::Deserialize;
-use tables::Sheet;
+use super::figures::{bar, export, shown, without};
+use questions::Answer as _;
+use questions::word_list::{FrequencyList, FrequencyView};
 use yew::prelude::*;
 
 /// Words on the page at first, and after a click.
@@ -20,23 +20,6 @@ pub struct Props {
     /// Says which texts, if not all.
     pub among: Html,
     pub on_word: Callback<String>,
-}
-
-#[derive(Deserialize)]
-struct Answer {
-    texts: u64,
-    words: Vec<Word>,
-    cursor: Option<String>,
-    formulas: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct Word {
-    word: String,
-    count: u64,
-    per_million: f64,
-    texts: u64,
-    dp: Option<f64>,
 }
 
 #[component]
@@ -52,7 +35,7 @@ pub fn Frequent(props: &Props) -> Html {
         ("without", &own),
         ("limit", LIMITS[*limit]),
     ];
-    let answer = use_answer::<Answer>(format!("words?{}", parameters(&asked)));
+    let answer = use_answer::<FrequencyList>(format!("words?{}", parameters(&asked)));
     let has_more = *limit + 1 < LIMITS.len();
     let more = move |_: MouseEvent| limit.set(*limit + 1);
     let words = match answer.as_deref() {
@@ -64,7 +47,7 @@ pub fn Frequent(props: &Props) -> Html {
                     if has_more && answer.cursor.is_some() {
                         <button onclick={more}>{ "More words" }</button>
                     }
-                    <button onclick={export(answer)}>{ "These as CSV" }</button>
+                    <button onclick={export("words", answer.sheet())}>{ "These as CSV" }</button>
                 </p>
                 <details>
                     <summary>{ "Formulas" }</summary>
@@ -85,10 +68,10 @@ pub fn Frequent(props: &Props) -> Html {
     }
 }
 
-fn table(answer: &Answer, on_word: &Callback<String>) -> Html {
+fn table(answer: &FrequencyList, on_word: &Callback<String>) -> Html {
     let most = answer.words.iter().map(|word| word.count).max().unwrap_or_default() as f64;
     let has_texts = answer.texts > 1;
-    let row = |word: &Word| {
+    let row = |word: &FrequencyView| {
         let ask = on_word.reform({
             let word = word.word.clone();
             move |_: MouseEvent| word.clone()
@@ -126,19 +109,4 @@ fn table(answer: &Answer, on_word: &Callback<String>) -> Html {
             </table>
         </>
     }
-}
-
-fn export(answer: &Answer) -> impl Fn(MouseEvent) + 'static {
-    let row = |word: &Word| {
-        vec![
-            word.word.as_str().into(),
-            word.count.into(),
-            word.per_million.into(),
-            word.texts.into(),
-            word.dp.into(),
-        ]
-    };
-    let head = vec!["word", "times", "per million", "texts", "DP"];
-    let sheet = Sheet { name: "words", head, rows: answer.words.iter().map(row).collect() };
-    move |_| save_csv("words", &sheet)
 }

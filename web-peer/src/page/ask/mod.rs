@@ -1,4 +1,4 @@
-//! Questions about the texts: a word with all there is about it, phrases, how rich the words are, or two texts beside each other.
+//! The card *Ask the texts*. The relay computes the answers; their types and export tables come from the crate `questions`.
 
 mod chosen;
 mod collocates;
@@ -11,14 +11,13 @@ mod passage;
 mod phrases;
 mod question;
 mod sides;
-mod texts;
+mod tabular;
 mod trend;
 mod typical;
 mod variety;
 mod word;
 
 pub use chosen::Chosen;
-pub use dispersion::Spread;
 pub use question::mode_of_address;
 
 use super::answer::ADDRESS_BYTES_MAX;
@@ -27,7 +26,7 @@ use super::fields::fields_of;
 use super::invite::use_links;
 use super::lifecycle;
 use super::model::Model;
-use super::place::{self, Place};
+use super::place::{self, RoomAddress};
 use super::rules::use_mode;
 use forms::Forms;
 use question::Question;
@@ -47,7 +46,7 @@ pub fn Ask(props: &Props) -> Html {
     let links = use_links(props.connected && !place::only_watches());
     let answers = use_node_ref();
     let model = &props.model;
-    // What somebody has typed and read stays where the connection is lost for a while.
+    // Input and answers stay while the connection is lost.
     let was_connected = use_mut_ref(|| false);
     *was_connected.borrow_mut() |= props.connected;
     let is_ready = *was_connected.borrow() && !model.documents.is_empty();
@@ -75,7 +74,7 @@ pub fn Ask(props: &Props) -> Html {
         let question = question.clone();
         Callback::from(move |asked: Question| question.set(Some(asked)))
     };
-    // What is asked again is looked for again: there may be other texts by now.
+    // Repeating a question fetches it again, because the texts may have changed.
     let times = use_state(|| 0_u32);
     let on_form = {
         let (times, on_ask) = (times.clone(), on_ask.clone());
@@ -89,7 +88,7 @@ pub fn Ask(props: &Props) -> Html {
     }
     let query = question.as_ref().map(|question| question.query(*mode));
     let query = query.filter(|query| query.len() <= ADDRESS_BYTES_MAX);
-    let link = Place::here().ok().zip(query).and_then(|(place, query)| {
+    let link = RoomAddress::here().ok().zip(query).and_then(|(place, query)| {
         let address = place.addresses(&links).into_iter().next()?;
         Some(address.link_to(&query, place.pass()))
     });
@@ -156,6 +155,10 @@ fn Answers(props: &AnswersProps) -> Html {
             });
             html! { <variety::Variety {window} {texts} {among} {on_window} /> }
         }
+        Question::Table { index, values, .. } => {
+            let fields: Vec<_> = fields.into_iter().map(|field| field.name).collect();
+            html! { <tabular::TableAnswer {index} {values} {texts} {fields} {among} {on_ask} /> }
+        }
         Question::Frequent { .. } => html! { <frequent::Frequent {texts} {among} {on_word} /> },
         Question::Typical { a, b } => {
             let names = [&a, &b].map(|side| Chosen::read(side, &fields).groups());
@@ -164,7 +167,7 @@ fn Answers(props: &AnswersProps) -> Html {
     }
 }
 
-/// A word of a table, in which no sign stands for others.
+/// Escapes the wildcards in a word.
 fn literally(word: &str) -> String {
     word.chars()
         .flat_map(|letter| SIGNS.contains(&letter).then_some('\\').into_iter().chain([letter]))

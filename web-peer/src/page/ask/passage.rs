@@ -1,12 +1,12 @@
-//! A place in a text with what is written around it.
+//! Shows a hit in its passage, read from the cluster through this tab's node.
 
 use super::super::answer::{parameters, use_answer};
 use super::super::controller::{Controller, describe};
 use super::super::rules::use_mode;
-use super::concordance::Answer;
 use super::figures::without;
 use node::api::{Reply, Request};
 use node::state_machine::Document;
+use questions::concordance::LineList;
 use std::rc::Rc;
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -17,7 +17,7 @@ const BYTES_AROUND: u64 = 400;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub document: Rc<Document>,
-    /// Where the place begins, and how long it is about, in bytes.
+    /// The hit's offset and approximate length in bytes.
     pub at: u64,
     pub length: usize,
 }
@@ -46,17 +46,17 @@ pub fn Passage(props: &Props) -> Html {
 pub struct MarkedProps {
     pub document: Rc<Document>,
     pub phrase: String,
-    /// Where it is marked, from 0 to 1: never behind the place.
+    /// The mark's position from 0 to 1, rounded down.
     pub place: f64,
 }
 
-/// The first place with the phrase that a mark stands for.
+/// The first hit at or after a mark of the dispersion plot.
 #[component]
 pub fn Marked(props: &MarkedProps) -> Html {
     let MarkedProps { document, phrase, place } = props;
     let id = document.id.to_string();
     let before = (place * document.bytes as f64).floor() as u64;
-    // A cursor names the place after which to go on.
+    // The search resumes after the cursor.
     let cursor = if before > 0 { format!("{id}-{}-", before - 1) } else { String::new() };
     let mode = use_mode();
     let parameters = parameters(&[
@@ -66,18 +66,18 @@ pub fn Marked(props: &MarkedProps) -> Html {
         ("limit", "1"),
         ("cursor", &cursor),
     ]);
-    let answer = use_answer::<Answer>(format!("find?{parameters}"));
+    let answer = use_answer::<LineList>(format!("find?{parameters}"));
     match answer.as_deref() {
-        Some(Ok(Answer { lines, .. })) => html! {
+        Some(Ok(LineList { lines, .. })) => html! {
             { for lines.iter().map(|line| html! {
-                <Passage document={document.clone()} at={line.at} length={line.place.len()} />
+                <Passage document={document.clone()} at={line.at} length={line.hit.len()} />
             }) }
         },
         answer => without(answer),
     }
 }
 
-/// What stands before the place, there, and behind it.
+/// Reads the left context, the hit and the right context.
 async fn read(
     controller: &Controller,
     document: &Document,

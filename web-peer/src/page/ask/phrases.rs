@@ -1,26 +1,29 @@
-//! Which words follow each other, from a finished count. Without one, who takes part has them counted.
+//! The list of n-grams, from a finished count. If there is none, a member starts one.
 
+use super::super::answer::{Answer, parameters, use_answer};
 use super::super::controller::Controller;
 use super::super::format::{count, percent, rate};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::model::Model;
 use super::super::rules::use_mode;
-use super::super::top::{SHOWN, Top, Wanted, use_top, use_typed};
+use super::super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
 use super::super::{place, text};
-use super::figures::{bar, save_csv, without};
-use super::texts::use_texts;
+use super::figures::{bar, export, without};
 use crate::files::TextsOfJob;
+use base::ids::DocumentId;
 use measures::per_million;
 use node::state_machine::{Job, JobKind, JobResult, JobState};
+use serde::Deserialize;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use tables::{Format, Sheet};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// More of them come so many at a time.
+/// Rows added by each click.
 const MORE: u64 = 100;
 
-/// An answer has no more; the file has all.
+/// The maximum of one request. The exported file has all rows.
 const MOST: u64 = 10_000;
 
 #[derive(PartialEq, Properties)]
@@ -45,7 +48,7 @@ pub fn Phrases(props: &Props) -> Html {
     let state = job.as_ref().map(|job| &job.state);
     let is_wanted = !matches!(state, Some(JobState::Running | JobState::Done(_))) && !place::only_watches();
     use_effect_with((documents.clone(), *mode, kind, *attempts), {
-        // One that came to nothing keeps its id.
+        // A failed or cancelled job keeps its id.
         let (trouble, is_first) = (trouble.clone(), job.is_none());
         move |(documents, mode, kind, _)| {
             trouble.set(None);
@@ -114,7 +117,7 @@ fn Table(props: &TableProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let TableProps { job, result, name, texts, on_word } = props;
     let (hidden, (prefix, on_input), limit) = (use_hidden(), use_typed(), use_state(|| SHOWN));
-    let top = use_top(job.id, result, Wanted { prefix: &prefix, hidden: &hidden, limit: *limit });
+    let top = use_top(job.id, result, WordRequest { prefix: &prefix, hidden: &hidden, limit: *limit });
     let total = result.summary.totals.total;
     let download = {
         let (name, job, texts) = (format!("phrases of {name}"), job.clone(), texts.clone());
@@ -140,7 +143,7 @@ fn Table(props: &TableProps) -> Html {
                 }
             });
             let rows: Html = rows.collect();
-            let export = move |_: MouseEvent| {
+            let export = {
                 let row = |phrase: &super::super::chart::Bar| {
                     vec![
                         phrase.label.as_str().into(),
@@ -149,7 +152,7 @@ fn Table(props: &TableProps) -> Html {
                     ]
                 };
                 let (head, rows) = (vec!["phrase", "times", "per million"], bars.iter().map(row).collect());
-                save_csv("phrases", &Sheet { name: "phrases", head, rows });
+                export("phrases", Sheet { name: "phrases", head, rows })
             };
             let (shown, limit) = (*limit, limit.clone());
             let more = move |_: MouseEvent| limit.set(if shown < MORE { MORE } else { shown + MORE });
@@ -187,4 +190,26 @@ fn Table(props: &TableProps) -> Html {
             { phrases }
         </>
     }
+}
+
+#[derive(Deserialize)]
+struct SelectedTexts {
+    documents: Vec<SelectedText>,
+}
+
+#[derive(Deserialize)]
+struct SelectedText {
+    id: DocumentId,
+}
+
+impl SelectedTexts {
+    fn ids(&self) -> BTreeSet<DocumentId> {
+        self.documents.iter().map(|text| text.id).collect()
+    }
+}
+
+/// The texts as the relay selects them: copies count once.
+#[hook]
+fn use_texts(which: &str) -> Option<Answer<SelectedTexts>> {
+    use_answer(format!("documents?{}", parameters(&[("copies", "false"), ("documents", which)])))
 }

@@ -1,7 +1,8 @@
-//! What is asked, and how it stands in the page's address.
+//! The current question, and its encoding in the page's URL.
 
 use super::super::answer::{ADDRESS_BYTES_MAX, parameters};
 use super::super::{link, place};
+use super::tabular::TABLES;
 use node::wire::fragment::{RULES as MODE, split_question};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,6 +11,7 @@ use web_sys::{UrlSearchParams, window};
 use words::Mode;
 
 const NAMES: [&str; 8] = ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent"];
+const TABLE: &str = "table";
 
 /// Words of a phrase.
 pub const LENGTHS: [u8; 4] = [2, 3, 4, 5];
@@ -17,13 +19,13 @@ pub const LENGTHS: [u8; 4] = [2, 3, 4, 5];
 /// Words of the parts by which texts of different lengths are compared.
 pub const WINDOWS: [u32; 3] = [100, 500, 1000];
 
-/// From many short ones, somebody could put a text together.
+/// Many short windows would reveal the text.
 pub const WINDOW_OF_VIEWERS: u32 = 1000;
 
-/// `texts`: ids with commas between them, what is said about texts (`author=Jane Austen`), or nothing for all.
+/// `texts`: ids separated by commas, conditions (`author=Jane Austen`), or empty for all.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Question {
-    /// `by`: what is said about texts, by which they are put together.
+    /// `by`: the field to group by.
     Word {
         phrase: String,
         by: String,
@@ -35,6 +37,12 @@ pub enum Question {
     },
     Variety {
         window: u32,
+        texts: String,
+    },
+    /// An entry of [`TABLES`], with a value for each of its inputs.
+    Table {
+        index: usize,
+        values: Vec<String>,
         texts: String,
     },
     /// The word list.
@@ -54,7 +62,7 @@ thread_local! {
     static STEPS: RefCell<BTreeMap<String, String>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// The question in the address. It stands behind the `#`, where no server and no proxy logs it; links of earlier programs have it before.
+/// The question in the address. It follows the `#`, where no server and no proxy logs it; links of earlier programs have it before.
 fn asked() -> Option<UrlSearchParams> {
     let location = window()?.location();
     let (search, hash) = (location.search().ok()?, location.hash().ok()?);
@@ -64,7 +72,7 @@ fn asked() -> Option<UrlSearchParams> {
     UrlSearchParams::new_with_str(query).ok()
 }
 
-/// What counts as a word in somebody's link.
+/// The word rules in the URL.
 pub fn mode_of_address() -> Option<Mode> {
     asked()?.get(MODE)?.parse().ok()
 }
@@ -77,12 +85,16 @@ fn step_to(query: String) -> JsValue {
 }
 
 impl Question {
-    /// The one that somebody's link has.
+    /// The question in the URL.
     pub fn of_address() -> Option<Question> {
         let query = asked()?;
         let get = |name: &str| query.get(name).filter(|value| !value.is_empty());
         let [word, by, phrases, variety, texts, typical, beside, frequent] = NAMES.map(get);
         let texts = texts.unwrap_or_default();
+        if let Some(index) = TABLES.iter().position(|table| get(TABLE).as_deref() == Some(table.route)) {
+            let values = TABLES[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
+            return Some(Question::Table { index, values: values.collect(), texts });
+        }
         let length = phrases.and_then(|length| length.parse().ok()).filter(|length| LENGTHS.contains(length));
         let window = variety.and_then(|window| window.parse().ok()).filter(|window| WINDOWS.contains(window));
         let window = window.map(|window| if place::only_watches() { WINDOW_OF_VIEWERS } else { window });
@@ -106,6 +118,9 @@ impl Question {
             }
             Question::Variety { window, texts: of } => {
                 parameters(&[(variety, &window.to_string()), (texts, of)])
+            }
+            Question::Table { index, values, texts: of } => {
+                TABLES[*index].query(&[(TABLE, TABLES[*index].route), (texts, of)], values)
             }
             Question::Frequent { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
             Question::Typical { a, b } => parameters(&[(typical, a), (beside, b)]),
@@ -139,12 +154,13 @@ impl Question {
         });
     }
 
-    /// Those that it is about; `None`: it has sides of its own.
+    /// The selected texts. A comparison has two selections of its own.
     pub fn texts(&self) -> Option<&str> {
         match self {
             Question::Word { texts, .. }
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
+            | Question::Table { texts, .. }
             | Question::Frequent { texts } => Some(texts),
             Question::Typical { .. } => None,
         }
@@ -157,13 +173,14 @@ impl Question {
             Question::Word { texts, .. }
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
+            | Question::Table { texts, .. }
             | Question::Frequent { texts } => others.clone_into(texts),
             Question::Typical { .. } => {}
         }
         (question != *self).then_some(question)
     }
 
-    /// The same, however it is looked at, and in whichever texts.
+    /// The question without its options and texts. The page scrolls when this changes.
     pub fn subject(&self) -> Question {
         let texts = String::new();
         match self.clone() {
@@ -171,6 +188,7 @@ impl Question {
             Question::Phrases { length, .. } => Question::Phrases { length, texts },
             Question::Variety { .. } => Question::Variety { window: 0, texts },
             Question::Frequent { .. } => Question::Frequent { texts },
+            Question::Table { index, .. } => Question::Table { index, values: Vec::new(), texts },
             other @ Question::Typical { .. } => other,
         }
     }

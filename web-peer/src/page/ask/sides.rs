@@ -1,4 +1,4 @@
-//! Where somebody says what to put beside each other: texts, groups of them, or counts.
+//! The form that selects the target and the reference corpus: texts, groups, or counts.
 
 use super::super::fields::{Field, Value};
 use super::super::model::Model;
@@ -22,7 +22,7 @@ pub struct Props {
 pub fn Sides(props: &Props) -> Html {
     let (here, there) = (use_node_ref(), use_node_ref());
     let Props { model, texts, fields, .. } = props;
-    // Browsers would take the last. They stay whatever comes later, but for the first groups.
+    // Browsers would select the last option. The defaults change only when the first groups appear.
     let groups = first_groups(fields);
     let first = use_memo(groups.is_some(), |_| groups.unwrap_or_else(|| first_text(texts)));
     let (a, b) = match &props.asked {
@@ -99,7 +99,7 @@ fn first_groups(fields: &[Field]) -> Option<(String, String)> {
     }
 }
 
-/// Beside all others.
+/// The default reference corpus is all other texts.
 fn first_text(texts: &[Rc<Document>]) -> (String, String) {
     (texts.first().map(|text| text.id.to_string()).unwrap_or_default(), String::new())
 }

@@ -1,4 +1,4 @@
-//! How often something is in one text and the next, or by what is said about them: from year to year, or author by author.
+//! The frequency of a word by text, or by a field such as year or author.
 
 use super::super::answer::{Answer, parameters, use_answer};
 use super::super::fields::{Field, fields_of};
@@ -7,10 +7,9 @@ use super::super::model::Model;
 use super::super::plot::{Axis, Drawn, Plot, Scale};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::dispersion::Spread;
-use super::figures::{bar, save_csv, without};
-use serde::Deserialize;
-use tables::Sheet;
+use super::figures::{bar, export, without};
+use questions::Answer as _;
+use questions::dispersion::{GroupView, SpreadList, SpreadView};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -21,26 +20,11 @@ const POINTS_MIN: usize = 3;
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
-    /// What is said about texts; nothing: each by itself.
+    /// The field to group by, or empty.
     pub by: String,
     pub texts: String,
-    pub answer: Answer<Spread>,
+    pub answer: Answer<SpreadList>,
     pub on_by: Callback<String>,
-}
-
-#[derive(Deserialize)]
-struct Grouped {
-    groups: Vec<Group>,
-}
-
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-struct Group {
-    /// `None`: nobody has said it.
-    value: Option<String>,
-    texts: u64,
-    total: u64,
-    hits: u64,
-    per_million: f64,
 }
 
 #[component]
@@ -49,18 +33,21 @@ pub fn Trend(props: &Props) -> Html {
     let mode = use_mode();
     let asked = parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str()), ("by", by)]);
     let grouped =
-        use_answer::<Grouped>(if by.is_empty() { String::new() } else { format!("dispersion?{asked}") });
+        use_answer::<SpreadList>(if by.is_empty() { String::new() } else { format!("dispersion?{asked}") });
     let Ok(spread) = &**answer else { return Html::default() };
-    let known: Vec<_> =
-        spread.texts.iter().filter_map(|text| model.documents.get(&text.document).cloned()).collect();
+    let known: Vec<_> = spread
+        .texts
+        .iter()
+        .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
+        .collect();
     let fields = fields_of(&known, &model.fields);
     if spread.hits == 0 || spread.texts.len() < 2 {
         return Html::default();
     }
     let choose = on_by.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value());
     let groups = match (by.is_empty(), grouped.as_deref()) {
-        (true, _) => Ok(spread.texts.iter().map(Group::from).collect()),
-        (false, Some(Ok(grouped))) => Ok(grouped.groups.clone()),
+        (true, _) => Ok(spread.clone()),
+        (false, Some(Ok(grouped))) => Ok(grouped.clone()),
         (false, other) => Err(without(other)),
     };
     html! {
@@ -80,36 +67,32 @@ pub fn Trend(props: &Props) -> Html {
                 }
             </div>
             { match groups {
-                Ok(groups) => html! { <Groups phrase={phrase.clone()} by={by.clone()} {groups} /> },
+                Ok(list) => html! { <Groups phrase={phrase.clone()} by={by.clone()} {list} /> },
                 Err(waiting) => waiting,
             } }
         </div>
     }
 }
 
-impl From<&super::dispersion::Text> for Group {
-    fn from(text: &super::dispersion::Text) -> Group {
-        let (value, per_million) = (Some(text.name.clone()), text.per_million);
-        Group { value, texts: 1, total: text.total, hits: text.hits, per_million }
-    }
+fn single_text(text: &SpreadView) -> GroupView {
+    let (value, per_million) = (Some(text.name.clone()), text.per_million);
+    GroupView { value, texts: 1, total: text.total, hits: text.hits, per_million }
 }
 
 #[derive(PartialEq, Properties)]
 struct GroupsProps {
     phrase: String,
     by: String,
-    groups: Vec<Group>,
+    list: SpreadList,
 }
 
 #[component]
 fn Groups(props: &GroupsProps) -> Html {
-    let GroupsProps { phrase, by, groups } = props;
-    let export = {
-        let (groups, name) = (groups.clone(), format!("how often {phrase} is"));
-        move |_: MouseEvent| save_csv(&name, &sheet(&groups))
-    };
+    let GroupsProps { phrase, by, list } = props;
+    let export = export(&format!("frequency of {phrase}"), list.sheet());
+    let groups = &list.groups.clone().unwrap_or_else(|| list.texts.iter().map(single_text).collect());
     let most = groups.iter().fold(0.0f64, |most, group| most.max(group.per_million));
-    let row = |group: &Group| {
+    let row = |group: &GroupView| {
         let name = match &group.value {
             Some(value) => html! { <bdi>{ value.clone() }</bdi> },
             None => html! { <span class="quiet">{ text::unsaid(by) }</span> },
@@ -157,8 +140,8 @@ fn Groups(props: &GroupsProps) -> Html {
     }
 }
 
-/// Where all that is said are numbers, such as years.
-fn points(groups: &[Group]) -> Option<Vec<(f64, f64)>> {
+/// The points of a plot, if all values are numbers, such as years.
+fn points(groups: &[GroupView]) -> Option<Vec<(f64, f64)>> {
     let said = groups.iter().filter_map(|group| group.value.as_ref().map(|value| (value, group.per_million)));
     let points: Option<Vec<(f64, f64)>> = said
         .map(|(value, rate)| Some((value.trim().parse().ok().filter(|at: &f64| at.is_finite())?, rate)))
@@ -166,23 +149,10 @@ fn points(groups: &[Group]) -> Option<Vec<(f64, f64)>> {
     points.filter(|points| points.len() >= POINTS_MIN)
 }
 
-/// A line says that what is between two points is like them. Single texts say nothing of the kind, nor do years of which there is
-/// no text.
-fn drawn(groups: &[Group], points: &[(f64, f64)]) -> Drawn {
+/// A line suggests interpolation, which single texts and gaps between years do not support.
+fn drawn(groups: &[GroupView], points: &[(f64, f64)]) -> Drawn {
     let steps = || points.windows(2).map(|pair| pair[1].0 - pair[0].0);
     let least = steps().fold(f64::MAX, f64::min);
     let is_series = groups.iter().all(|group| group.texts > 1) && steps().all(|step| step < least * 1.5);
     if is_series { Drawn::Joined } else { Drawn::Stems }
-}
-
-fn sheet(groups: &[Group]) -> Sheet<'static> {
-    let row = |group: &Group| {
-        let counts = [group.texts, group.total, group.hits].map(Into::into);
-        [group.value.as_deref().into()].into_iter().chain(counts).chain([group.per_million.into()]).collect()
-    };
-    Sheet {
-        name: "how often",
-        head: vec!["value", "texts", "words", "times", "per million"],
-        rows: groups.iter().map(row).collect(),
-    }
 }

@@ -1,11 +1,11 @@
-//! Two texts beside each other: what is typical of each.
+//! The keywords of two corpora, side by side.
 
 use super::super::answer::{parameters, use_answer};
 use super::super::format::{plural, rate};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, bar, largest, save_csv, shown, without};
+use super::figures::{Row, bar, export, largest, shown, without};
 use measures::{ComparedWord, ComparisonReport};
 use tables::Sheet;
 use yew::prelude::*;
@@ -59,12 +59,11 @@ pub fn Typical(props: &Props) -> Html {
 }
 
 fn sides(report: &ComparisonReport, names: &[Option<String>; 2], on_word: &Callback<String>) -> Html {
-    let sheet = Sheet::from(report);
-    let export = move |_: MouseEvent| save_csv("typical words", &sheet);
+    let export = export("keywords", Sheet::from(report));
     let sides = [&report.typical.a, &report.typical.b];
     let words = || sides.into_iter().flatten();
     // Bars of both sides can be compared.
-    let longest = [largest(words().map(|word| &word.g2)), largest(words().map(|word| &word.log_ratio))];
+    let longest = [largest(words().map(|word| word.g2)), largest(words().map(|word| word.log_ratio))];
     html! {
         <>
             <div class="charts">

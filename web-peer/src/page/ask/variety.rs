@@ -1,4 +1,4 @@
-//! How rich the words of texts are.
+//! Vocabulary richness: a table by text, and a Zipf plot.
 
 use super::super::answer::{parameters, use_answer};
 use super::super::format::{count, plural};
@@ -6,10 +6,11 @@ use super::super::place;
 use super::super::plot::{Axis, Plot, Scale};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, save_csv, shown, without};
+use super::figures::{Row, export, shown, without};
 use super::question::{WINDOW_OF_VIEWERS, WINDOWS};
-use serde::Deserialize;
-use tables::{Cell, Sheet};
+use questions::Answer as _;
+use questions::variety::{VarietyList, VarietyView, ZipfView};
+use tables::Sheet;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -22,48 +23,12 @@ pub struct Props {
     pub on_window: Callback<u32>,
 }
 
-#[derive(Deserialize)]
-struct Answer {
-    texts: Vec<Text>,
-    together: Together,
-    zipf: Zipf,
-}
-
-#[derive(Deserialize)]
-struct Text {
-    document: String,
-    name: String,
-    total: u64,
-    different: u64,
-    once: u64,
-    ttr: f64,
-    standardised_ttr: Option<f64>,
-    moving_ttr: Option<f64>,
-    formulas: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct Together {
-    total: u64,
-    different: u64,
-    once: u64,
-    ttr: f64,
-}
-
-#[derive(Clone, PartialEq, Deserialize)]
-struct Zipf {
-    slope: Option<f64>,
-    /// Ranks and counts.
-    points: Vec<(u64, u64)>,
-    formula: Option<String>,
-}
-
 #[component]
 pub fn Variety(props: &Props) -> Html {
     let Props { window, texts, among, on_window } = props;
     let mode = use_mode();
     let words = window.to_string();
-    let answer = use_answer::<Answer>(format!(
+    let answer = use_answer::<VarietyList>(format!(
         "variety?{}",
         parameters(&[("documents", texts), ("mode", mode.as_str()), ("window", &words)])
     ));
@@ -86,10 +51,10 @@ pub fn Variety(props: &Props) -> Html {
                     }) }
                 </select>
             </label>
-            if let Some(Ok(Answer { texts, together, zipf })) = answer.as_deref() {
+            if let Some(Ok(list)) = answer.as_deref() {
                 <div class="charts uneven">
-                    { table(texts, together) }
-                    <ZipfPlot zipf={zipf.clone()} />
+                    { table(list) }
+                    <ZipfPlot zipf={list.zipf.clone()} />
                 </div>
             } else {
                 { without(answer.as_deref()) }
@@ -98,9 +63,10 @@ pub fn Variety(props: &Props) -> Html {
     }
 }
 
-fn table(texts: &[Text], together: &Together) -> Html {
+fn table(list: &VarietyList) -> Html {
+    let VarietyList { texts, together, .. } = list;
     let ratio = |ratio: Option<f64>| html! { <td class="number">{ shown(ratio) }</td> };
-    let row = |text: &Text| {
+    let row = |text: &VarietyView| {
         html! {
             <Row key={text.document.clone()} word={text.name.clone()} columns=7 formulas={text.formulas.clone()}>
                 { for [text.total, text.different, text.once].map(|number| html! { <td class="number">{ count(number) }</td> }) }
@@ -108,8 +74,7 @@ fn table(texts: &[Text], together: &Together) -> Html {
             </Row>
         }
     };
-    let sheet = sheet(texts);
-    let export = move |_: MouseEvent| save_csv("how rich the words are", &sheet);
+    let export = export("vocabulary richness", list.sheet());
     html! {
         <div>
             <div class="scroll" tabindex="0" role="region" aria-label="Vocabulary richness, text by text">
@@ -148,33 +113,33 @@ fn table(texts: &[Text], together: &Together) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct ZipfProps {
-    zipf: Zipf,
+    zipf: ZipfView,
 }
 
 /// Ranks and counts on logarithmic axes, where most texts come near a straight line.
 #[component]
 fn ZipfPlot(props: &ZipfProps) -> Html {
-    let Zipf { slope, points, formula } = &props.zipf;
-    let (Some((_, most)), Some((last, _))) = (points.first().copied(), points.last().copied()) else {
+    let ZipfView { slope, points, formula } = &props.zipf;
+    let (Some([_, most]), Some([last, _])) = (points.first().copied(), points.last().copied()) else {
         return Html::default();
     };
     // The word of rank 2 comes half as often as the first, that of rank 3 a third as often.
     let end = last.min(most).max(1) as f64;
     let expected = [(1.0, most as f64), (end, most as f64 / end)];
-    let row = |(rank, times): &(u64, u64)| {
+    let row = |[rank, times]: &[u64; 2]| {
         html! { <tr><td class="number">{ count(*rank) }</td><td class="number">{ count(*times) }</td></tr> }
     };
     let sheet = Sheet {
         name: "ranks",
         head: vec!["rank", "times"],
-        rows: points.iter().map(|(rank, times)| vec![(*rank).into(), (*times).into()]).collect(),
+        rows: points.iter().map(|[rank, times]| vec![(*rank).into(), (*times).into()]).collect(),
     };
-    let export = move |_: MouseEvent| save_csv("ranks of words", &sheet);
+    let export = export("ranks of words", sheet);
     html! {
         <div id="zipf">
             <h3>{ "Frequency by rank" }</h3>
             <Plot title="Frequency of words, by rank" beside={expected}
-                points={points.iter().map(|(rank, times)| (*rank as f64, *times as f64)).collect::<Vec<_>>()}
+                points={points.iter().map(|[rank, times]| (*rank as f64, *times as f64)).collect::<Vec<_>>()}
                 x={Axis { label: "rank of the word".into(), scale: Scale::Logarithmic }}
                 y={Axis { label: "times".into(), scale: Scale::Logarithmic }} />
             <p class="quiet">{ text::zipf(*slope) }</p>
@@ -190,18 +155,5 @@ fn ZipfPlot(props: &ZipfProps) -> Html {
                 <p class="choices left"><button onclick={export}>{ "As CSV" }</button></p>
             </details>
         </div>
-    }
-}
-
-fn sheet(texts: &[Text]) -> Sheet<'static> {
-    let row = |text: &Text| {
-        let counts = [text.total, text.different, text.once].map(Cell::from);
-        let ratios = [Some(text.ttr), text.standardised_ttr, text.moving_ttr].map(Cell::from);
-        [text.name.as_str().into()].into_iter().chain(counts).chain(ratios).collect()
-    };
-    Sheet {
-        name: "variety",
-        head: vec!["text", "words", "different", "once", "TTR", "standardised TTR", "moving TTR"],
-        rows: texts.iter().map(row).collect(),
     }
 }

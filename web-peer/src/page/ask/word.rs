@@ -1,4 +1,4 @@
-//! All there is about a word or phrase.
+//! The overview of a word or phrase: frequency, dispersion, concordance and collocates.
 
 use super::super::answer::{parameters, use_answer};
 use super::super::format::{count, rate};
@@ -8,12 +8,13 @@ use super::super::top::WordList;
 use super::super::{place, text};
 use super::collocates::Collocates;
 use super::concordance::Concordance;
-use super::dispersion::{Dispersion, Spread};
+use super::dispersion::Dispersion;
 use super::figures::without;
 use super::literally;
 use super::trend::Trend;
 use measures::per_million;
 use node::state_machine::{JobKind, JobState};
+use questions::dispersion::SpreadList;
 use words::Mode;
 use yew::prelude::*;
 
@@ -24,7 +25,7 @@ const RANK_MAX: &str = "1000";
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
-    /// What is said about texts, by which they are put together.
+    /// The field to group by, or empty.
     pub by: String,
     pub texts: String,
     /// Says which texts, if not all.
@@ -38,7 +39,7 @@ pub fn Word(props: &Props) -> Html {
     let Props { model, phrase, by, texts, among, on_by, on_word } = props;
     let mode = use_mode();
     let asked = parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str())]);
-    let answer = use_answer::<Spread>(format!("dispersion?{asked}"));
+    let answer = use_answer::<SpreadList>(format!("dispersion?{asked}"));
     let spread = answer.as_deref().and_then(|answer| answer.as_ref().ok());
     let rank = use_rank(model, phrase, *mode, spread);
     html! {
@@ -66,7 +67,7 @@ pub fn Word(props: &Props) -> Html {
 }
 
 /// How often, in a few figures.
-fn headline(spread: &Spread, rank: Option<[u64; 2]>) -> Html {
+fn headline(spread: &SpreadList, rank: Option<[u64; 2]>) -> Html {
     let words = spread.texts.iter().map(|text| text.total).sum();
     let figure =
         |label: &'static str, value: String| html! { <div><dt>{ label }</dt><dd>{ value }</dd></div> };
@@ -83,12 +84,15 @@ fn headline(spread: &Spread, rank: Option<[u64; 2]>) -> Html {
     }
 }
 
-/// Its place among all that a finished count of these texts has, and how many those are.
+/// Its rank in a finished count of these texts, and the number of different entries.
 #[hook]
-fn use_rank(model: &Model, phrase: &str, mode: Mode, spread: Option<&Spread>) -> Option<[u64; 2]> {
+fn use_rank(model: &Model, phrase: &str, mode: Mode, spread: Option<&SpreadList>) -> Option<[u64; 2]> {
     let words = u8::try_from(phrase.split_whitespace().count()).ok();
     let counted = words.and_then(JobKind::of_sequence).zip(spread).and_then(|(kind, spread)| {
-        let job = model.count_of(&spread.texts.iter().map(|text| text.document).collect(), (mode, kind))?;
+        let job = model.count_of(
+            &spread.texts.iter().filter_map(|text| text.document.parse().ok()).collect(),
+            (mode, kind),
+        )?;
         let JobState::Done(result) = &job.state else { return None };
         let asked = parameters(&[("min", &spread.hits.to_string()), ("limit", RANK_MAX)]);
         Some((result.summary.totals.unique, format!("jobs/{}/words?{asked}", job.id)))

@@ -85,7 +85,7 @@ async fn every_route_asks_for_what_it_says() {
              get cluster/faults, post cluster/faults, post cluster/transfer, put cluster/members/{node}/policy, put kv/{key}",
             "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz",
             "view: get cluster, get cluster/events, get cluster/live, get cluster/members, get compare, get dispersion, \
-             get documents, get documents/{document}, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
+             get documents, get documents/{document}, get frequencies, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
              get stop-words, get variety, get words",
         ]
     );
@@ -102,6 +102,9 @@ async fn a_view_only_link_shows_nothing_from_which_a_text_could_be_put_together(
         ("dispersion?phrase=one+two", false),
         ("dispersion?phrase=one&mode=whitespace", false),
         ("dispersion?phrase=one&mode=ascii", false),
+        ("frequencies?words=one,two", true),
+        ("frequencies?words=one,two|one+two", false),
+        ("frequencies?words=one&mode=whitespace", false),
         ("variety", true),
         ("variety?window=5", false),
         ("variety?mode=whitespace", false),

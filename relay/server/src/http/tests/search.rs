@@ -137,6 +137,12 @@ async fn trends_tell_how_often_a_word_comes_in_each_group_of_texts() {
     };
     let groups = [group(Some("95"), 1, 4, 2), group(Some("1815"), 2, 3, 1), group(None, 1, 4, 1)];
     assert_eq!((&spread["by"], &spread["groups"]), (&json!("year"), &json!(groups)));
+    let table = server.json("frequencies?words=sea,hills&by=year").await;
+    assert_eq!(
+        [&table["rows"][0]["hits"], &table["rows"][1]["hits"]],
+        [&json!([2, 1, 1]), &json!([0, 1, 1])]
+    );
+    assert_eq!([&table["columns"][1]["name"], &table["columns"][1]["total"]], [&json!("1815"), &json!(3)]);
     let mut without = spread.clone();
     ["by", "groups"].iter().for_each(|field| _ = without.as_object_mut().unwrap().remove(*field));
     assert_eq!(server.json("dispersion?phrase=sea").await, without);
@@ -193,6 +199,10 @@ async fn questions_that_make_no_sense_are_told_why() {
         ("collocates?word=sea&limit=10001", 400),
         ("dispersion?phrase=", 400),
         ("dispersion?word=sea", 400),
+        ("frequencies?words=,", 400),
+        ("frequencies?words=sea&list=words.txt", 400),
+        ("frequencies?words=sea&by=year", 404),
+        ("variety?limit=1", 400),
         ("variety?window=0", 400),
         ("variety?window=100001", 400),
         ("variety?documents=other", 404),

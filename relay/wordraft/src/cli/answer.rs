@@ -1,43 +1,59 @@
-//! Hits below each other, with what stands around them to their sides.
+//! Prints the report of a question. All its text may come from users, and is escaped here.
 
-use super::super::failure::Failure;
-use super::super::output::{Output, first_columns, last_columns, printable};
-use super::super::size::{counted, thousands};
-use super::nowhere;
-use server::api::{LineList, LineView};
+use super::failure::Failure;
+use super::output::{Output, first_columns, last_columns, printable};
+use super::size::thousands;
+use super::text_table::{Align, TextTable};
+use questions::concordance::LineView;
+use questions::report::Block;
+use tables::{Cell, Sheet};
 use unicode_width::UnicodeWidthStr as _;
 
-/// Columns of the name of a text; a longer one is shown cut.
+/// Longer names of texts are truncated in a concordance.
 const NAME_COLUMNS_MAX: usize = 20;
 
-pub fn write(list: &LineList, output: &mut Output) -> Result<(), Failure> {
-    let columns = output.columns().unwrap_or(usize::MAX);
-    let has_several = list.lines.windows(2).any(|two| two[0].document != two[1].document);
-    for line in laid_out(&list.lines, has_several, columns) {
-        let [name, left, hit, right] = line;
-        output.line(format!("{}{left}{}{right}", output.dim(name), output.bold(hit)))?;
-    }
-    let shown = list.lines.len() as u64;
-    let first = match shown {
-        1 => "the first".to_owned(),
-        _ => format!("the first {}", thousands(shown)),
-    };
-    let summary = match list.hits {
-        _ if shown == 0 => nowhere(&list.phrase),
-        Some(hits) if hits > shown => format!("{first} of {} hits; --limit N shows more", thousands(hits)),
-        None if list.cursor.is_some() => {
-            format!("{first} {}; --limit N shows more", if shown == 1 { "hit" } else { "hits" })
+pub fn write(report: Vec<Block<'_>>, output: &mut Output) -> Result<(), Failure> {
+    report.into_iter().try_for_each(|block| match block {
+        Block::Line(text) => output.line(printable(&text)),
+        Block::Heading(text) => output.line(output.bold(printable(&text))),
+        Block::Note(text) => output.line(output.dim(printable(&text))),
+        Block::Gap => output.line(""),
+        Block::Table(sheet, decimals) => table(sheet, &decimals).write("", output),
+        Block::Concordance(lines) => {
+            let with_names = lines.windows(2).any(|two| two[0].document != two[1].document);
+            for [name, left, hit, right] in
+                laid_out(lines, with_names, output.columns().unwrap_or(usize::MAX))
+            {
+                output.line(format!("{}{left}{}{right}", output.dim(name), output.bold(hit)))?;
+            }
+            Ok(())
         }
-        _ => counted(shown, "hit"),
-    };
-    output.line(output.dim(summary))
+    })
 }
 
-/// The name of the text, what stands to the left, the hit, and what stands to the right.
+fn table(sheet: Sheet<'_>, decimals: &[usize]) -> TextTable {
+    let align = |column| match sheet.rows.first().map(|row| &row[column]) {
+        _ if column == 0 => Align::Word,
+        Some(Cell::Text(_)) => Align::Left,
+        _ => Align::Right,
+    };
+    let mut table =
+        TextTable::new(sheet.head.iter().copied().zip((0..decimals.len().min(sheet.head.len())).map(align)));
+    for row in sheet.rows {
+        table.row(row.into_iter().zip(decimals).map(|(cell, &decimals)| match cell {
+            Cell::Text(text) | Cell::Before(text) => text,
+            Cell::Number(number) if decimals == 0 => thousands(number.round() as u64),
+            Cell::Number(number) => format!("{number:.decimals$}"),
+            Cell::Empty => "-".to_owned(),
+        }));
+    }
+    table
+}
+
+/// Fits name, left context, hit and right context into `columns`, with the hits aligned.
 fn laid_out(lines: &[LineView], with_names: bool, columns: usize) -> Vec<[String; 4]> {
     let lines = lines.iter().map(|line| {
-        let [left, hit, right] =
-            [&line.left, &line.hit, &line.right].map(|text| printable(&on_one_line(text)));
+        let [left, hit, right] = line.on_one_line().map(|text| printable(&text));
         let name =
             if with_names { first_columns(&printable(&line.name), NAME_COLUMNS_MAX) } else { String::new() };
         [name, left, hit, right]
@@ -60,19 +76,6 @@ fn laid_out(lines: &[LineView], with_names: bool, columns: usize) -> Vec<[String
     laid_out.collect()
 }
 
-/// All white space alike, as on a printed page.
-pub fn on_one_line(text: &str) -> String {
-    let mut line = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter.is_whitespace() {
-            true if line.ends_with(' ') => {}
-            true => line.push(' '),
-            false => line.push(letter),
-        }
-    }
-    line
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -80,11 +83,11 @@ mod tests {
     fn line(left: &str, hit: &str, right: &str) -> LineView {
         let [document, name] = ["a", "long name of a text.txt"].map(str::to_owned);
         let [left, hit, right] = [left, hit, right].map(str::to_owned);
-        LineView::new(document, name, 0, ::search::ConcordanceLine { left, hit, right })
+        LineView { document, name, left, hit, right, ..LineView::default() }
     }
 
     #[test]
-    fn hits_are_below_each_other_whatever_stands_around_them() {
+    fn hits_are_aligned_in_any_context() {
         let lines = [
             line("the deep\n  ", "sea", " and more of it"),
             line("中国的", "Sea", ""),

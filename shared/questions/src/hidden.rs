@@ -1,32 +1,20 @@
-//! Words that a table leaves out, such as stop words. They still count: no figure changes.
+//! Words that a table leaves out, such as stop words. They are hidden only from display: totals and measures include them.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use words::{Mode, for_each_token};
 
-/// Each language with its stop words, one a line.
-const STOP_WORDS: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
-
-/// Languages that there is a list for, with the number of its words.
-pub fn stop_lists() -> impl Iterator<Item = (&'static str, usize)> {
-    STOP_WORDS.iter().map(|(language, words)| (*language, words.lines().count()))
-}
-
+/// A set of words to leave out of tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hidden(BTreeSet<Vec<u8>>);
 
 impl Hidden {
-    /// Adds the stop words of a language. Whether there is a list for it.
-    pub fn add_language(&mut self, mode: Mode, language: &str) -> bool {
-        let list = STOP_WORDS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim()));
-        list.inspect(|(_, words)| self.add(mode, words.as_bytes())).is_some()
-    }
-
-    /// Adds all words of a text, as the mode has them.
+    /// Adds all words of a text, normalised by the mode.
     pub fn add(&mut self, mode: Mode, text: &[u8]) {
         for_each_token(mode, text, |word, _| _ = self.0.insert(with_one_apostrophe(word).into_owned()));
     }
 
+    /// Whether nothing is hidden.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -42,7 +30,7 @@ impl Hidden {
     }
 }
 
-/// Nobody looks which of the two a list has.
+/// Lists use straight and curly apostrophes interchangeably.
 fn with_one_apostrophe(word: &[u8]) -> Cow<'_, [u8]> {
     match std::str::from_utf8(word) {
         Ok(text) if text.contains('’') => Cow::Owned(text.replace('’', "'").into_bytes()),
@@ -59,7 +47,7 @@ mod tests {
         for mode in Mode::ALL {
             let mut hidden = Hidden::default();
             assert!(!hidden.hides(b"the"));
-            assert!(hidden.add_language(mode, " English") && !hidden.add_language(mode, "klingon"));
+            hidden.add(mode, b"the of don't");
             hidden.add(mode, "Ship\nBOAT".as_bytes());
             for (entry, is_hidden) in [
                 ("the", true),
@@ -75,20 +63,6 @@ mod tests {
             ] {
                 assert_eq!(hidden.hides(entry.as_bytes()), is_hidden, "{mode}: {entry}");
             }
-        }
-    }
-
-    #[test]
-    fn every_list_has_words_that_its_language_is_full_of() {
-        let lists: Vec<_> = stop_lists().collect();
-        assert!(lists.is_sorted() && lists.iter().all(|(_, words)| *words > 30), "{lists:?}");
-        for (language, word) in [("german", "und"), ("french", "qu"), ("polish", "że"), ("japanese", "です")]
-        {
-            let mut hidden = Hidden::default();
-            assert!(
-                hidden.add_language(Mode::Words, language) && hidden.hides(word.as_bytes()),
-                "{language}"
-            );
         }
     }
 }

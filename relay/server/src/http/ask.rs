@@ -1,0 +1,243 @@
+//! The routes for questions about texts. One generic handler serves every [`Question`], and describes it to OpenAPI.
+
+use super::access::{Access, passages_refused};
+use super::description::Described;
+use super::error::{ApiError, ApiResult};
+use super::jobs::check_top;
+use super::keep_alive;
+use super::query::{self, NoParameters, Query};
+use crate::api::{StopWordList, StopWordLists};
+use crate::service::{Blocking, CorpusError, StoredCorpus, StoredCount, stop_list, stop_lists};
+use axum::Json;
+use axum::http::{StatusCode, Uri};
+use axum::response::{IntoResponse as _, Response};
+use node::wire::invitation::Permission;
+use questions::keywords::{Compare, Compared};
+use questions::{Hidden, Options, Paging, Question, Registry, check_range};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
+use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
+use utoipa::openapi::{Content, ObjectBuilder, Ref, ResponseBuilder, Type};
+use utoipa::{IntoParams, PartialSchema as _, ToSchema};
+use words::Mode;
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct CorpusParameters {
+    /// Ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. By default all texts
+    #[param(pattern = r"\S")]
+    #[serde(default, deserialize_with = "non_empty")]
+    documents: String,
+    /// Word rules
+    #[param(inline)]
+    #[serde(default)]
+    mode: Mode,
+}
+
+/// A program whose list is empty by mistake must not get an answer about all texts.
+fn non_empty<'de, D: Deserializer<'de>>(which: D) -> Result<String, D::Error> {
+    let which = Some(String::deserialize(which)?).filter(|which| !which.trim().is_empty());
+    which.ok_or_else(|| D::Error::custom("it is empty. Leave it out to select all texts"))
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct PageParameters {
+    #[param(minimum = 1)]
+    limit: Option<u64>,
+    /// The cursor of the previous page
+    cursor: Option<String>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct Hiding {
+    /// Hide the stop words of these languages, separated by commas. `GET stop-words` lists them
+    #[param(example = "english")]
+    #[serde(default)]
+    stop_words: String,
+    /// Hide these words, and phrases that begin or end with one. Separate them by line ends, or else by commas
+    #[param(example = "ship,boat")]
+    #[serde(default)]
+    without: String,
+}
+
+impl query::Parameters for Hiding {
+    const NAMES: &'static [&'static str] = &["stop_words", "without"];
+}
+
+impl Hiding {
+    pub fn read(&self, mode: Mode) -> ApiResult<Hidden> {
+        let mut hidden = Hidden::default();
+        for language in self.stop_words.split(',').filter(|language| !language.trim().is_empty()) {
+            let list = stop_list(language).ok_or_else(|| {
+                ApiError::bad_request(format!("there is no list of stop words for \"{language}\""))
+                    .hint("GET stop-words lists the languages; `without` takes your own words")
+            })?;
+            hidden.add(mode, list.as_bytes());
+        }
+        let separator = if self.without.contains('\n') { '\n' } else { ',' };
+        self.without.split(separator).for_each(|word| hidden.add(mode, word.as_bytes()));
+        Ok(hidden)
+    }
+}
+
+/// All query parameters of a question's route.
+fn parameters<Q: Question + IntoParams>() -> Vec<Parameter> {
+    let mut all = CorpusParameters::into_params(|| None);
+    if Q::HIDES_WORDS {
+        all.extend(Hiding::into_params(|| None));
+    }
+    all.extend(Q::into_params(|| None));
+    if let Some(Paging { rows, page, page_max, cursor: pattern, .. }) = Q::PAGING
+        && let Ok([mut limit, mut cursor]) = <[_; 2]>::try_from(PageParameters::into_params(|| None))
+    {
+        limit.description = Some(format!("Number of {rows}, 1 to {page_max}; by default {page}"));
+        cursor.schema = Some(ObjectBuilder::new().schema_type(Type::String).pattern(pattern).into());
+        all.push(limit);
+        all.extend(pattern.map(|_| cursor));
+    }
+    all
+}
+
+impl Registry for Described {
+    fn add<Q: Question<Answer: ToSchema> + clap::Args + IntoParams>(self) -> Described {
+        let help = Q::augment_args(clap::Command::new(Q::NAME));
+        let details =
+            help.get_long_about().and_then(|all| Some(all.to_string().split_once("\n\n")?.1.to_owned()));
+        let json = Content::new(Some(Ref::from_schema_name(Q::Answer::name())));
+        let refusal = |why| ResponseBuilder::new().description(why);
+        let operation = OperationBuilder::new()
+            .tag("questions")
+            .operation_id(Some(Q::OPERATION))
+            .summary(help.get_about().map(ToString::to_string))
+            .description(details.map(|text| text.replace('\'', "`")))
+            .parameters(Some(parameters::<Q>()))
+            .response("200", ResponseBuilder::new().content("application/json", json))
+            .response(
+                "409",
+                refusal("`conflict`: a count is needed, but it was cancelled, or the link is view-only"),
+            )
+            .response(
+                "413",
+                refusal("`too_large`: the answer needs too much memory; the hint says what helps"),
+            );
+        let (mut schemas, mut paths) = (vec![(Q::Answer::name().into(), Q::Answer::schema())], Paths::new());
+        Q::Answer::schemas(&mut schemas);
+        paths.add_path_operation(format!("/{}", Q::NAME), vec![HttpMethod::Get], operation);
+        let permission = if Q::QUOTES_TEXTS { Permission::Contribute } else { Permission::View };
+        self.of_room(permission, (schemas, paths, axum::routing::get(ask::<Q>)))
+    }
+}
+
+async fn ask<Q: Question + IntoParams>(access: Access, uri: Uri) -> ApiResult<Response> {
+    query::check_names(&uri, &parameters::<Q>().iter().map(|it| it.name.as_str()).collect::<Vec<_>>())?;
+    let (CorpusParameters { documents, mode }, PageParameters { limit, cursor }) =
+        (query::read(&uri)?, query::read(&uri)?);
+    let (question, hiding): (Q, Hiding) = (query::read(&uri)?, query::read(&uri)?);
+    question.check(mode)?;
+    access.check_passages(question.reveals_order(mode))?;
+    let mut options = Options { cursor, view_only: !access.may_count(), ..Options::default() };
+    if let Some(Paging { page, page_max, .. }) = Q::PAGING {
+        check_range("limit", limit.unwrap_or(page), 1..=page_max)?;
+        options.limit = limit.unwrap_or(page) as usize;
+    }
+    let job = options.cursor.as_deref().map_or(Ok(None), Q::job)?;
+    let texts = access.node.select(&documents, mode, job).await?;
+    options.hidden = hiding.read(texts.mode)?;
+    let ask = move |cluster| question.ask(&StoredCorpus::new(cluster, texts, options.view_only), &options);
+    Ok(answer(async move { Ok(Blocking::run(access.node, ask).await?) }).await)
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct Sides {
+    /// The target corpus: ids, names or conditions, separated by commas, or the id of a finished job
+    a: String,
+    /// The reference corpus, in the same form. By default all other texts
+    #[serde(default)]
+    b: String,
+    /// Word rules. If a side is a job, its rules apply
+    #[param(inline)]
+    #[serde(default)]
+    mode: Mode,
+    /// Number of words for each side
+    #[param(maximum = 100_000, default = top)]
+    #[serde(default = "top")]
+    top: u32,
+}
+
+fn top() -> u32 {
+    50
+}
+
+impl query::Parameters for Sides {
+    const NAMES: &'static [&'static str] = &["a", "b", "mode", "top"];
+}
+
+impl query::Parameters for Compare {
+    const NAMES: &'static [&'static str] = &["min", "explain"];
+}
+
+/// Find words that are unusually frequent in some texts compared with others (keywords)
+///
+/// Texts that have not been counted together are counted first.
+#[utoipa::path(
+    get, path = "/compare", tag = "counts", operation_id = "compare",
+    params(Hiding, Sides, Compare),
+    responses(
+        (status = 200, body = Compared),
+        (status = 409, description = "`conflict`: a job is still running, or a count is needed and the link is view-only"),
+    ),
+)]
+pub async fn compare(
+    access: Access,
+    Query((hiding, sides, question)): Query<(Hiding, Sides, Compare)>,
+) -> Response {
+    answer(async move {
+        // Report mistakes before anything is counted.
+        check_top(sides.top)?;
+        hiding.read(sides.mode)?;
+        let view_only = !access.may_count();
+        let jobs = access.node.pair(&sides.a, &sides.b, sides.mode, !view_only).await?;
+        let hidden = hiding.read(jobs[0].1.options.mode)?;
+        let options = Options { hidden, limit: sides.top as usize, cursor: None, view_only };
+        let ask = move |cluster| {
+            let [a, b] =
+                jobs.map(|(name, job)| StoredCount::new(&cluster, job, view_only).map(|count| (name, count)));
+            question.ask([a?, b?], &options)
+        };
+        Ok(Blocking::run(access.node, ask).await?)
+    })
+    .await
+}
+
+/// List the languages that have stop words
+#[utoipa::path(
+    get, path = "/stop-words", tag = "questions", operation_id = "list_stop_words",
+    responses((status = 200, body = StopWordLists)),
+)]
+pub async fn stop_words(_: Access, _: NoParameters) -> Json<StopWordLists> {
+    let list = |(name, words): (&str, usize)| StopWordList { name: name.to_owned(), words: words as u64 };
+    Json(StopWordLists { languages: stop_lists().map(list).collect() })
+}
+
+/// Sends the result as JSON, and keeps the connection alive until then.
+async fn answer<T: Serialize>(work: impl Future<Output = ApiResult<T>> + Send + 'static) -> Response {
+    keep_alive::answer(StatusCode::OK, |_no_body| async { Ok(Json(work.await?).into_response()) }).await
+}
+
+impl From<CorpusError> for ApiError {
+    fn from(error: CorpusError) -> ApiError {
+        match error {
+            CorpusError::Request(error) => error.into(),
+            CorpusError::ViewOnly => passages_refused(),
+        }
+    }
+}
+
+impl From<questions::Error> for ApiError {
+    fn from(error: questions::Error) -> ApiError {
+        CorpusError::from(error).into()
+    }
+}

@@ -1,0 +1,346 @@
+//! The cluster's stored texts and counts as a [`Corpus`].
+//!
+//! Questions are synchronous and CPU-bound, so each runs on a blocking thread, which waits for the node when it needs a block.
+
+use super::chosen::{AllFields, Stored};
+use super::conditions::{no_field, value_of};
+use super::sides::is_count_of;
+use super::table::{self, BLOCKS_AHEAD, StoredTable, result_of};
+use crate::driver::NodeHandle;
+use base::ids::{Hash, JobId};
+use base::limits;
+use bytes::Bytes;
+use futures_util::future::{OptionFuture, try_join_all};
+use futures_util::stream::{self, BoxStream, StreamExt as _};
+use node::api::{ErrorCode, RequestError};
+use node::state_machine::{BlockRef, Document, Job, JobKind};
+use parking_lot::Mutex;
+use questions::{Corpus, Count, ErrorKind, Scan, Text};
+use search::{Segment, Segmenter};
+use std::collections::HashMap;
+use std::ops::ControlFlow;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, LazyLock};
+use tokio::runtime::Handle;
+use tokio::sync::{Semaphore, watch};
+use words::{Entry, Mode, Totals};
+
+static THREADS: Semaphore = Semaphore::const_new(limits::QUESTIONS_MAX);
+static SCANS: Semaphore = Semaphore::const_new(limits::SEARCHES_MAX);
+
+/// The number of words in a text, by content and mode.
+static SIZES: LazyLock<Mutex<HashMap<(Hash, Mode), u64>>> = LazyLock::new(Mutex::default);
+
+/// Why a question about stored texts failed.
+#[derive(Debug)]
+pub enum CorpusError {
+    Request(RequestError),
+    /// A view-only link must not read this count.
+    ViewOnly,
+}
+
+type Result<T> = std::result::Result<T, CorpusError>;
+
+impl From<RequestError> for CorpusError {
+    fn from(error: RequestError) -> CorpusError {
+        CorpusError::Request(error)
+    }
+}
+
+impl From<questions::Error> for CorpusError {
+    fn from(error: questions::Error) -> CorpusError {
+        let code = match error.kind {
+            ErrorKind::Invalid => ErrorCode::BadRequest,
+            ErrorKind::NotFound => ErrorCode::NotFound,
+            ErrorKind::TooLarge => ErrorCode::TooLarge,
+        };
+        RequestError { code, message: error.message, hint: error.hint.to_owned() }.into()
+    }
+}
+
+fn aborted(why: impl std::fmt::Display) -> CorpusError {
+    let hint = "this is a bug in wordraft: please report it".to_owned();
+    RequestError { code: ErrorCode::Internal, message: format!("the search ended early: {why}"), hint }.into()
+}
+
+/// Access to a node from a blocking thread.
+#[derive(Clone)]
+pub struct Blocking {
+    node: NodeHandle,
+    runtime: Handle,
+    /// Closes when the client disconnects.
+    client: watch::Receiver<()>,
+}
+
+impl Blocking {
+    /// Runs `work` on a blocking thread. If the future is dropped, the work fails at its next call to the node.
+    pub async fn run<T: Send + 'static>(
+        node: NodeHandle,
+        work: impl FnOnce(Blocking) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let (permit, (_connected, client)) = (THREADS.acquire().await, watch::channel(()));
+        let work = move || {
+            let _permit = permit;
+            work(Blocking { node, runtime: Handle::current(), client })
+        };
+        tokio::task::spawn_blocking(work).await.map_err(aborted)?
+    }
+
+    fn wait<T>(&self, call: impl Future<Output = T>) -> Result<T> {
+        let mut client = self.client.clone();
+        self.runtime.block_on(async {
+            tokio::select! {
+                biased;
+                _ = client.changed() => Err(aborted("the client disconnected")),
+                result = call => Ok(result),
+            }
+        })
+    }
+
+    /// Runs `work` for each item on a thread of its own, and returns the results in order.
+    fn in_parallel<I: Send, T: Send>(
+        &self,
+        items: impl IntoIterator<Item = I>,
+        work: impl Fn(I) -> Result<T> + Sync,
+    ) -> Result<Vec<T>> {
+        let work = &|item| {
+            let _runtime = self.runtime.enter();
+            work(item)
+        };
+        std::thread::scope(|scope| {
+            let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(move || work(item))).collect();
+            threads
+                .into_iter()
+                .map(|thread| thread.join().map_err(|_| aborted("a thread panicked"))?)
+                .collect()
+        })
+    }
+}
+
+/// The texts and word rules of a question.
+pub struct Selected {
+    pub mode: Mode,
+    documents: Vec<Document>,
+    fields: AllFields,
+    /// The count that an earlier page came from.
+    job: Option<Arc<Job>>,
+}
+
+impl NodeHandle {
+    /// The texts of `job`, or else those that `which` selects.
+    pub async fn select(&self, which: &str, mode: Mode, job: Option<JobId>) -> Result<Selected> {
+        let Some(job) = job else {
+            let (documents, fields) = self.list_texts(which, Stored::Once).await?;
+            return Ok(Selected { mode, documents, fields, job: None });
+        };
+        let job = Arc::new(self.job(job).await?);
+        result_of(&job)?;
+        let documents = try_join_all(job.documents.iter().map(|id| self.document(*id))).await?;
+        Ok(Selected { mode: job.options.mode, documents, fields: AllFields::new(), job: Some(job) })
+    }
+}
+
+pub struct StoredCorpus {
+    cluster: Blocking,
+    selected: Selected,
+    texts: Vec<Text>,
+    view_only: bool,
+}
+
+impl StoredCorpus {
+    pub fn new(cluster: Blocking, selected: Selected, view_only: bool) -> StoredCorpus {
+        let texts = selected.documents.iter().map(|Document { id, name, .. }| {
+            let fields = selected.fields.get(id).cloned().unwrap_or_default();
+            Text { id: id.to_string(), name: name.clone(), fields }
+        });
+        StoredCorpus { cluster, texts: texts.collect(), selected, view_only }
+    }
+
+    fn size_key(&self, text: usize) -> (Hash, Mode) {
+        let blocks = self.selected.documents[text].blocks.iter();
+        (Hash::of(&blocks.flat_map(|block| *block.hash.as_bytes()).collect::<Vec<_>>()), self.mode())
+    }
+
+    /// Streams the blocks from a text and byte on. It starts one block early, for the left context of a hit.
+    fn pieces(&self, (first, at): (usize, u64)) -> BoxStream<'_, Result<Piece<Bytes>>> {
+        let mut pieces = Vec::new();
+        for (text, document) in self.selected.documents.iter().enumerate().skip(first) {
+            let mut offset = 0;
+            for block in document.blocks.iter().copied().map(Some).chain([None]) {
+                pieces.push(Piece { text, offset, block });
+                offset += block.map_or(0, |block| u64::from(block.bytes));
+            }
+        }
+        let begun = pieces.partition_point(|piece| piece.text == first && piece.offset <= at);
+        let read = move |Piece { text, offset, block }: Piece<BlockRef>| async move {
+            let block = OptionFuture::from(block.map(|block| self.cluster.node.read_block(block))).await;
+            Ok(Piece { text, offset, block: block.transpose()? })
+        };
+        stream::iter(pieces.into_iter().skip(begun.saturating_sub(2)))
+            .map(read)
+            .buffered(BLOCKS_AHEAD)
+            .boxed()
+    }
+}
+
+struct Piece<B> {
+    text: usize,
+    offset: u64,
+    /// `None` marks the end of the text.
+    block: Option<B>,
+}
+
+impl Corpus for StoredCorpus {
+    type Error = CorpusError;
+    type Count = StoredCount;
+    const LIMITS_MEMORY: bool = true;
+
+    fn mode(&self) -> Mode {
+        self.selected.mode
+    }
+
+    fn texts(&self) -> Option<&[Text]> {
+        Some(&self.texts)
+    }
+
+    /// Threads take segments in turn, across texts. The last thread to release a text's state ends that text.
+    fn scan<S: Send + Sync, T: Send>(
+        &self,
+        scan: &Scan,
+        begin: impl Fn(Option<usize>) -> S + Sync,
+        add: impl Fn(&S, &Segment) -> std::result::Result<(), questions::Error> + Sync,
+        end: impl Fn(S) -> std::result::Result<T, questions::Error> + Sync,
+    ) -> Result<Vec<(Text, T)>> {
+        let _permit = self.cluster.wait(SCANS.acquire())?;
+        let source = Mutex::new((self.pieces(scan.start), None));
+        let next = || -> Result<_> {
+            let (pieces, current) = &mut *source.lock();
+            while !scan.stop.load(Relaxed)
+                && let Some(piece) = self.cluster.wait(pieces.next())?
+            {
+                let Piece { text, offset, block } = piece?;
+                let (state, segmenter) = current.get_or_insert_with(|| {
+                    (Arc::new(begin(Some(text))), Segmenter::from_position(&scan.query, scan.span, offset))
+                });
+                let Some(block) = block else {
+                    return Ok(current.take().map(|(state, segmenter)| (text, state, segmenter.finish())));
+                };
+                if let Some(segment) = segmenter.push(&block).map_err(questions::Error::from)? {
+                    return Ok(Some((text, state.clone(), segment)));
+                }
+            }
+            Ok(None)
+        };
+        let work = || -> Result<_> {
+            let mut results = Vec::new();
+            while let Some((text, state, segment)) = next()? {
+                add(&state, &segment)?;
+                if let Some(state) = Arc::into_inner(state) {
+                    results.push((text, end(state)?));
+                }
+            }
+            Ok(results)
+        };
+        // One thread more than cores: one of them is usually waiting for a block.
+        let threads = 0..=std::thread::available_parallelism().map_or(1, usize::from);
+        let results =
+            self.cluster.in_parallel(threads, |_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
+        let mut results: Vec<_> = results.into_iter().flatten().collect();
+        results.sort_unstable_by_key(|(text, _)| *text);
+        Ok(results.into_iter().map(|(text, result)| (self.texts[text].clone(), result)).collect())
+    }
+
+    fn field(&self, name: &str) -> Result<Vec<Option<String>>> {
+        let values: Vec<_> = self.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
+        if !values.is_empty() && values.iter().all(Option::is_none) {
+            let message = format!("none of these texts has the field \"{name}\"");
+            return Err(no_field(&self.selected.fields, &message).into());
+        }
+        Ok(values)
+    }
+
+    fn finished_count(&self) -> Result<Option<StoredCount>> {
+        let ids = self.selected.documents.iter().map(|text| text.id).collect();
+        let jobs = self.cluster.wait(self.cluster.node.jobs())??.into_iter();
+        let mut jobs = jobs.filter(|job| is_count_of(job, &ids, (self.mode(), JobKind::Words)));
+        Ok(jobs.find_map(|job| StoredCount::new(&self.cluster, job.into(), self.view_only).ok()))
+    }
+
+    fn count(&self) -> Result<Option<StoredCount>> {
+        let StoredCorpus { cluster, selected: Selected { mode, documents, job, .. }, view_only, .. } = self;
+        let job = match job {
+            Some(job) => job.clone(),
+            None if documents.is_empty() => return Ok(None),
+            None => cluster.wait(cluster.node.count_together(documents, *mode, !view_only))??,
+        };
+        StoredCount::new(cluster, job, *view_only).map(Some)
+    }
+
+    fn cached_size(&self, text: usize) -> Option<u64> {
+        SIZES.lock().get(&self.size_key(text)).copied()
+    }
+
+    fn cache_size(&self, text: usize, words: u64) {
+        let mut sizes = SIZES.lock();
+        if sizes.len() >= limits::SIZES_KNOWN_MAX {
+            sizes.clear();
+        }
+        sizes.insert(self.size_key(text), words);
+    }
+}
+
+/// The word list of a finished job.
+pub struct StoredCount {
+    cluster: Blocking,
+    job: Arc<Job>,
+    totals: Totals,
+}
+
+impl StoredCount {
+    pub fn new(cluster: &Blocking, job: Arc<Job>, view_only: bool) -> Result<StoredCount> {
+        if view_only && job.shows_passages() {
+            return Err(CorpusError::ViewOnly);
+        }
+        Ok(StoredCount { cluster: cluster.clone(), totals: result_of(&job)?.summary.totals, job })
+    }
+}
+
+impl Count for StoredCount {
+    type Error = CorpusError;
+
+    fn mode(&self) -> Mode {
+        self.job.options.mode
+    }
+
+    fn totals(&self) -> Totals {
+        self.totals
+    }
+
+    fn job(&self) -> Option<JobId> {
+        Some(self.job.id)
+    }
+
+    fn for_each_from(
+        &self,
+        word: &[u8],
+        offset: u64,
+        visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
+    ) -> Result<()> {
+        let table = StoredTable::new(&self.cluster.node, result_of(&self.job)?);
+        Ok(self.cluster.wait(table.for_each_from(word, offset, visit))??)
+    }
+
+    fn join<S: Send>(
+        &self,
+        other: &StoredCount,
+        begin: impl Fn() -> S + Sync,
+        visit: impl Fn(&mut S, &[u8], [u64; 2]) + Sync,
+    ) -> Result<Vec<S>> {
+        let results = [result_of(&self.job)?, result_of(&other.job)?];
+        self.cluster.in_parallel(table::slices(results), |range| {
+            let mut state = begin();
+            table::join(&self.cluster.node, results, &range, |word, counts| visit(&mut state, word, counts))?;
+            Ok(state)
+        })
+    }
+}

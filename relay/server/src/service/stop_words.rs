@@ -1,0 +1,31 @@
+//! The built-in lists of stop words. The build script selects them.
+
+/// Each language with its stop words, one per line.
+const STOP_WORDS: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
+
+/// The languages that have a list, with the number of its words.
+pub fn stop_lists() -> impl Iterator<Item = (&'static str, usize)> {
+    STOP_WORDS.iter().map(|(language, words)| (*language, words.lines().count()))
+}
+
+pub fn stop_list(language: &str) -> Option<&'static str> {
+    STOP_WORDS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim())).map(|(_, words)| *words)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_list_has_common_words_of_its_language() {
+        let lists: Vec<_> = stop_lists().collect();
+        assert!(lists.is_sorted() && lists.iter().all(|(_, words)| *words > 30), "{lists:?}");
+        assert_eq!(stop_list("klingon"), None);
+        for (language, word) in [(" German", "und"), ("french", "qu"), ("polish", "że"), ("japanese", "です")]
+        {
+            let mut hidden = questions::Hidden::default();
+            hidden.add(words::Mode::Words, stop_list(language).unwrap().as_bytes());
+            assert!(hidden.hides(word.as_bytes()), "{language}");
+        }
+    }
+}

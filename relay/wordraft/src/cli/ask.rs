@@ -1,0 +1,181 @@
+//! The commands for questions about texts. One generic implementation serves every [`Question`].
+
+use super::client::Client;
+use super::corpus::{CorpusArguments, Files};
+use super::failure::{Failure, Kind};
+use super::hiding::Hiding;
+use super::output::Output;
+use super::reading::{check_refused, first_text};
+use super::size::thousands;
+use super::table_file::TableFile;
+use super::{Global, answer, progress};
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
+use futures_util::future::LocalBoxFuture;
+use questions::{Answer as _, ErrorKind, Options, Paging, Question, Registry};
+use reqwest::{Method, RequestBuilder};
+use std::path::PathBuf;
+
+/// The longest URL that the HTTP library accepts, less some space for the limit and the cursor.
+const URL_BYTES_MAX: usize = 65_000;
+
+/// A question's command with its generic functions.
+#[derive(Debug)]
+struct Entry {
+    name: &'static str,
+    command: fn() -> Command,
+    run: for<'a> fn(&'a Global, &'a ArgMatches, &'a mut Output) -> LocalBoxFuture<'a, Result<(), Failure>>,
+}
+
+struct Entries(Vec<Entry>);
+
+impl Registry for Entries {
+    fn add<Q: Question + Args>(mut self) -> Entries {
+        self.0.push(Entry {
+            name: Q::NAME,
+            command: command::<Q>,
+            run: |global, matches, output| Box::pin(run::<Q>(global, matches, output)),
+        });
+        self
+    }
+}
+
+fn entries() -> impl Iterator<Item = Entry> {
+    questions::register(Entries(Vec::new())).0.into_iter()
+}
+
+/// The question on the command line.
+#[derive(Debug)]
+pub struct Arguments(Entry, ArgMatches);
+
+impl Arguments {
+    pub fn needs_relay(&self) -> bool {
+        !self.1.get_flag("local")
+    }
+
+    pub async fn run(self, global: &Global, output: &mut Output) -> Result<(), Failure> {
+        (self.0.run)(global, &self.1, output).await
+    }
+}
+
+impl Subcommand for Arguments {
+    fn augment_subcommands(program: Command) -> Command {
+        program.subcommands(entries().map(|entry| (entry.command)()))
+    }
+
+    fn augment_subcommands_for_update(program: Command) -> Command {
+        Self::augment_subcommands(program)
+    }
+
+    fn has_subcommand(name: &str) -> bool {
+        entries().any(|entry| entry.name == name)
+    }
+}
+
+impl FromArgMatches for Arguments {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Arguments, clap::Error> {
+        let chosen =
+            |entry: Entry| matches.subcommand_matches(entry.name).map(|own| Arguments(entry, own.clone()));
+        entries().find_map(chosen).ok_or_else(|| clap::Error::new(clap::error::ErrorKind::MissingSubcommand))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|arguments| *self = arguments)
+    }
+}
+
+/// The question's own arguments, followed by those that all questions share.
+fn command<Q: Question + Args>() -> Command {
+    let mut command = Q::augment_args(Command::new(Q::NAME));
+    let takes_list = command.get_positionals().any(|it| matches!(it.get_action(), ArgAction::Append));
+    if Q::HIDES_WORDS {
+        command = Hiding::augment_args(command);
+    }
+    if let Some(Paging { rows, shown, max, .. }) = Q::PAGING {
+        let all = if max == u64::MAX { "all".to_owned() } else { format!("up to {}", thousands(max)) };
+        let help = format!("Number of {rows} to show [default: {shown}; in a file {all}]");
+        let limit = Arg::new("limit").long("limit").visible_alias("top").value_name("N").help(help);
+        command = command.arg(limit.value_parser(value_parser!(u64).range(1..=max)));
+    }
+    let file = Arg::new("output").long("output").value_name("FILE").value_parser(value_parser!(PathBuf));
+    command = command.arg(file.help("Write the table to a file: .xlsx, .csv or .json"));
+    command = CorpusArguments::augment_args(command.next_help_heading("Texts"));
+    // Only one positional argument can be a list.
+    if takes_list { command.mut_arg("files", |it| it.long("files").help_heading("Texts")) } else { command }
+}
+
+async fn run<Q: Question + Args>(
+    global: &Global,
+    matches: &ArgMatches,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let (mut question, texts): (Q, CorpusArguments) = (parsed(matches)?, parsed(matches)?);
+    let hiding = if Q::HIDES_WORDS { parsed(matches)? } else { Hiding::default() };
+    question.read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
+    question.check(texts.mode)?;
+    let file = matches.get_one::<PathBuf>("output").map(|path| TableFile::create(path)).transpose()?;
+    let limit = Q::PAGING.map_or(0, |Paging { shown, max, .. }| {
+        matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown })
+    });
+    let (answer, refused) = if texts.local {
+        let limit = limit.try_into().unwrap_or(usize::MAX);
+        let options = Options { hidden: hiding.read(texts.mode)?, limit, ..Options::default() };
+        let files = Files { arguments: &texts, refused: Vec::new().into() };
+        (tokio::task::block_in_place(|| question.ask(&files, &options))?, files.refused.into_inner())
+    } else {
+        let (client, hiding) = (Client::new(global.relay.clone())?, hiding.parameters()?);
+        let (selection, refused) = texts.on_cluster(&client).await?;
+        let request =
+            || client.request(Method::GET, Q::NAME).query(&selection).query(&hiding).query(&question);
+        (fetch::<Q>(&client, request, limit).await?, refused)
+    };
+    if let Some(file) = file {
+        let sheet = answer.sheet();
+        if let Some(Paging { rows, max, .. }) = Q::PAGING.filter(|it| it.max == sheet.rows.len() as u64) {
+            print_message!("wordraft: only the first {} {rows} are in the file", thousands(max));
+        }
+        file.write_sheet(&sheet, &answer)?;
+    } else if !output.is_json() {
+        answer::write(question.report(&answer)?, output)?;
+    }
+    if output.is_json() {
+        output.json(&question.json(&answer)?)?;
+    }
+    check_refused(&refused)
+}
+
+fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> Result<T, Failure> {
+    T::from_arg_matches(matches).map_err(|error| Failure::usage(error.to_string()))
+}
+
+/// Follows the cursors until the answer has `limit` rows.
+async fn fetch<Q: Question>(
+    client: &Client,
+    request: impl Fn() -> RequestBuilder,
+    limit: u64,
+) -> Result<Q::Answer, Failure> {
+    if request().build().is_ok_and(|request| request.url().as_str().len() > URL_BYTES_MAX) {
+        return Err(Failure::usage("there are too many words or texts for one request")
+            .hint("name fewer, or use --local"));
+    }
+    let Some(Paging { rows, page_max, .. }) = Q::PAGING else { return client.fetch(request()).await };
+    let page = |rows: usize| request().query(&[("limit", page_max.min(limit - rows as u64))]);
+    let bar = progress::rows(rows);
+    let mut answer: Q::Answer = client.fetch(page(0)).await?;
+    while let Some((rows, cursor)) = answer.next_page().filter(|(rows, _)| (*rows as u64) < limit) {
+        bar.set_position(rows as u64);
+        let next = client.fetch(page(rows).query(&[("cursor", cursor)])).await?;
+        answer.append(next);
+    }
+    Ok(answer)
+}
+
+impl From<questions::Error> for Failure {
+    fn from(error: questions::Error) -> Failure {
+        let kind = match error.kind {
+            ErrorKind::Invalid => Kind::Usage,
+            ErrorKind::NotFound => Kind::NotFound,
+            ErrorKind::TooLarge => Kind::Failed,
+        };
+        Failure::new(kind, error.message).hint(error.hint)
+    }
+}

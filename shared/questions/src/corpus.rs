@@ -1,0 +1,288 @@
+//! What questions read: the texts of a [`Corpus`], and finished [`Count`]s of them.
+//!
+//! The calls block, and the corpus supplies the threads. Questions can therefore borrow freely, and need no async runtime.
+
+use crate::{Error, ErrorKind};
+use base::ids::JobId;
+use base::limits;
+use parking_lot::Mutex;
+use search::{Pool, Query, Segment, Sizes, Span};
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+use words::{Entry, Mode, Table, Totals, WordCounts};
+
+/// Texts, and the word rules to read them with.
+pub trait Corpus: Sync {
+    /// An error of the storage or of the question.
+    type Error: From<Error> + From<<Self::Count as Count>::Error>;
+    /// A count that the corpus has stored.
+    type Count: Count;
+    /// Whether questions must stay within memory limits, because others use the same process.
+    const LIMITS_MEMORY: bool = false;
+
+    /// The word rules.
+    fn mode(&self) -> Mode;
+
+    /// The texts in order, if they are known in advance. Those of an archive are known only after a scan.
+    fn texts(&self) -> Option<&[Text]> {
+        None
+    }
+
+    /// Reads the texts, and returns one result for each, in the order of their names.
+    ///
+    /// `begin` creates the state for a text, given its index in [`texts`](Corpus::texts). `add` is called with each
+    /// segment, on any thread and in any order. `end` turns the state into the result. A file that proves unreadable
+    /// halfway has its state dropped, so only `end` may add to an overall result.
+    fn scan<S: Send + Sync, T: Send>(
+        &self,
+        scan: &Scan,
+        begin: impl Fn(Option<usize>) -> S + Sync,
+        add: impl Fn(&S, &Segment) -> Result<(), Error> + Sync,
+        end: impl Fn(S) -> Result<T, Error> + Sync,
+    ) -> Result<Vec<(Text, T)>, Self::Error>;
+
+    /// The value of a field for each text. It is an error if no text has it.
+    fn field(&self, _name: &str) -> Result<Vec<Option<String>>, Self::Error> {
+        Err(ErrorKind::Invalid.error("these texts have no fields", "only stored texts have fields").into())
+    }
+
+    /// A count of exactly these texts, if one has finished.
+    fn finished_count(&self) -> Result<Option<Self::Count>, Self::Error> {
+        Ok(None)
+    }
+
+    /// The same, but a corpus that stores counts makes one if necessary.
+    fn count(&self) -> Result<Option<Self::Count>, Self::Error> {
+        Ok(None)
+    }
+
+    /// The number of words in a text, if it is cached.
+    fn cached_size(&self, _text: usize) -> Option<u64> {
+        None
+    }
+
+    /// Offers that number to the cache.
+    fn cache_size(&self, _text: usize, _words: u64) {}
+}
+
+/// One text of a corpus.
+#[derive(Clone, Debug, Default)]
+pub struct Text {
+    /// The id of a stored text, or the path of a file.
+    pub id: String,
+    /// The name to show.
+    pub name: String,
+    /// Metadata, such as author and year.
+    pub fields: BTreeMap<String, String>,
+}
+
+/// How [`Corpus::scan`] reads. Only a corpus that lists its texts in advance honours `start` and `stop`.
+#[derive(Debug)]
+pub struct Scan {
+    /// Segments overlap enough for a hit of this query …
+    pub query: Query,
+    /// … and for this context.
+    pub span: Span,
+    /// The index of a text and a byte in it. What comes before may be skipped.
+    pub start: (usize, u64),
+    /// Ends the scan early. The segments that were added then have no gaps.
+    pub stop: AtomicBool,
+}
+
+impl Scan {
+    pub(crate) fn new(query: Query, left: usize, right: usize) -> Scan {
+        Scan { query, span: Span { left, right }, start: (0, 0), stop: AtomicBool::new(false) }
+    }
+
+    pub(crate) fn all_words(mode: Mode) -> Scan {
+        Scan::new(Query::any_word(mode), 0, 0)
+    }
+}
+
+/// A word list in byte order, which may be larger than memory.
+pub trait Count {
+    /// An error of the storage or of the question.
+    type Error: From<Error>;
+
+    /// The word rules. A cluster that does not know the requested mode yet counts in another.
+    fn mode(&self) -> Mode;
+
+    /// The numbers of words and of different words.
+    fn totals(&self) -> Totals;
+
+    /// The job that made it.
+    fn job(&self) -> Option<JobId> {
+        None
+    }
+
+    /// Visits the entries in order. Those before `word`, or before `offset` in the table, may be skipped.
+    fn for_each_from(
+        &self,
+        word: &[u8],
+        offset: u64,
+        visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
+    ) -> Result<(), Self::Error>;
+
+    /// Visits the words of two counts with both frequencies. Ranges of words may run in parallel, each with its own
+    /// state; the states are returned in order.
+    fn join<S: Send>(
+        &self,
+        other: &Self,
+        begin: impl Fn() -> S + Sync,
+        visit: impl Fn(&mut S, &[u8], [u64; 2]) + Sync,
+    ) -> Result<Vec<S>, Self::Error>;
+}
+
+impl Count for Table {
+    type Error = Error;
+
+    fn mode(&self) -> Mode {
+        self.mode()
+    }
+
+    fn totals(&self) -> Totals {
+        self.totals()
+    }
+
+    fn for_each_from(
+        &self,
+        _: &[u8],
+        _: u64,
+        mut visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
+    ) -> Result<(), Error> {
+        let mut entries = self.entries();
+        while entries.next_entry().is_some_and(|entry| visit(entry).is_continue()) {}
+        Ok(())
+    }
+
+    fn join<S>(
+        &self,
+        other: &Table,
+        begin: impl Fn() -> S,
+        visit: impl Fn(&mut S, &[u8], [u64; 2]),
+    ) -> Result<Vec<S>, Error> {
+        let mut state = begin();
+        self.for_each_with(other, |word, counts| visit(&mut state, word, counts));
+        Ok(vec![state])
+    }
+}
+
+/// Adds up the word counts of texts from any number of threads, none of which waits for another.
+pub struct MergedCounts {
+    mode: Mode,
+    sums: Pool<Option<WordCounts>>,
+    bytes: AtomicUsize,
+}
+
+impl MergedCounts {
+    /// Starts with no words.
+    pub fn new(mode: Mode) -> MergedCounts {
+        MergedCounts { mode, sums: Pool::default(), bytes: AtomicUsize::new(0) }
+    }
+
+    /// Adds a text, and returns the approximate memory use of all threads in bytes.
+    pub fn add(&self, text: WordCounts) -> usize {
+        let more = self.sums.with(Option::default, |sum| match sum {
+            None => sum.insert(text).memory_bytes(),
+            Some(sum) => {
+                let before = sum.memory_bytes();
+                sum.absorb(text);
+                sum.memory_bytes().saturating_sub(before)
+            }
+        });
+        self.bytes.fetch_add(more, Relaxed) + more
+    }
+
+    /// Removes and returns the sum.
+    pub fn take(&self) -> WordCounts {
+        let mut all = WordCounts::empty(self.mode);
+        self.sums.take().into_iter().flatten().for_each(|sum| all.append(sum));
+        all
+    }
+}
+
+/// Bounds the words that are counted for one question.
+pub(crate) fn check_memory<C: Corpus>(bytes: usize) -> Result<(), Error> {
+    if C::LIMITS_MEMORY && bytes > limits::SEARCH_COUNT_BYTES_MAX {
+        let message = "these texts have too many different words to be counted for one question";
+        return Err(ErrorKind::TooLarge
+            .error(message, "count them first, in the same mode, and ask about one text at a time"));
+    }
+    Ok(())
+}
+
+/// The hits in a text, with its size.
+#[derive(Default)]
+pub(crate) struct Searched<H> {
+    pub hits: H,
+    pub bytes: u64,
+    /// As searches see them: a word hyphenated at a line end is two.
+    pub words: u64,
+}
+
+/// Searches each text, and measures it in the same pass unless its size is cached.
+pub(crate) fn search<C: Corpus, H: Default + Send>(
+    corpus: &C,
+    scan: &Scan,
+    find: impl Fn(&Segment) -> H + Sync,
+    join: impl Fn(&mut H, H) + Sync,
+) -> Result<Vec<(Text, Searched<H>)>, C::Error> {
+    let sizes = Sizes::new(corpus.mode());
+    let texts = corpus.scan(
+        scan,
+        |text| {
+            let cached = text.and_then(|text| corpus.cached_size(text));
+            (cached.is_some(), Mutex::new(Searched { words: cached.unwrap_or(0), ..Searched::default() }))
+        },
+        |(is_cached, text), segment| {
+            let (hits, words) = (find(segment), if *is_cached { 0 } else { sizes.words(segment)? });
+            let mut text = text.lock();
+            join(&mut text.hits, hits);
+            text.bytes += segment.own().len() as u64;
+            text.words += words;
+            Ok(())
+        },
+        |(_, text)| Ok(text.into_inner()),
+    )?;
+    texts.iter().enumerate().for_each(|(index, (_, text))| corpus.cache_size(index, text.words));
+    Ok(texts)
+}
+
+/// Groups texts by the value of a field, ignoring case. Values sort as numbers if all are numbers; texts without one come last.
+pub(crate) fn group<T>(texts: &[T], values: Vec<Option<String>>) -> Vec<(Option<String>, Vec<&T>)> {
+    let number = |value: &str| value.trim().parse::<f64>().ok().filter(|number| number.is_finite());
+    let are_numbers = values.iter().flatten().all(|value| number(value).is_some());
+    let order = |a: &Option<String>, b: &Option<String>| match (a, b) {
+        (Some(a), Some(b)) if are_numbers => number(a).partial_cmp(&number(b)).unwrap_or(Ordering::Equal),
+        (Some(a), Some(b)) => a.to_lowercase().cmp(&b.to_lowercase()),
+        (a, b) => a.is_none().cmp(&b.is_none()),
+    };
+    let mut sorted: Vec<_> = values.into_iter().zip(texts).collect();
+    sorted.sort_by(|(a, _), (b, _)| order(a, b));
+    let groups = sorted.chunk_by(|(a, _), (b, _)| order(a, b).is_eq());
+    groups.map(|group| (group[0].0.clone(), group.iter().map(|(_, text)| *text).collect())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn grouped(values: &[Option<&str>]) -> Vec<String> {
+        let groups =
+            group(&[1, 2, 3, 4, 5, 6], values.iter().map(|value| value.map(str::to_owned)).collect());
+        groups.into_iter().map(|(value, texts)| format!("{}{texts:?}", value.unwrap_or_default())).collect()
+    }
+
+    #[test]
+    fn groups_sort_as_numbers_or_names_and_texts_without_a_value_come_last() {
+        let years = [None, Some("1815"), Some("95"), Some("1815"), Some("-3"), None];
+        assert_eq!(grouped(&years), ["-3[5]", "95[3]", "1815[2, 4]", "[1, 6]"]);
+        assert_eq!(
+            grouped(&["Joyce", "95", "austen", "joyce"].map(Some)),
+            ["95[2]", "austen[3]", "Joyce[1, 4]"]
+        );
+        assert!(grouped(&[]).is_empty());
+    }
+}

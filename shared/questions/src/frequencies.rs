@@ -1,0 +1,310 @@
+//! The frequencies of given words, by text or by the value of a field: a term-document matrix.
+//!
+//! Each figure is the one that [`dispersion`](crate::dispersion) gives for that word, but the texts are read only once.
+
+use crate::corpus::{group, search};
+use crate::report::{Block, row};
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, is_phrase, is_revealing};
+use base::limits;
+use measures::per_million;
+use search::{Query, Segment, Span, for_each_hit};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+use tables::{Cell, Sheet};
+use words::{Mode, WordMap, for_each_token};
+
+/// A search skips most of a text, so a few searches are faster than looking at every word once.
+const SEARCHED_WORDS_MAX: usize = 8;
+
+/// Tabulate how often given words occur in each text, or by year, author or another field
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
+#[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
+pub struct Frequencies {
+    /// Words or phrases, with wildcards as for `find`. Commas also separate them
+    #[cfg_attr(feature = "describe", arg(value_name = "WORD", required_unless_present = "list"))]
+    #[cfg_attr(feature = "describe", param(value_type = String, example = "sea,ship*"))]
+    #[serde(serialize_with = "join", deserialize_with = "single")]
+    pub words: Vec<String>,
+    /// Read the words from this file, one per line
+    #[cfg_attr(feature = "describe", arg(long = "words", value_name = "FILE"))]
+    #[serde(skip)]
+    pub list: Option<PathBuf>,
+    /// Show one column for each value of this field of the stored texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD", conflicts_with_all = ["files", "local"]), param(example = "year"))]
+    pub by: Option<String>,
+    /// Show counts instead of frequencies per million words
+    #[cfg_attr(feature = "describe", arg(long))]
+    #[serde(default)]
+    pub counts: bool,
+}
+
+fn join<S: Serializer>(words: &[String], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&split(words).join(","))
+}
+
+fn single<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    Ok(vec![String::deserialize(deserializer)?])
+}
+
+/// Splits lists as people type them and spreadsheets save them, and drops repeated entries.
+fn split(lists: &[String]) -> Vec<&str> {
+    let mut seen = BTreeSet::new();
+    let words = lists.iter().flat_map(|list| list.split([',', ';', '\t', '\n', '\r', '，', '、', '،']));
+    let words = words.map(|word| word.trim_matches(|it: char| it.is_whitespace() || it == '"'));
+    words.filter(|word| !word.is_empty() && seen.insert(*word)).collect()
+}
+
+/// A table with a row for each word, and a column for each text or group.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+pub struct FrequencyTable {
+    /// The word rules.
+    pub mode: Mode,
+    /// The field that the texts are grouped by.
+    pub by: Option<String>,
+    /// Whether counts were requested. The rows always have both units.
+    pub counts: bool,
+    /// In the order of their names.
+    pub columns: Vec<FrequencyColumn>,
+    /// In the order in which the words were given.
+    pub rows: Vec<FrequencyRow>,
+}
+
+/// A text, or all texts with the same value of a field.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+pub struct FrequencyColumn {
+    /// The name of the text, or the value. `null` for the texts without the field.
+    pub name: Option<String>,
+    /// The ids of its stored texts, or the path of its file.
+    pub documents: Vec<String>,
+    /// The number of words.
+    pub total: u64,
+}
+
+/// The frequencies of one word or phrase.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+pub struct FrequencyRow {
+    /// As it was given.
+    pub word: String,
+    /// The number of hits in each column.
+    pub hits: Vec<u64>,
+    /// The same per million words. `null` for a column without words.
+    pub per_million: Vec<Option<f64>>,
+}
+
+impl Question for Frequencies {
+    type Answer = FrequencyTable;
+    const NAME: &str = "frequencies";
+    const OPERATION: &str = "show_frequencies";
+    const QUOTES_TEXTS: bool = false;
+
+    fn read_files<E>(&mut self, read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
+        self.words.extend(self.list.take().as_deref().map(read).transpose()?);
+        Ok(())
+    }
+
+    fn check(&self, mode: Mode) -> Result<(), Error> {
+        Matcher::new(mode, &split(&self.words)).map(drop)
+    }
+
+    fn reveals_order(&self, mode: Mode) -> bool {
+        is_revealing(mode) || split(&self.words).iter().any(|word| is_phrase(mode, word))
+    }
+
+    fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<FrequencyTable, C::Error> {
+        let (mode, words, max) = (corpus.mode(), split(&self.words), limits::FREQUENCY_CELLS_MAX);
+        if C::LIMITS_MEMORY && corpus.texts().is_some_and(|texts| texts.len() * words.len() > max) {
+            let message = format!("the number of words times the number of texts exceeds {max}");
+            return Err(ErrorKind::TooLarge.error(message, "ask about fewer words or texts").into());
+        }
+        let values = self.by.as_deref().map(|field| corpus.field(field)).transpose()?;
+        let matcher = Matcher::new(mode, &words)?;
+        let add = |sums: &mut Vec<u64>, hits: Vec<u64>| {
+            sums.resize(hits.len(), 0);
+            sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
+        };
+        let texts = search(corpus, &matcher.scan, |segment| matcher.count(segment), add)?;
+        let groups = match values {
+            Some(values) => group(&texts, values),
+            None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
+        };
+        let row =
+            |word: &&str| FrequencyRow { word: (*word).into(), hits: Vec::new(), per_million: Vec::new() };
+        let (mut columns, mut rows) = (Vec::new(), words.iter().map(row).collect::<Vec<_>>());
+        for (name, texts) in groups {
+            let total = texts.iter().map(|(_, text)| text.words).sum();
+            for (index, row) in rows.iter_mut().enumerate() {
+                let hits = texts.iter().filter_map(|(_, text)| text.hits.get(index)).sum();
+                row.hits.push(hits);
+                row.per_million.push((total > 0).then(|| per_million(hits, total)));
+            }
+            let documents = texts.iter().map(|(text, _)| text.id.clone()).collect();
+            columns.push(FrequencyColumn { name, documents, total });
+        }
+        Ok(FrequencyTable { mode, by: self.by.clone(), counts: self.counts, columns, rows })
+    }
+
+    fn report<'a>(&self, table: &'a FrequencyTable) -> Result<Vec<Block<'a>>, Error> {
+        if table.columns.iter().all(|column| column.total == 0) {
+            return Ok(vec![Block::no_words()]);
+        }
+        let (decimals, unit) = match self.counts {
+            true => (0, "counts; to compare texts of different lengths, leave out --counts"),
+            false => (1, "per million words; --counts shows the counts"),
+        };
+        let decimals = vec![decimals; table.columns.len() + 1];
+        Ok(vec![Block::Table(table.sheet(), decimals), Block::Gap, Block::Note(unit.into())])
+    }
+}
+
+impl Answer for FrequencyTable {
+    fn sheet(&self) -> Sheet<'_> {
+        let rows = self.rows.iter().map(|word| {
+            let mut row = row![&*word.word];
+            match self.counts {
+                true => row.extend(word.hits.iter().copied().map(Cell::from)),
+                false => row.extend(word.per_million.iter().copied().map(Cell::from)),
+            }
+            row
+        });
+        let names = self.columns.iter().map(|column| column.name.as_deref().unwrap_or("(without)"));
+        let name = if self.counts { "counts" } else { "per million words" };
+        Sheet { name, head: ["word"].into_iter().chain(names).collect(), rows: rows.collect() }
+    }
+}
+
+/// Counts the hits of all rows in a segment.
+struct Matcher {
+    scan: Scan,
+    rows: Vec<Term>,
+    /// The words of all [`Term::Word`]s.
+    words: WordMap,
+}
+
+enum Term {
+    /// Takes a search of its own.
+    Pattern(Query),
+    /// All of these are counted in one pass.
+    Word(Vec<u8>),
+}
+
+impl Matcher {
+    fn new(mode: Mode, given: &[&str]) -> Result<Matcher, Error> {
+        let too_many = |what, max| {
+            ErrorKind::Invalid.error(format!("a table can have at most {max} {what}"), "split the list")
+        };
+        match given.len() {
+            0 => return Err(ErrorKind::Invalid.error("the list of words is empty", "give at least one word")),
+            1..=limits::FREQUENCY_WORDS_MAX => {}
+            _ => return Err(too_many("words", limits::FREQUENCY_WORDS_MAX)),
+        }
+        let (mut scan, mut rows, mut words) = (Scan::all_words(mode), Vec::new(), WordMap::default());
+        for pattern in given {
+            let query = Query::new(mode, pattern)
+                .map_err(|error| Error { message: format!("\"{pattern:.40}\": {error}"), ..error.into() })?;
+            if query.words() > scan.query.words() {
+                scan.query = query.clone();
+            }
+            let mut tokens = Vec::new();
+            if given.len() > SEARCHED_WORDS_MAX && !pattern.contains(['*', '?', '|', '\\']) {
+                for_each_token(mode, pattern.as_bytes(), |word, _| tokens.push(word.to_vec()));
+            }
+            rows.push(match <[_; 1]>::try_from(tokens) {
+                Ok([word]) => {
+                    words.add(&word, 1);
+                    Term::Word(word)
+                }
+                Err(_) => Term::Pattern(query),
+            });
+        }
+        if rows.iter().filter(|row| matches!(row, Term::Pattern(_))).count() > limits::FREQUENCY_PATTERNS_MAX
+        {
+            return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
+        }
+        Ok(Matcher { scan, rows, words })
+    }
+
+    fn count(&self, segment: &Segment) -> Vec<u64> {
+        let mut found = WordMap::default();
+        if !self.words.is_empty() {
+            for_each_token(self.scan.query.mode(), segment.own(), |word, _| {
+                if self.words.count(word) > 0 {
+                    found.add(word, 1);
+                }
+            });
+        }
+        let count = |row: &Term| match row {
+            Term::Word(word) => found.count(word),
+            Term::Pattern(query) => {
+                let mut hits = 0;
+                for_each_hit(query, segment, Span { left: 0, right: 0 }, |_| {
+                    hits += 1;
+                    ControlFlow::Continue(())
+                });
+                hits
+            }
+        };
+        self.rows.iter().map(count).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::dispersion::Dispersion;
+    use crate::testing::Strings;
+
+    fn question(words: &str) -> Frequencies {
+        Frequencies { words: vec![words.into()], list: None, by: None, counts: false }
+    }
+
+    #[test]
+    fn the_table_has_a_row_for_each_word_and_a_column_for_each_text() {
+        let corpus = Strings(Mode::Words, &["The sea, the ships.", "A ship", ""]);
+        let table = question("\"sea\";\r\n ship* ,sea\n").ask(&corpus, &Options::default()).unwrap();
+        assert_eq!(table.sheet().head, ["word", "0", "1", "2"]);
+        assert_eq!(
+            table.sheet().rows,
+            [row!["sea", 250e3, 0.0, Cell::Empty], row!["ship*", 250e3, 500e3, Cell::Empty]]
+        );
+        let counts = FrequencyTable { counts: true, ..table };
+        assert_eq!(counts.sheet().rows, [row!["sea", 1, 0, 0], row!["ship*", 1, 1, 0]]);
+    }
+
+    #[test]
+    fn short_and_long_lists_agree_with_dispersion() {
+        let texts = [
+            "The deep SEA, don’t cata-\nlogue the deep sea 3.14",
+            "se\u{ad}a cafe\u{301} well-known 中国 Straße sea",
+        ];
+        let long = "sea,the deep sea,Sea,don't,café,well-known,cata,catalogue,3.14,中国,straße,s?a,sea|the,*";
+        for (mode, words) in Mode::ALL.into_iter().flat_map(|mode| [(mode, long), (mode, "sea,the deep sea")])
+        {
+            let (corpus, options) = (Strings(mode, &texts), Options::default());
+            let table = question(words).ask(&corpus, &options).unwrap();
+            assert_eq!(table.rows.len(), words.split(',').count());
+            for FrequencyRow { word, hits, per_million } in table.rows {
+                let alone = Dispersion { phrase: word.clone(), by: None }.ask(&corpus, &options).unwrap();
+                let expected = alone.texts.iter().map(|text| (text.hits, Some(text.per_million))).unzip();
+                assert_eq!((hits, per_million), expected, "{word} in {mode}");
+            }
+        }
+    }
+
+    #[test]
+    fn lists_are_checked() {
+        let check = |words: &str| question(words).check(Mode::Words).map_err(|error| error.message);
+        for (max, end) in [(limits::FREQUENCY_WORDS_MAX, ","), (limits::FREQUENCY_PATTERNS_MAX, "*,")] {
+            let list = |length| (0..length).map(|number| format!("w{number}{end}")).collect::<String>();
+            assert_eq!(check(&list(max)), Ok(()));
+            assert!(check(&list(max + 1)).unwrap_err().contains(&format!("at most {max}")));
+        }
+        assert_eq!(check(" ,\n").unwrap_err(), "the list of words is empty");
+        assert!(check("sea,--").unwrap_err().starts_with("\"--\": "));
+    }
+}

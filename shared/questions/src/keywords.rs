@@ -1,0 +1,119 @@
+//! Keywords (keyness): the words that are unusually frequent in one corpus compared with another. Both word lists are
+//! streamed side by side, and only the best words are kept.
+
+use crate::report::{Block, counted, row};
+use crate::{Count, ErrorKind, Options};
+use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
+use serde::{Deserialize, Serialize};
+use std::ops::ControlFlow;
+use tables::Sheet;
+use words::as_counted;
+
+/// Find words that are unusually frequent in one text compared with another (keywords)
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
+#[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
+pub struct Compare {
+    /// Minimum frequency in at least one of the texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "N", default_value_t = min()), param(default = min))]
+    #[serde(default = "min")]
+    pub min: u64,
+    /// Show the formulas for this word, with its numbers
+    #[cfg_attr(feature = "describe", arg(long, value_name = "WORD", conflicts_with_all = ["stop_words", "without", "output"]))]
+    pub explain: Option<String>,
+}
+
+fn min() -> u64 {
+    2
+}
+
+/// The keywords of both sides, or one word with its formulas.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+#[serde(untagged)]
+pub enum Compared {
+    /// Without `explain`.
+    Words(ComparisonReport),
+    /// With `explain`.
+    Word(ExplainedWord),
+}
+
+impl Compare {
+    /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.
+    pub fn ask<C: Count>(&self, sides: [(String, C); 2], options: &Options) -> Result<Compared, C::Error> {
+        if let Some((name, _)) = sides.iter().find(|(_, count)| count.totals().total == 0) {
+            return Err(ErrorKind::Invalid
+                .error(format!("{name} has no words"), "choose another text")
+                .into());
+        }
+        let [(_, a), (_, b)] = &sides;
+        let (mode, totals) = (a.mode(), [a, b].map(|count| count.totals().total));
+        if let Some(word) = &self.explain {
+            let word = as_counted(mode, word);
+            let (here, there) = (frequency(a, &word)?, frequency(b, &word)?);
+            let (word, [words_here, words_there]) = (String::from_utf8_lossy(&word), totals);
+            if here.max(there) == 0 {
+                let message = format!("\"{word}\" is in neither text");
+                return Err(ErrorKind::NotFound.error(message, "the table lists the words").into());
+            }
+            let comparison = Comparison { here, there, words_here, words_there };
+            return Ok(Compared::Word(ExplainedWord::new(&word, &comparison)));
+        }
+        let begin = || Keywords::new(totals, self.min, options.limit);
+        let ranges = a.join(b, begin, |keywords, word, counts| {
+            if !options.hidden.hides(word) {
+                keywords.offer(counts, || word.to_vec());
+            }
+        })?;
+        let mut keywords = begin();
+        for Keyword { word, comparison } in ranges.into_iter().flat_map(Keywords::finish).flatten() {
+            keywords.offer([comparison.here, comparison.there], || word);
+        }
+        let texts = sides.map(|(name, count)| {
+            let totals = count.totals();
+            ComparedTexts { name, total: totals.total, unique: totals.unique, job: count.job() }
+        });
+        Ok(Compared::Words(ComparisonReport::new(mode, texts, keywords.finish())))
+    }
+}
+
+fn frequency<C: Count>(count: &C, word: &[u8]) -> Result<u64, C::Error> {
+    let mut frequency = 0;
+    count.for_each_from(word, 0, |entry| {
+        if entry.word == word {
+            frequency = entry.count;
+        }
+        if entry.word < word { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    })?;
+    Ok(frequency)
+}
+
+impl Compared {
+    /// What the command prints.
+    pub fn report(&self) -> Vec<Block<'_>> {
+        let ComparisonReport { texts, typical, .. } = match self {
+            Compared::Word(word) => return word.formulas.iter().cloned().map(Block::Line).collect(),
+            Compared::Words(report) => report,
+        };
+        let mut report = Vec::new();
+        for (letter, text) in ["A", "B"].iter().zip(texts) {
+            report.push(Block::Line(format!("{letter}  {}  {}", text.name, counted(text.total, "word"))));
+        }
+        for (text, words) in texts.iter().zip([&typical.a, &typical.b]) {
+            let rows =
+                words.iter().map(|ComparedWord { word, count, per_million, g2, log_ratio, .. }| {
+                    row![&**word, count[0], count[1], per_million[0], per_million[1], *g2, *log_ratio]
+                });
+            let head = vec!["word", "A", "B", "A per million", "B per million", "G2", "log ratio"];
+            let sheet = Sheet { name: "keywords", head, rows: rows.collect() };
+            let table = Block::table(sheet, &[0, 0, 0, 0, 0, 2, 2], "no significant words");
+            report.extend([Block::Gap, Block::Heading(format!("Keywords of {}", text.name)), table]);
+        }
+        report.extend([
+            Block::Gap,
+            Block::Note("G2: evidence (four terms); above 3.84, p < 0.05; above 15.13, p < 0.0001".into()),
+            Block::Note("log ratio: effect size; 1 is twice as often, 2 four times. --explain WORD shows the formulas".into()),
+        ]);
+        report
+    }
+}

@@ -1,0 +1,218 @@
+//! Questions about texts, each defined once.
+//!
+//! A question's module has its parameters, its answer, its export table, its report for a terminal, and the computation
+//! over a [`Corpus`]. The command line and the HTTP API are generic over [`Question`], and take their help from the
+//! parameters' documentation, so `--local` and the cluster cannot drift apart. [`keywords`] compares two [`Count`]s
+//! instead of reading one corpus, and has its own command and route.
+#![warn(missing_docs)]
+
+pub mod collocates;
+pub mod concordance;
+mod corpus;
+pub mod dispersion;
+pub mod frequencies;
+mod hidden;
+pub mod keywords;
+pub mod report;
+#[cfg(test)]
+mod testing;
+pub mod variety;
+pub mod word_list;
+
+pub use corpus::{Corpus, Count, MergedCounts, Scan, Text};
+pub use hidden::Hidden;
+
+use base::ids::JobId;
+use report::Block;
+use search::{Query, QueryError};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::fmt::Display;
+use std::ops::RangeInclusive;
+use std::path::Path;
+use tables::Sheet;
+use words::{CountError, Mode};
+
+/// Registers every question with an interface, in the order of `wordraft help`.
+#[cfg(feature = "describe")]
+pub fn register<R: Registry>(registry: R) -> R {
+    registry
+        .add::<word_list::WordList>()
+        .add::<frequencies::Frequencies>()
+        .add::<concordance::Find>()
+        .add::<collocates::Collocates>()
+        .add::<dispersion::Dispersion>()
+        .add::<variety::Variety>()
+}
+
+/// An interface that offers all questions, such as the command line.
+#[cfg(feature = "describe")]
+pub trait Registry {
+    /// Adds one question.
+    fn add<Q: Question<Answer: utoipa::ToSchema> + clap::Args + utoipa::IntoParams>(self) -> Self;
+}
+
+/// The parameters of a question. They serialise as the query string of its route.
+pub trait Question: Serialize + DeserializeOwned + Send + 'static {
+    /// The result, which is also the JSON of the API.
+    type Answer: Answer;
+    /// The name of the command and of the route.
+    const NAME: &str;
+    /// The operation id in the API description.
+    const OPERATION: &str;
+    /// Whether the answer quotes the texts, which view-only links must not see.
+    const QUOTES_TEXTS: bool;
+    /// Whether it takes [`Options::hidden`].
+    const HIDES_WORDS: bool = false;
+    /// Set if it takes [`Options::limit`].
+    const PAGING: Option<Paging> = None;
+
+    /// Computes the answer. The caller has run [`check`](Question::check).
+    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error>;
+
+    /// Validates the parameters, before any text is read or uploaded.
+    fn check(&self, _mode: Mode) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Whether many answers with such parameters would let a view-only link reconstruct a text.
+    fn reveals_order(&self, mode: Mode) -> bool {
+        is_revealing(mode)
+    }
+
+    /// The job that a cursor refers to. The corpus must then be the texts of that job.
+    fn job(_cursor: &str) -> Result<Option<JobId>, Error> {
+        Ok(None)
+    }
+
+    /// Loads the parameters that the command line takes from files.
+    fn read_files<E>(&mut self, _read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
+        Ok(())
+    }
+
+    /// What the command prints.
+    fn report<'a>(&self, answer: &'a Self::Answer) -> Result<Vec<Block<'a>>, Error>;
+
+    /// What the command prints with `--json`.
+    fn json(&self, answer: &Self::Answer) -> Result<impl Serialize, Error> {
+        Ok(answer)
+    }
+}
+
+/// The result of a question.
+pub trait Answer: Serialize + DeserializeOwned + Send + 'static {
+    /// The table that `--output` and the page export.
+    fn sheet(&self) -> Sheet<'_>;
+
+    /// If another page follows: the number of rows so far, and the cursor to it.
+    fn next_page(&self) -> Option<(usize, &str)> {
+        None
+    }
+
+    /// Appends that page.
+    fn append(&mut self, _page: Self) {}
+}
+
+/// Which part of an answer is wanted. Each interface has its own syntax for these.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    /// Words to leave out.
+    pub hidden: Hidden,
+    /// The maximum number of rows.
+    pub limit: usize,
+    /// The cursor of the previous page.
+    pub cursor: Option<String>,
+    /// Leave out the positions of hits.
+    pub view_only: bool,
+}
+
+/// Defaults and bounds of [`Options::limit`].
+#[derive(Clone, Copy, Debug)]
+pub struct Paging {
+    /// What a row is, in the plural.
+    pub rows: &'static str,
+    /// The default in a terminal.
+    pub shown: u64,
+    /// The default in a file, and the maximum of the command.
+    pub max: u64,
+    /// The default of one request.
+    pub page: u64,
+    /// The maximum of one request.
+    pub page_max: u64,
+    /// A regular expression for the cursor, if there can be several pages.
+    pub cursor: Option<&'static str>,
+}
+
+/// Why a question has no answer.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct Error {
+    /// Decides the HTTP status and the exit code.
+    pub kind: ErrorKind,
+    /// What is wrong.
+    pub message: String,
+    /// What to do about it.
+    pub hint: &'static str,
+}
+
+/// The classes of [`Error`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErrorKind {
+    /// A parameter is invalid.
+    Invalid,
+    /// A word or text that a parameter names does not exist.
+    NotFound,
+    /// The answer needs more memory than a server allows.
+    TooLarge,
+}
+
+impl ErrorKind {
+    /// Makes an error of this kind.
+    pub fn error(self, message: impl Into<String>, hint: &'static str) -> Error {
+        Error { kind: self, message: message.into(), hint }
+    }
+}
+
+impl From<CountError> for Error {
+    fn from(error: CountError) -> Error {
+        ErrorKind::Invalid.error(error.to_string(), "search other texts, or use the mode whitespace")
+    }
+}
+
+impl From<QueryError> for Error {
+    fn from(error: QueryError) -> Error {
+        let hint = match error {
+            QueryError::NoWord => {
+                "use one or more words. '*' matches any letters, '?' one letter, and '|' either side"
+            }
+            QueryError::TooLong { .. } => "search for a shorter phrase",
+        };
+        ErrorKind::Invalid.error(error.to_string(), hint)
+    }
+}
+
+/// Checks that a numeric parameter is in its range.
+pub fn check_range<T: PartialOrd + Display>(
+    name: &str,
+    value: T,
+    range: RangeInclusive<T>,
+) -> Result<(), Error> {
+    if range.contains(&value) {
+        return Ok(());
+    }
+    let message = format!("{name} must be between {} and {}, not {value}", range.start(), range.end());
+    Err(ErrorKind::Invalid.error(message, "choose a number in this range"))
+}
+
+fn invalid_cursor() -> Error {
+    ErrorKind::Invalid.error("the cursor is invalid", "use the cursor of the previous page")
+}
+
+/// Other modes can take a whole clause as one word, or merge two words, which shows in other figures where they occur.
+fn is_revealing(mode: Mode) -> bool {
+    !matches!(mode, Mode::Words | Mode::Unicode)
+}
+
+fn is_phrase(mode: Mode, pattern: &str) -> bool {
+    Query::new(mode, pattern).is_ok_and(|query| query.words() > 1)
+}

@@ -1,0 +1,200 @@
+//! Questions that need no view of their own: the page shows their export table. An entry in [`TABLES`] gives a question its
+//! form, its link and its CSV file.
+
+use super::super::answer::{parameters, use_answer};
+use super::super::format::{count, rate};
+use super::super::rules::use_mode;
+use super::figures::{export, without};
+use super::question::Question;
+use questions::Answer;
+use questions::frequencies::FrequencyTable;
+use tables::{Cell, Sheet};
+use web_sys::{HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement};
+use yew::prelude::*;
+
+pub const TABLES: &[Table] = &[Table {
+    route: "frequencies",
+    title: "Word frequencies by text",
+    inputs: &[
+        ("words", Input::List("sea, ship*, love")),
+        ("by", Input::Field),
+        ("counts", Input::Flag("Show counts")),
+    ],
+    view: |path| html! { <Fetched<FrequencyTable> {path} /> },
+}];
+
+/// Larger tables are shown in part, and exported in full.
+const CELLS_MAX: usize = 10_000;
+const COLUMNS_MAX: usize = 200;
+
+pub struct Table {
+    pub route: &'static str,
+    title: &'static str,
+    /// The route's parameters by name.
+    pub inputs: &'static [(&'static str, Input)],
+    view: fn(String) -> Html,
+}
+
+pub enum Input {
+    /// Words that are typed or pasted into the form, with an example. Only the first input can be one.
+    List(&'static str),
+    /// A field to group the texts by.
+    Field,
+    /// A check box, with its label.
+    Flag(&'static str),
+}
+
+impl Table {
+    /// A query string of `others` and the inputs.
+    pub fn query(&self, others: &[(&str, &str)], values: &[String]) -> String {
+        let own = self.inputs.iter().zip(values).map(|((name, _), value)| (*name, value.as_str()));
+        parameters(&others.iter().copied().chain(own).collect::<Vec<_>>())
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct FormProps {
+    pub index: usize,
+    pub asked: Option<Question>,
+    pub texts: String,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn TableForm(props: &FormProps) -> Html {
+    let (index, texts, list) = (props.index, props.texts.clone(), use_node_ref());
+    let Table { route, title, inputs, .. } = TABLES[index];
+    let values = match &props.asked {
+        Some(Question::Table { index: asked, values, .. }) if *asked == index => values.clone(),
+        _ => vec![String::new(); inputs.len()],
+    };
+    use_effect_with(
+        (list.clone(), values.first().filter(|words| !words.is_empty()).cloned()),
+        |(list, words)| {
+            if let (Some(list), Some(words)) = (list.cast::<HtmlTextAreaElement>(), words) {
+                list.set_value(words);
+            }
+        },
+    );
+    let ask = props.on_ask.reform({
+        let list = list.clone();
+        move |event: Event| {
+            event.prevent_default();
+            let mut values = values.clone();
+            if let Some(list) = list.cast::<HtmlTextAreaElement>() {
+                values[0] = list.value();
+            }
+            Question::Table { index, values, texts: texts.clone() }
+        }
+    });
+    // A text area keeps the line ends of a pasted column. Enter submits, as in the other forms.
+    let on_key = ask.filter_reform(|event: KeyboardEvent| {
+        (event.key() == "Enter" && !event.shift_key() && !event.is_composing()).then(|| event.into())
+    });
+    let id = format!("{route}-input");
+    html! {
+        <form id={format!("ask-{route}")} onsubmit={ask.reform(SubmitEvent::into)}>
+            <label for={id.clone()}>{ title }</label>
+            <div class="choices left">
+                if let Some((_, Input::List(example))) = inputs.first() {
+                    <textarea {id} class="line" rows="1" spellcheck="false" required=true placeholder={*example} ref={list}
+                        onkeydown={move |event| _ = on_key.emit(event)} />
+                    <button type="submit">{ "Show" }</button>
+                } else {
+                    <button {id} type="submit">{ "Show" }</button>
+                }
+            </div>
+        </form>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct AnswerProps {
+    pub index: usize,
+    pub values: Vec<String>,
+    pub texts: String,
+    pub fields: Vec<String>,
+    pub among: Html,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn TableAnswer(props: &AnswerProps) -> Html {
+    let AnswerProps { index, values, texts, fields, among, on_ask } = props;
+    let (table, mode) = (&TABLES[*index], use_mode());
+    let control = |(at, (_, input)): (usize, &(_, Input))| {
+        let (index, others, texts) = (*index, values.clone(), texts.clone());
+        let set = on_ask.reform(move |value| {
+            let mut values = others.clone();
+            values[at] = value;
+            Question::Table { index, values, texts: texts.clone() }
+        });
+        match input {
+            Input::Field if !fields.is_empty() => html! {
+                <label class="pair">
+                    { "By" }
+                    <select onchange={set.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value())}>
+                        <option value="" selected={values[at].is_empty()}>{ "text" }</option>
+                        { for fields.iter().map(|name| html! { <option value={name.clone()} selected={*name == values[at]}>{ name }</option> }) }
+                    </select>
+                </label>
+            },
+            Input::Flag(label) => html! {
+                <label class="pair">
+                    <input type="checkbox" checked={values[at] == "true"}
+                        onchange={set.reform(|event: Event| event.target_unchecked_into::<HtmlInputElement>().checked().to_string())} />
+                    { *label }
+                </label>
+            },
+            Input::List(_) | Input::Field => Html::default(),
+        }
+    };
+    let query = table.query(&[("documents", texts), ("mode", mode.as_str())], values);
+    html! {
+        <div id={table.route}>
+            <h3 class="asked">{ table.title }{ among.clone() }</h3>
+            <div class="choices left">{ for table.inputs.iter().enumerate().map(control) }</div>
+            { (table.view)(format!("{}?{query}", table.route)) }
+        </div>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct FetchedProps {
+    path: String,
+}
+
+#[component]
+fn Fetched<A: Answer>(props: &FetchedProps) -> Html {
+    let answer = use_answer::<A>(props.path.clone());
+    match answer.as_deref() {
+        Some(Ok(answer)) => view(props.path.split('?').next().unwrap_or_default(), answer.sheet()),
+        pending => without(pending),
+    }
+}
+
+fn view(route: &str, sheet: Sheet<'_>) -> Html {
+    let columns = sheet.head.len().clamp(1, COLUMNS_MAX);
+    let rows = sheet.rows.len().min(CELLS_MAX / columns);
+    let cell = |cell: &Cell| match cell {
+        Cell::Text(text) | Cell::Before(text) => html! { <th scope="row"><bdi>{ text }</bdi></th> },
+        Cell::Number(number) if number.fract() == 0.0 => html! { <td>{ count(*number as u64) }</td> },
+        Cell::Number(number) => html! { <td>{ rate(*number) }</td> },
+        Cell::Empty => html! { <td>{ "–" }</td> },
+    };
+    html! {
+        <>
+            <div class="scroll" tabindex="0" role="region" aria-label={sheet.name}>
+                <table class="sheet">
+                    <caption>{ sheet.name }</caption>
+                    <thead><tr>{ for sheet.head.iter().take(columns).map(|name| html! { <th scope="col"><bdi>{ *name }</bdi></th> }) }</tr></thead>
+                    <tbody>{ for sheet.rows[..rows].iter().map(|row| html! { <tr>{ for row.iter().take(columns).map(cell) }</tr> }) }</tbody>
+                </table>
+            </div>
+            if (rows, columns) != (sheet.rows.len(), sheet.head.len()) {
+                <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The CSV file has the whole table.") }</p>
+            }
+            <p class="choices left"><button onclick={export(route, sheet)}>{ "As CSV" }</button></p>
+        </>
+    }
+}
