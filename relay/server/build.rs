@@ -1,11 +1,10 @@
-//! The program carries lists of stop words. A release program carries the page, too: it is built anew when the page was.
+//! Embeds the stop word lists and, in release builds, the page.
 
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 
-const PAGE: &str = "../../dist";
-
-/// Languages with their codes. The first ones have the short lists of the Snowball project (BSD), Turkish that of PostgreSQL, and the
-/// others those of Stopwords ISO (MIT), as far as they keep to words that say little.
+/// Languages and their codes. Those up to Swedish use the short lists of the Snowball project (BSD), Turkish uses PostgreSQL's, and
+/// the rest use those lists of Stopwords ISO (MIT) that contain only function words.
 const LANGUAGES: [(&str, &str); 27] = [
     ("danish", "da"),
     ("dutch", "nl"),
@@ -36,35 +35,31 @@ const LANGUAGES: [(&str, &str); 27] = [
     ("ukrainian", "uk"),
 ];
 
-fn main() {
+fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
-    write_stop_words();
-    check_page();
+    println!("cargo::rustc-check-cfg=cfg(embedded_page)");
+    let out = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets it"));
+    if wasm_build::embeds_page()
+        && let Err(error) = embed_page(&out)
+    {
+        wasm_build::fail(&error);
+    }
+    write_stop_words(&out)
 }
 
-/// As an expression of Rust: only these lists get into the program, each as one text.
-fn write_stop_words() {
+/// Writes the lists as a Rust expression, so that the program contains only these languages.
+fn write_stop_words(out: &Path) -> io::Result<()> {
     let mut lists = LANGUAGES.map(|(language, code)| {
         let words = stop_words::lookup(code).expect("the crate has this language");
         (language, words.join("\n"))
     });
     lists.sort();
-    let folder = std::env::var_os("OUT_DIR").expect("cargo names a folder");
-    std::fs::write(Path::new(&folder).join("stop_words.rs"), format!("{lists:?}"))
-        .expect("it can be written to");
+    std::fs::write(out.join("stop_words.rs"), format!("{lists:?}"))
 }
 
-fn check_page() {
-    let is_release = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");
-    if !is_release || std::env::var_os("CARGO_FEATURE_PAGE").is_none() {
-        return;
-    }
-    println!("cargo::rerun-if-changed={PAGE}");
-    if !Path::new(PAGE).join("index.html").is_file() {
-        println!(
-            "cargo::error=the page that this program carries is not built. In a clone of the repository, `cargo xtask install` \
-             builds and installs both. With `cargo install --git`, name a release, which has its page: `--tag vVERSION`. \
-             `--no-default-features` leaves the page out"
-        );
-    }
+fn embed_page(out: &Path) -> io::Result<()> {
+    let folder = wasm_build::Source::find()?.page(out)?;
+    println!("cargo::rustc-cfg=embedded_page");
+    let item = format!("#[derive(rust_embed::RustEmbed)] #[folder = {folder:?}] struct Page;");
+    std::fs::write(out.join("page.rs"), item)
 }

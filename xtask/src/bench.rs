@@ -1,12 +1,12 @@
 //! `cargo xtask bench`: wordraft beside others. The benchmarks are a workspace of their own, built only when asked for.
 
 use crate::chromium::{self, Chromium};
-use crate::wasm_target::WASM_TARGET;
 use crate::workspace::{Workspace, check};
 use crate::{apt, page};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Command;
+use wasm_build::WASM_TARGET;
 
 pub const MANIFEST: &str = "benches/Cargo.toml";
 /// Packages that are weighed as Wasm modules.
@@ -56,7 +56,6 @@ fn servers(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
 
 /// A cluster of tabs, with the page as it is released.
 fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    page::build(workspace)?;
     let Chromium { browser, driver } = chromium::ensure(workspace)?;
     let mut command = clusters(workspace)?;
     check(command.arg("tabs").args(options).env("CHROMIUM", browser).env("CHROMEDRIVER", driver))
@@ -96,7 +95,6 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         [name, rounds] if name == "--rounds" => rounds,
         _ => bail!("the one option is --rounds N"),
     };
-    page::build(workspace)?;
     let Chromium { browser, driver } = chromium::ensure(workspace)?;
     let mut made = Vec::new();
     for corpus in TASK_CORPORA {
@@ -104,7 +102,8 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         check(words.args(["corpus", corpus]).arg(&directory).arg(TASK_BYTES.to_string()))?;
         made.push(directory.join(corpus).with_extension("txt"));
     }
-    let mut test = workspace.cargo(&["test", "--release", "--locked", "--package", "wordraft"]);
+    let mut test =
+        page::cargo_with_page(workspace, &["test", "--release", "--locked", "--package", "wordraft"])?;
     test.args(["--test", "browser", "--", "--nocapture", "counter::"]).env("ROUNDS", rounds);
     test.env("TEXTS", std::env::join_paths(made)?);
     check(test.env("CHROMIUM", browser).env("CHROMEDRIVER", driver))
@@ -133,7 +132,10 @@ fn clusters(workspace: &Workspace) -> anyhow::Result<Command> {
 
 /// Runs one of the benchmarks' packages, which finds what is put on a server: others' packages are no less.
 fn beside_wordraft(workspace: &Workspace, package: &[&str]) -> anyhow::Result<Command> {
-    check(&mut workspace.cargo(&["build", "--profile", "dist", "--locked", "--package", "wordraft"]))?;
+    check(&mut page::cargo_with_page(
+        workspace,
+        &["build", "--profile", "dist", "--locked", "--package", "wordraft"],
+    )?)?;
     let mut command = cargo(workspace, "run");
     command.args(package).arg("--").env("WORDRAFT", workspace.target().join("dist/wordraft"));
     Ok(command)
@@ -141,7 +143,7 @@ fn beside_wordraft(workspace: &Workspace, package: &[&str]) -> anyhow::Result<Co
 
 fn size(workspace: &Workspace) -> anyhow::Result<()> {
     let target = page::build(workspace)?;
-    let mut build = target.cargo(workspace, &["build", "--locked", "--manifest-path", MANIFEST]);
+    let mut build = workspace.wasm_cargo(&target, &["build", "--locked", "--manifest-path", MANIFEST]);
     build.args(["--profile", "size", "--target", WASM_TARGET, "--target-dir"]).arg(workspace.target());
     check(build.args(WEIGHED.iter().flat_map(|package| ["--package", package])))?;
     let built = workspace.target().join(WASM_TARGET).join("size");

@@ -24,7 +24,6 @@ const SHELLS: [(&str, &str); 3] =
     [("bash", "wordraft.bash"), ("zsh", "_wordraft"), ("fish", "wordraft.fish")];
 
 pub fn dist(workspace: &Workspace) -> anyhow::Result<()> {
-    page::build(workspace)?;
     let host = host(workspace)?;
     let program = program(workspace, &host)?;
     let package = workspace.target().join("package");
@@ -43,8 +42,11 @@ pub fn dist(workspace: &Workspace) -> anyhow::Result<()> {
 
 /// On Linux it needs no library of the machine that it comes to.
 fn program(workspace: &Workspace, host: &str) -> anyhow::Result<PathBuf> {
+    let mut build = page::cargo_with_page(
+        workspace,
+        &["build", "--profile", "dist", "--locked", "--package", "wordraft"],
+    )?;
     let step = Step::begin("Program", "with all optimisations, across the borders of crates");
-    let mut build = workspace.cargo(&["build", "--profile", "dist", "--locked", "--package", "wordraft"]);
     // With a target named, flags are not for build scripts.
     build.args(["--target", host]);
     if host.ends_with("linux-gnu") {

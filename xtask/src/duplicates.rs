@@ -1,9 +1,9 @@
 //! One version of each dependency: two of them cost build time and bytes, and their types do not fit together.
 
-use crate::wasm_target::WASM_TARGET;
 use crate::workspace::{Workspace, output_of};
 use anyhow::{Context, bail};
 use std::collections::{BTreeMap, BTreeSet};
+use wasm_build::WASM_TARGET;
 
 /// Packages that stand twice in the tree because others, which we need, still ask for the older one.
 const ALLOWED: &[(&str, &str)] = &[

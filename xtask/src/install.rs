@@ -7,9 +7,9 @@ use anyhow::{Context, bail};
 
 /// `arguments` are those of `cargo install`, such as `--root DIR`.
 pub fn install(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
-    page::build(workspace)?;
-    let step = Step::begin("Install", "the program, with the page inside");
-    check(workspace.cargo(&["install", "--locked", "--path", "relay/wordraft"]).args(arguments))?;
+    let mut cargo = page::cargo_with_page(workspace, &["install", "--locked", "--path", "relay/wordraft"])?;
+    let step = Step::begin("Install", "the program, with the page embedded");
+    check(cargo.args(arguments))?;
     step.done();
     Ok(())
 }
@@ -31,14 +31,14 @@ pub fn tag(workspace: &Workspace) -> anyhow::Result<()> {
     page::build(workspace)?;
     git(&["read-tree", "HEAD"])?;
     git(&["add", "--force", "dist"])?;
+    let page = git(&["write-tree", "--prefix=dist/"])?;
+    git(&["read-tree", "HEAD"])?;
+    git(&["read-tree", &format!("--prefix={}/", wasm_build::RELEASED_PAGE), &page])?;
     let tree = git(&["write-tree"])?;
     let message = format!("{name}, with its page");
     let commit = git(&["commit-tree", &tree, "-p", "HEAD", "-m", &message])?;
     git(&["tag", name, &commit])?;
     note(&format!("git push origin {name}    publishes it"));
-    note(&format!(
-        "cargo install --locked --git {} --tag {name} wordraft    installs it",
-        env!("CARGO_PKG_REPOSITORY")
-    ));
+    note(&format!("cargo install --locked --git URL --tag {name} wordraft    installs it"));
     Ok(())
 }

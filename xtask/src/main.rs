@@ -21,7 +21,6 @@ mod server;
 mod step;
 mod test;
 mod tools;
-mod wasm_target;
 mod workspace;
 
 use std::process::ExitCode;
@@ -87,7 +86,7 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         "test" | "ci" => return test::test(&workspace),
         "check" => return test::static_checks_only(&workspace),
         "tools" => {
-            wasm_target::ensure(&workspace)?;
+            page::ensure_target(&workspace)?;
             tools::ensure(&workspace)?;
         }
         "page" => {

@@ -1,28 +1,58 @@
-//! The page: Wasm and assets in `dist/`, which a release program carries inside.
+//! Builds the page (Wasm modules and assets) into `dist/`, and installs the Wasm target if it is missing.
 
-use crate::step::Step;
-use crate::wasm_target::{self, WASM_TARGET, WasmTarget};
+use crate::apt;
+use crate::step::{Step, note};
 use crate::workspace::{NATIVE, Workspace, check};
 use anyhow::{Context, bail};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use wasm_build::{BUILD_MODULES, DEBIAN_PACKAGES, PAGE_VARIABLE, WASM_TARGET, WasmTarget};
 
-/// With all that it needs.
+/// Finds a toolchain that compiles to Wasm, or installs one.
+pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
+    if let Ok(target) = WasmTarget::find() {
+        return Ok(target);
+    }
+    let step = Step::begin("Wasm target", "the page needs Rust's standard library for WebAssembly");
+    let _ = workspace.command("rustup").args(["target", "add", WASM_TARGET]).status();
+    if let Err(advice) = WasmTarget::find() {
+        note("rustup could not add it; using Debian's compiler, which builds it from source");
+        apt::install(workspace, &DEBIAN_PACKAGES, "some hundred megabytes").context(advice)?;
+    }
+    step.done();
+    Ok(WasmTarget::find()?)
+}
+
+/// Cargo for a release build that embeds `dist/`. Left to the build script, the page would be compiled once per profile.
+pub fn cargo_with_page(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<Command> {
+    let mut cargo = workspace.cargo(arguments);
+    if std::env::var_os(PAGE_VARIABLE).is_none() {
+        build(workspace)?;
+        cargo.env(PAGE_VARIABLE, "dist");
+    }
+    Ok(cargo)
+}
+
+/// Builds the page as it is released.
 pub fn build(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
-    let target = wasm_target::ensure(workspace)?;
+    build_with_profile(workspace, "page")
+}
+
+pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Result<WasmTarget> {
+    let target = ensure_target(workspace)?;
     fetch(workspace, &target)?;
-    let step = Step::begin("Page", "its application and workers as Wasm, into dist/");
+    let step = Step::begin("Page", "compiling the application and its workers to Wasm, into dist/");
     let builder = std::thread::scope(|scope| {
         // Beside the page's own code, which in the end takes one processor.
         let builder = scope.spawn(|| check(workspace.cargo(&["build", "--bin", "page"]).args(NATIVE)));
-        let mut cargo = target.cargo(workspace, &["build", "--locked", "--offline", "--package", "web-peer"]);
-        check(cargo.args(["--bins", "--profile", "page", "--target", WASM_TARGET]))?;
+        check(workspace.wasm_cargo(&target, &BUILD_MODULES).args(["--offline", "--profile", profile]))?;
         builder.join().expect("it does not panic")
     });
     builder.context("the page's code could not be built")?;
     let built = emptied(workspace, "page-files")?;
-    let modules = workspace.target().join(WASM_TARGET).join("page");
+    let modules = workspace.target().join(WASM_TARGET).join(profile);
     let mut builder = workspace.command(workspace.target().join("debug/page"));
     check(builder.arg(modules).arg(&built)).context("the page's files could not be put together")?;
     let dist = workspace.root().join("dist");
@@ -96,10 +126,10 @@ fn mirror(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// All that cargo will need from its registry, at once: later steps work without a network.
-pub fn fetch(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
+fn fetch(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
     let native = workspace.cargo(&["fetch", "--locked"]);
     // The standard library has dependencies of its own, where it is built from source.
-    let wasm = target.cargo(workspace, &["fetch", "--locked", "--target", WASM_TARGET]);
+    let wasm = workspace.wasm_cargo(target, &["fetch", "--locked", "--target", WASM_TARGET]);
     for mut command in [native, wasm] {
         check(&mut command).context(
             "the dependencies could not be fetched. Is crates.io (or your mirror of it) within reach, and is Cargo.lock current?",

@@ -18,11 +18,10 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         _ => bail!("this takes --rounds N and nothing else"),
     };
     let released = program(workspace, LATEST)?;
-    crate::page::build(workspace)?;
     let chromium = chromium::ensure(workspace)?;
-    let step = Step::begin("Upgrades", "a cluster goes from the latest release to this program, under load");
     let test = ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser"];
-    let mut command = workspace.cargo(&test);
+    let mut command = crate::page::cargo_with_page(workspace, &test)?;
+    let step = Step::begin("Upgrades", "a cluster goes from the latest release to this program, under load");
     command
         .args(["--", "--ignored", "--nocapture", "upgrade::"])
         .env("RELEASED", released)
@@ -77,7 +76,9 @@ fn program(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
         std::os::unix::fs::symlink(workspace.tools(), tools)?;
     }
     for arguments in [&["xtask", "page"][..], &["build", "--release", "--locked"]] {
-        check(workspace.cargo(arguments).current_dir(&source).env_remove("CARGO_TARGET_DIR"))?;
+        let mut cargo = workspace.cargo(arguments);
+        cargo.env_remove("CARGO_TARGET_DIR").env(wasm_build::PAGE_VARIABLE, "dist");
+        check(cargo.current_dir(&source))?;
     }
     step.done();
     Ok(program)

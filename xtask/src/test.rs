@@ -6,7 +6,6 @@ mod tally;
 
 use crate::chromium::{self, Chromium};
 use crate::step::note;
-use crate::wasm_target::{self, WASM_TARGET, WasmTarget};
 use crate::workspace::{NATIVE, Workspace, check};
 use crate::{
     advisories, axe, bench, duplicates, faketime, fuzz, network_tools, page, promtool, schemathesis, tools,
@@ -15,6 +14,7 @@ use anyhow::{Context as _, bail};
 use std::path::Path;
 use std::process::{Command, ExitCode};
 use tally::Tally;
+use wasm_build::{WASM_TARGET, WasmTarget};
 
 const SIMULATOR_SEEDS: &str = "1000";
 /// More than a small machine has processors: most tests of real processes wait.
@@ -35,7 +35,7 @@ pub fn test(workspace: &Workspace) -> anyhow::Result<ExitCode> {
 
 pub fn static_checks_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let mut tally = Tally::new();
-    static_checks(workspace, &mut tally, &wasm_target::ensure(workspace)?);
+    static_checks(workspace, &mut tally, &page::ensure_target(workspace)?);
     Ok(verdict(&tally))
 }
 
@@ -115,7 +115,8 @@ fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) 
             "warnings",
         ]))
     });
-    if target.has_lints() {
+    // Clippy and rustdoc need a precompiled standard library.
+    if matches!(target, WasmTarget::Installed) {
         let why = "the page's code compiles only for its own target";
         tally.check("Clippy, Wasm", why, || clippy(workspace, &wasm));
         tally.check("Documentation, Wasm", "links and examples hold", || document(workspace, &wasm));
@@ -190,7 +191,7 @@ fn wasm_tests(
     chromium: &Chromium,
 ) -> anyhow::Result<()> {
     let cargo = |subcommand: &[&str]| {
-        let mut command = target.cargo(workspace, subcommand);
+        let mut command = workspace.wasm_cargo(target, subcommand);
         command.args([
             "--locked",
             "--profile",

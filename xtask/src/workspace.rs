@@ -49,6 +49,10 @@ impl Workspace {
     pub fn command(&self, program: impl Into<OsString>) -> Command {
         let mut command = Command::new(program.into());
         command.current_dir(&self.root).env("PATH", self.search_path());
+        if std::env::var_os("CI").is_some() {
+            // Incremental caches take gigabytes, and CI builds only once.
+            command.env("CARGO_INCREMENTAL", "0");
+        }
         for (name, _) in std::env::vars_os() {
             let private = name.to_str().is_some_and(|name| {
                 name.starts_with("CARGO_PKG_")
@@ -62,14 +66,15 @@ impl Workspace {
         command
     }
 
-    /// The cargo that started this program, so that `cargo +nightly xtask test` stays on nightly.
     pub fn cargo(&self, arguments: &[&str]) -> Command {
-        let mut command = self.command(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        let mut command = self.command(wasm_build::current_cargo());
         command.args(arguments);
-        if std::env::var_os("CI").is_some() {
-            // What would make a second build quicker takes gigabytes, and there is none.
-            command.env("CARGO_INCREMENTAL", "0");
-        }
+        command
+    }
+
+    pub fn wasm_cargo(&self, target: &wasm_build::WasmTarget, arguments: &[&str]) -> Command {
+        let mut command = self.command(target.cargo());
+        target.prepare(command.args(arguments));
         command
     }
 

@@ -1,0 +1,195 @@
+//! Finds a toolchain that compiles to Wasm, and builds the page for the server's build script.
+//!
+//! `cargo install` builds for one target only, so the page needs a nested cargo call. This crate installs nothing, and has no
+//! dependencies because every build compiles it.
+
+use std::env;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
+/// Names the folder of a prebuilt page, which release builds then embed.
+pub const PAGE_VARIABLE: &str = "WORDRAFT_PAGE";
+/// The prebuilt page in a tagged release. Other commits do not have this folder.
+pub const RELEASED_PAGE: &str = "packaging/page";
+/// Cargo's arguments to compile the page's modules, without the profile.
+pub const BUILD_MODULES: [&str; 7] =
+    ["build", "--locked", "--package", "web-peer", "--bins", "--target", WASM_TARGET];
+pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
+
+const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
+const DEBIAN_CARGO: &str = "/usr/bin/cargo";
+/// Debian 12 uses the first name, later releases the second.
+const LINKERS: [&str; 2] = ["wasm-ld-14", "wasm-ld"];
+const PAGE_SOURCES: [&str; 7] =
+    [".cargo", "Cargo.lock", "Cargo.toml", "index.html", "shared", "web-peer", "xtask/page"];
+/// Prefixes of the variables that describe the outer build. Its flags would replace those in `.cargo/config.toml`, and the
+/// nested build scripts would mistake its features and target for their own.
+const OUTER_VARIABLES: [&str; 7] = [
+    "CARGO_BUILD_RUSTFLAGS",
+    "CARGO_BUILD_TARGET",
+    "CARGO_CFG_",
+    "CARGO_ENCODED_RUSTFLAGS",
+    "CARGO_FEATURE_",
+    "RUSTC_WORKSPACE_WRAPPER",
+    "RUSTFLAGS",
+];
+
+pub enum WasmTarget {
+    /// The current compiler has the standard library for Wasm.
+    Installed,
+    /// Debian's compiler builds the standard library from source, for machines where rustup cannot download it.
+    Debian { linker: PathBuf },
+}
+
+impl WasmTarget {
+    /// Finds an installed toolchain. The error explains how to install one.
+    pub fn find() -> io::Result<WasmTarget> {
+        let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
+        rustc.args(["--print", "target-libdir", "--target", WASM_TARGET]);
+        if printed_path(&mut rustc).is_some_and(|folder| folder.is_dir()) {
+            return Ok(WasmTarget::Installed);
+        }
+        WasmTarget::debian().ok_or_else(|| {
+            io::Error::other(format!(
+                "wordraft's page needs Rust's WebAssembly target. Install it, then try again:\n  \
+                 rustup target add {WASM_TARGET}\n  \
+                 or, on Debian: apt-get install {}",
+                DEBIAN_PACKAGES.join(" ")
+            ))
+        })
+    }
+
+    fn debian() -> Option<WasmTarget> {
+        let sysroot = printed_path(Command::new(DEBIAN_RUSTC).args(["--print", "sysroot"]))?;
+        let has_source = sysroot.join("lib/rustlib/src/rust/library/std/Cargo.toml").is_file();
+        let path = env::var_os("PATH")?;
+        let which =
+            |name| env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file());
+        let linker = LINKERS.iter().find_map(which)?;
+        (has_source && Path::new(DEBIAN_CARGO).is_file()).then_some(WasmTarget::Debian { linker })
+    }
+
+    /// The path of this toolchain's cargo.
+    pub fn cargo(&self) -> PathBuf {
+        match self {
+            WasmTarget::Installed => current_cargo(),
+            WasmTarget::Debian { .. } => DEBIAN_CARGO.into(),
+        }
+    }
+
+    /// Makes `command`, which is cargo or starts it, use this toolchain.
+    pub fn prepare(&self, command: &mut Command) {
+        let WasmTarget::Debian { linker } = self else { return };
+        // Trunk looks for cargo on the PATH.
+        if let Some((_, Some(path))) = command.get_envs().find(|(name, _)| *name == "PATH") {
+            let debian = Path::new(DEBIAN_CARGO).parent().map(Path::to_owned);
+            if let Ok(path) = env::join_paths(debian.into_iter().chain(env::split_paths(path))) {
+                command.env("PATH", path);
+            }
+        }
+        command
+            .env("CARGO", DEBIAN_CARGO)
+            .env("RUSTC", DEBIAN_RUSTC)
+            // Allows the unstable build-std on a stable compiler.
+            .env("RUSTC_BOOTSTRAP", "1")
+            .env("CARGO_UNSTABLE_BUILD_STD", "std,panic_abort")
+            .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", linker)
+            .env_remove("RUSTUP_TOOLCHAIN");
+    }
+}
+
+/// Whether the build that runs this build script embeds the page. Other builds read it from `dist/` at run time.
+pub fn embeds_page() -> bool {
+    cfg!(feature = "embed") && env::var("PROFILE").is_ok_and(|profile| profile == "release")
+}
+
+/// Fails the build script with `error`.
+pub fn fail(error: &io::Error) {
+    error.to_string().lines().for_each(|line| println!("cargo::error={line}"));
+    println!("cargo::error=To build wordraft without the page, add --no-default-features.");
+}
+
+/// Where a build script gets the page from.
+pub enum Source {
+    Prebuilt(PathBuf),
+    Compiler(WasmTarget),
+}
+
+impl Source {
+    pub fn find() -> io::Result<Source> {
+        println!("cargo::rerun-if-env-changed={PAGE_VARIABLE}");
+        let named = env::var_os(PAGE_VARIABLE);
+        let folder = root().join(named.as_deref().unwrap_or(RELEASED_PAGE.as_ref()));
+        if folder.join("index.html").is_file() {
+            Ok(Source::Prebuilt(folder))
+        } else if named.is_some() {
+            let folder = folder.display();
+            Err(io::Error::other(format!("{folder} has no index.html. Correct or unset {PAGE_VARIABLE}.")))
+        } else {
+            WasmTarget::find().map(Source::Compiler)
+        }
+    }
+
+    /// Returns the page's folder, after building it under `out` if necessary.
+    pub fn page(self, out: &Path) -> io::Result<PathBuf> {
+        let watch = |path: &Path| println!("cargo::rerun-if-changed={}", path.display());
+        match self {
+            Source::Prebuilt(folder) => {
+                watch(&folder);
+                Ok(folder)
+            }
+            Source::Compiler(target) => {
+                PAGE_SOURCES.iter().for_each(|source| watch(&root().join(source)));
+                build_page(&target, out)
+            }
+        }
+    }
+}
+
+fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
+    let (build, page) = (out.join("target"), out.join("page"));
+    let mut compile = Command::new(target.cargo());
+    target.prepare(&mut compile);
+    run_nested(compile.args(BUILD_MODULES).args(["--profile", "page"]), &build)?;
+    if page.exists() {
+        std::fs::remove_dir_all(&page)?;
+    }
+    let mut assemble = Command::new(current_cargo());
+    assemble.args(["run", "--locked", "--package", "page", "--"]);
+    run_nested(assemble.arg(build.join(WASM_TARGET).join("page")).arg(&page), &build)?;
+    Ok(page)
+}
+
+fn run_nested(cargo: &mut Command, build: &Path) -> io::Result<()> {
+    for (name, _) in env::vars_os() {
+        if OUTER_VARIABLES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            cargo.env_remove(name);
+        }
+    }
+    // The outer cargo holds the lock on its own folders, so sharing them would deadlock.
+    cargo.env("CARGO_TARGET_DIR", build).env("CARGO_BUILD_BUILD_DIR", build);
+    if !cargo.current_dir(root()).stdout(io::stderr()).status()?.success() {
+        // Cargo shows a build script's standard error only if the script exits with a failure.
+        eprintln!("Cannot build the page. To build wordraft without it, add --no-default-features.");
+        std::process::exit(1);
+    }
+    Ok(())
+}
+
+/// The cargo that started this program, so that `cargo +nightly` stays on nightly.
+pub fn current_cargo() -> PathBuf {
+    env::var_os("CARGO").unwrap_or_else(|| "cargo".into()).into()
+}
+
+/// The repository. Both build scripts are two folders below it.
+fn root() -> PathBuf {
+    let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
+    package.ancestors().nth(2).expect("the package is in the repository").to_owned()
+}
+
+fn printed_path(command: &mut Command) -> Option<PathBuf> {
+    let output = command.output().ok()?;
+    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().into())
+}
