@@ -1,7 +1,6 @@
 //! Debian's packages, where there are any and we may install them.
 
-use crate::step::note;
-use crate::workspace::{Workspace, check, output_of};
+use crate::workspace::{Workspace, check, note, output_of};
 use anyhow::{Context as _, bail};
 use std::path::Path;
 use std::process::Command;

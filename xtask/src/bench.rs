@@ -1,6 +1,6 @@
 //! `cargo xtask bench`: wordraft beside others. The benchmarks are a workspace of their own, built only when asked for.
 
-use crate::chromium::{self, Chromium};
+use crate::test_tools::{self, Chromium};
 use crate::workspace::{Workspace, check};
 use crate::{apt, page};
 use anyhow::{Context, bail};
@@ -56,7 +56,7 @@ fn servers(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
 
 /// A cluster of tabs, with the page as it is released.
 fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    let Chromium { browser, driver } = chromium::ensure(workspace)?;
+    let Chromium { browser, driver } = test_tools::chromium(workspace)?;
     let mut command = clusters(workspace)?;
     check(command.arg("tabs").args(options).env("CHROMIUM", browser).env("CHROMEDRIVER", driver))
 }
@@ -95,7 +95,7 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         [name, rounds] if name == "--rounds" => rounds,
         _ => bail!("the one option is --rounds N"),
     };
-    let Chromium { browser, driver } = chromium::ensure(workspace)?;
+    let Chromium { browser, driver } = test_tools::chromium(workspace)?;
     let mut made = Vec::new();
     for corpus in TASK_CORPORA {
         let (mut words, directory) = texts(workspace)?;

@@ -4,8 +4,7 @@
 //! characters that have letters or cases, is counted by two builds.
 
 use crate::apt;
-use crate::step::{Step, note};
-use crate::workspace::{Workspace, check, output_of};
+use crate::workspace::{Step, Workspace, check, note, output_of};
 use anyhow::{Context, bail};
 use std::ffi::OsString;
 use std::fmt::Write;

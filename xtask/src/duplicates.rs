@@ -34,7 +34,7 @@ pub fn check(workspace: &Workspace) -> anyhow::Result<()> {
     for (name, versions) in &duplicates {
         let versions = versions.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         match ALLOWED.iter().find(|(allowed, _)| allowed == name) {
-            Some((_, reason)) => crate::step::note(&format!("{name} {versions}: {reason}")),
+            Some((_, reason)) => crate::workspace::note(&format!("{name} {versions}: {reason}")),
             None => {
                 wrong += &format!(
                     "\n  {name} {versions}: see `cargo tree -d -i {name}@…`, align them, or give a reason"

@@ -1,8 +1,7 @@
 //! `cargo xtask fuzz`: libFuzzer looks for inputs that break one of the `trials`.
 
-use crate::step::Step;
 use crate::tools;
-use crate::workspace::{Workspace, check};
+use crate::workspace::{Step, Workspace, check};
 use anyhow::Context;
 use std::path::{Path, PathBuf};
 

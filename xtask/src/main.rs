@@ -2,24 +2,16 @@
 
 mod advisories;
 mod apt;
-mod axe;
 mod bench;
-mod chromium;
 mod compilers;
 mod dist;
 mod duplicates;
-mod faketime;
 mod fuzz;
-mod install;
-mod network_tools;
 mod page;
-mod promtool;
 mod released;
 mod run;
-mod schemathesis;
-mod server;
-mod step;
 mod test;
+mod test_tools;
 mod tools;
 mod workspace;
 
@@ -101,9 +93,9 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         "upgrade-test" => released::upgrade_test(&workspace, rest)?,
         "compilers" => compilers::compare(&workspace)?,
         "bench" if bench::bench(&workspace, rest)? => {}
-        "install" => install::install(&workspace, rest)?,
+        "install" => dist::install(&workspace, rest)?,
         "dist" => dist::dist(&workspace)?,
-        "tag" => install::tag(&workspace)?,
+        "tag" => dist::tag(&workspace)?,
         "help" | "--help" | "-h" => println!("{USAGE}"),
         "bench" => return Ok(usage_error("there is no such benchmark")),
         unknown => return Ok(usage_error(&format!("there is no command \"{unknown}\""))),

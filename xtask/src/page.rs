@@ -1,8 +1,7 @@
 //! Builds the page (Wasm modules and assets) into `dist/`, and installs the Wasm target if it is missing.
 
 use crate::apt;
-use crate::step::{Step, note};
-use crate::workspace::{NATIVE, Workspace, check};
+use crate::workspace::{NATIVE, Step, Workspace, check, note};
 use anyhow::{Context, bail};
 use std::collections::BTreeSet;
 use std::io;

@@ -1,8 +1,7 @@
 //! Programs of earlier releases, built from the repository's own history: what an upgrade begins with.
 
-use crate::chromium;
-use crate::step::{Step, note};
-use crate::workspace::{Workspace, check};
+use crate::test_tools;
+use crate::workspace::{Step, Workspace, check, note};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -18,7 +17,7 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         _ => bail!("this takes --rounds N and nothing else"),
     };
     let released = program(workspace, LATEST)?;
-    let chromium = chromium::ensure(workspace)?;
+    let chromium = test_tools::chromium(workspace)?;
     let test = ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser"];
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
     let step = Step::begin("Upgrades", "a cluster goes from the latest release to this program, under load");
@@ -35,7 +34,7 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
 pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     let [commit] = arguments else { bail!("this takes the commit of a release") };
     let released = program(workspace, commit)?;
-    let chromium = chromium::ensure(workspace)?;
+    let chromium = test_tools::chromium(workspace)?;
     let step =
         Step::begin("Stores", "texts, counts and keys, as servers and a tab of this release store them");
     for (kind, test) in [("servers", "servers"), ("tabs", "browser")] {

@@ -4,12 +4,9 @@
 
 mod tally;
 
-use crate::chromium::{self, Chromium};
-use crate::step::note;
-use crate::workspace::{NATIVE, Workspace, check};
-use crate::{
-    advisories, axe, bench, duplicates, faketime, fuzz, network_tools, page, promtool, schemathesis, tools,
-};
+use crate::test_tools::{self, Chromium};
+use crate::workspace::{NATIVE, Workspace, check, note};
+use crate::{advisories, bench, duplicates, fuzz, page, tools};
 use anyhow::{Context as _, bail};
 use std::path::Path;
 use std::process::{Command, ExitCode};
@@ -51,19 +48,21 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     tally.check("Trunk", why, || page::compare_with_trunk(workspace, &target));
     static_checks(workspace, tally, &target);
     let why = "some tests make networks of their own, or put proxies and authorities beside a relay";
-    tally.check("Network tools", why, || network_tools::ensure(workspace));
-    tally.check("Promtool", "it checks the metrics, and raises the alerts", || promtool::ensure(workspace));
-    tally.check("Faketime", "a test sets the clock of a node", || faketime::ensure(workspace));
+    tally.check("Network tools", why, || test_tools::network_tools(workspace));
+    tally.check("Promtool", "it checks the metrics, and raises the alerts", || {
+        test_tools::promtool(workspace)
+    });
+    tally.check("Faketime", "a test sets the clock of a node", || test_tools::faketime(workspace));
     let why = "it holds the API against its description";
-    tally.check("Schemathesis", why, || schemathesis::ensure(workspace));
+    tally.check("Schemathesis", why, || test_tools::schemathesis(workspace));
     native_tests(workspace, tally)?;
     simulate(workspace, tally);
     let chromium = tally.check("Chromium", "Wasm and browser tests need it and its driver", || {
-        let chromium = chromium::ensure(workspace)?;
+        let chromium = test_tools::chromium(workspace)?;
         note(&format!("{} and {}", chromium.browser.display(), chromium.driver.display()));
         Ok(chromium)
     });
-    tally.check("Axe", "it finds what keeps people out of the page", || axe::ensure(workspace));
+    tally.check("Axe", "it finds what keeps people out of the page", || test_tools::axe(workspace));
     match &chromium {
         Some(chromium) => {
             wasm_tests(workspace, tally, &target, chromium)?;

@@ -1,7 +1,6 @@
 //! What developing and testing the page needs and cargo does not bring: trunk and wasm-bindgen in pinned versions.
 
-use crate::step::{Step, note};
-use crate::workspace::{Workspace, check, output_of};
+use crate::workspace::{Step, Workspace, check, note, output_of};
 use anyhow::{Context, bail};
 use std::path::Path;
 

@@ -1,9 +1,10 @@
-//! Where things lie, and commands that start there with a clean environment.
+//! The workspace's folders, commands that run there with a clean environment, and progress output.
 
 use anyhow::{Context, bail};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
 /// All that is not for the page alone. What is built natively asks for the same packages: others would need other features,
 /// and their dependencies would be built again.
@@ -119,4 +120,38 @@ pub fn shown(command: &Command) -> String {
     let program = Path::new(command.get_program()).file_name().unwrap_or(command.get_program());
     let words = std::iter::once(program).chain(command.get_args());
     words.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")
+}
+
+/// One heading, and the time since it was printed.
+pub struct Step {
+    started: Instant,
+}
+
+impl Step {
+    pub fn begin(title: &str, why: &str) -> Step {
+        eprintln!("\n==> {title}: {why}");
+        Step { started: Instant::now() }
+    }
+
+    pub fn elapsed(&self) -> Duration {
+        self.started.elapsed()
+    }
+
+    pub fn done(self) {
+        eprintln!("    done in {}", seconds(self.elapsed()));
+    }
+}
+
+/// One more line of detail under the heading.
+pub fn note(text: &str) {
+    eprintln!("    {text}");
+}
+
+pub fn seconds(duration: Duration) -> String {
+    let seconds = duration.as_secs_f64();
+    if seconds < 60.0 {
+        format!("{seconds:.1} s")
+    } else {
+        format!("{} min {:02.0} s", seconds as u64 / 60, seconds % 60.0)
+    }
 }

@@ -1,6 +1,6 @@
 //! What passed, failed and was skipped, and how long each step took.
 
-use crate::step::{Step, seconds};
+use crate::workspace::{Step, seconds};
 use std::io::{BufRead as _, BufReader};
 use std::ops::AddAssign;
 use std::process::{Command, Stdio};

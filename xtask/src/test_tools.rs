@@ -1,0 +1,152 @@
+//! Finds or installs the external programs that tests need. Each function returns quickly if its tool is present.
+
+use crate::apt;
+use crate::workspace::{Step, Workspace, check, note, output_of};
+use anyhow::Context;
+use std::path::PathBuf;
+
+const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+
+pub struct Chromium {
+    pub browser: PathBuf,
+    pub driver: PathBuf,
+}
+
+/// Finds Chromium and chromedriver, or installs them from the distribution.
+pub fn chromium(workspace: &Workspace) -> anyhow::Result<Chromium> {
+    if let Some(found) = find_chromium(workspace) {
+        return Ok(found);
+    }
+    let step = Step::begin(
+        "Chromium",
+        "the browser tests drive a real browser; Debian's packages bring both halves",
+    );
+    apt::install(workspace, &["chromium", "chromium-driver"], "some hundred megabytes").context(
+        "Chromium and chromedriver are missing and could not be installed.\n  \
+         On Debian and its relatives: sudo apt-get install chromium chromium-driver\n  \
+         Elsewhere: put `chromium` (or google-chrome) and a `chromedriver` of the same version on PATH",
+    )?;
+    let found = find_chromium(workspace)
+        .context("the packages are installed, but there is no chromium or chromedriver on PATH")?;
+    step.done();
+    Ok(found)
+}
+
+fn find_chromium(workspace: &Workspace) -> Option<Chromium> {
+    let browser = BROWSERS.iter().find_map(|name| workspace.which(name))?;
+    Some(Chromium { browser, driver: workspace.which("chromedriver")? })
+}
+
+const AXE_VERSION: &str = "4.14.1";
+
+/// Puts it where the tests look for it, `target/tools/axe/node_modules/axe-core/axe.min.js`.
+pub fn axe(workspace: &Workspace) -> anyhow::Result<()> {
+    let home = workspace.tools().join("axe");
+    let manifest = home.join("node_modules/axe-core/package.json");
+    let wanted = format!("\"version\": \"{AXE_VERSION}\"");
+    if std::fs::read_to_string(manifest).is_ok_and(|found| found.contains(&wanted)) {
+        return Ok(());
+    }
+    if workspace.which("npm").is_none() {
+        apt::install(workspace, &["npm"], "some hundred megabytes")
+            .context("axe-core comes by npm, which is missing: put it on PATH")?;
+    }
+    note("installing it with npm: some seconds, once");
+    std::fs::create_dir_all(&home)?;
+    let mut npm = workspace.command("npm");
+    npm.args(["install", "--silent", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix"]);
+    check(npm.arg(&home).arg(format!("axe-core@{AXE_VERSION}")))
+        .context("axe-core could not be installed. Is the registry of npm within reach?")
+}
+
+const FAKETIME: &str = "libfaketimeMT.so.1";
+
+pub fn faketime(workspace: &Workspace) -> anyhow::Result<()> {
+    if workspace.which(FAKETIME).is_some() {
+        return Ok(());
+    }
+    let path = format!("usr/lib/{}-linux-gnu/faketime/{FAKETIME}", std::env::consts::ARCH);
+    apt::take_program(workspace, "libfaketime", &path, "50 kilobytes").with_context(|| {
+        format!("the test that sets a clock needs {FAKETIME} on the PATH; Debian has it in libfaketime")
+    })
+}
+
+/// Programs, and Debian's packages that bring them.
+const NETWORK_TOOLS: [(&str, &str); 4] =
+    [("ip", "iproute2"), ("nft", "nftables"), ("nsenter", "util-linux"), ("unshare", "util-linux")];
+
+/// Servers, the packages that have them, and where.
+const SERVERS: [(&str, &str, &str, &str); 4] = [
+    ("nginx", "nginx", "usr/sbin/nginx", "half a megabyte"),
+    ("caddy", "caddy", "usr/bin/caddy", "9 megabytes"),
+    ("pebble", "pebble", "usr/bin/pebble", "3 megabytes"),
+    ("pebble-challtestsrv", "pebble", "usr/bin/pebble-challtestsrv", "3 megabytes"),
+];
+
+pub fn network_tools(workspace: &Workspace) -> anyhow::Result<()> {
+    for (program, package, path, size) in SERVERS {
+        if workspace.which(program).is_none() {
+            apt::take_program(workspace, package, path, size)
+                .with_context(|| format!("the tests of public relays need {program}: put it on PATH"))?;
+        }
+    }
+    let mut missing: Vec<&str> = (NETWORK_TOOLS.iter())
+        .filter(|(program, _)| workspace.which(program).is_none())
+        .map(|(_, package)| *package)
+        .collect();
+    missing.dedup();
+    if missing.is_empty() {
+        return Ok(());
+    }
+    apt::install(workspace, &missing, "a megabyte").with_context(|| {
+        format!("the tests that make networks of their own need the packages {}", missing.join(" "))
+    })
+}
+
+/// Finds it, or takes it out of Debian's package. Installing that one would start a server.
+pub fn promtool(workspace: &Workspace) -> anyhow::Result<()> {
+    if workspace.which("promtool").is_some() {
+        return Ok(());
+    }
+    apt::take_program(workspace, "prometheus", "usr/bin/promtool", "20 megabytes").context(
+        "promtool is missing and could not be downloaded; the tests of metrics and alerts need it.\n  \
+         Put it on PATH: it comes with Prometheus, in Debian with the package `prometheus`",
+    )
+}
+
+/// What it tries follows from its seed only with this version of the package that draws it.
+const PYTHON_PACKAGES: [&str; 2] = ["schemathesis==4.32.5", "hypothesis==6.177.1"];
+
+const SCHEMATHESIS: &str = "schemathesis";
+
+/// Puts it beside the other pinned tools, in an environment of its own.
+pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
+    let home = workspace.tools().join(SCHEMATHESIS);
+    let installed = home.join("packages.txt");
+    let wanted = PYTHON_PACKAGES.join("\n");
+    if std::fs::read_to_string(&installed).is_ok_and(|found| found == wanted) {
+        return Ok(());
+    }
+    note("installing it from PyPI: half a minute, once");
+    let python = || workspace.command("python3");
+    if output_of(python().args(["-c", "import ensurepip"])).is_none() {
+        apt::install(workspace, &["python3-venv"], "some megabytes")
+            .context("schemathesis needs Python 3 with its modules venv and ensurepip")?;
+    }
+    check(python().args(["-m", "venv", "--clear"]).arg(&home))?;
+    check(
+        workspace
+            .command(home.join("bin/pip"))
+            .args(["install", "--quiet", "--disable-pip-version-check"])
+            .args(PYTHON_PACKAGES),
+    )
+    .context("schemathesis could not be installed. Is PyPI (or your mirror of it) within reach?")?;
+    let programs = workspace.tools().join("bin");
+    std::fs::create_dir_all(&programs)?;
+    let link = programs.join(SCHEMATHESIS);
+    // One of an earlier environment, if there is any.
+    let _ = std::fs::remove_file(&link);
+    std::os::unix::fs::symlink(home.join("bin").join(SCHEMATHESIS), link)?;
+    std::fs::write(installed, wanted)?;
+    Ok(())
+}
