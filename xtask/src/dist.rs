@@ -86,7 +86,7 @@ fn debian_package(
     directory: &Path,
     package: &Path,
 ) -> anyhow::Result<String> {
-    tools::ensure_debian_packager(workspace)?;
+    tools::CARGO_DEB.ensure(workspace)?;
     let unpacked = package.join("wordraft");
     let _ = std::fs::remove_file(&unpacked);
     std::os::unix::fs::symlink(directory, &unpacked)?;

@@ -53,7 +53,7 @@ impl Options {
 }
 
 pub fn fuzz(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
-    tools::ensure_fuzzer(workspace)?;
+    tools::CARGO_FUZZ.ensure(workspace)?;
     let (build, corpora) = (workspace.target().join("fuzz-build"), workspace.target().join("fuzz"));
     for target in &options.targets {
         let step = Step::begin(target, &format!("libFuzzer tries new inputs for {} s", options.seconds));

@@ -1,11 +1,9 @@
 //! The project's own commands. `cargo xtask run` sets up and starts everything; `cargo xtask test` is all that CI runs.
 
-mod advisories;
 mod apt;
 mod bench;
 mod compilers;
 mod dist;
-mod duplicates;
 mod fuzz;
 mod page;
 mod released;

@@ -6,7 +6,7 @@ mod tally;
 
 use crate::test_tools::{self, Chromium};
 use crate::workspace::{NATIVE, Workspace, check, note};
-use crate::{advisories, bench, duplicates, fuzz, page, tools};
+use crate::{bench, fuzz, page, tools};
 use anyhow::{Context as _, bail};
 use std::path::Path;
 use std::process::{Command, ExitCode};
@@ -74,9 +74,12 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Side by side: each has parts that take one processor for minutes.
+/// Builds the page while the tools are installed: downloads need little processor time.
 fn page_and_tools(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
+    // This may run apt-get, which cannot run twice at the same time.
+    page::ensure_target(workspace)?;
     std::thread::scope(|scope| {
+        scope.spawn(|| test_tools::prefetch(workspace));
         let tools = scope.spawn(|| tools::ensure(workspace));
         let target = page::build(workspace);
         tools.join().expect("it does not panic")?;
@@ -124,13 +127,36 @@ fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) 
         tally.skip("Documentation, Wasm");
     }
     tally.check("Documentation, native", "links and examples hold", || document(workspace, &NATIVE));
-    tally.check("Dependencies", "one version of each, or a reason", || duplicates::check(workspace));
-    match advisories::database(workspace) {
-        Some(database) => drop(tally.check("Advisories", "no dependency has a known vulnerability", || {
-            advisories::audit(workspace, &database)
-        })),
-        None => tally.skip("Advisories"),
+    let why = "cargo-deny checks for duplicate versions, licences and sources";
+    tally.check("Dependencies", why, || deny(workspace, &["bans", "licenses", "sources"]));
+    if fetch_advisories(workspace).is_ok() {
+        let why = "no dependency has a known vulnerability";
+        tally.check("Advisories", why, || deny(workspace, &["--disable-fetch", "advisories"]));
+    } else {
+        tally.skip("Advisories");
     }
+}
+
+fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<()> {
+    tools::CARGO_DENY.ensure(workspace)?;
+    let mut deny = workspace.command("cargo-deny");
+    deny.env("ADVISORY_CACHE", workspace.tools());
+    check(deny.args(["--locked", "--workspace", "check", "--deny", "warnings"]).args(checks))
+}
+
+/// Fetches RustSec's database, or the clone that `ADVISORY_DB` names. As a separate step, it tells an offline machine from a finding.
+fn fetch_advisories(workspace: &Workspace) -> anyhow::Result<()> {
+    let source = match std::env::var_os("ADVISORY_DB") {
+        Some(clone) => std::path::absolute(clone)?.into_os_string(),
+        None => "https://github.com/RustSec/advisory-db".into(),
+    };
+    // cargo-deny derives this name from the URL.
+    let folder = workspace.tools().join("advisory-db-3157b0e258782691");
+    std::fs::create_dir_all(&folder)?;
+    let git = |arguments: &[&str]| check(workspace.command("git").current_dir(&folder).args(arguments));
+    git(&["init", "--quiet"])?;
+    git(&["fetch", "--quiet", "--depth", "1", &source.to_string_lossy(), "HEAD"])?;
+    git(&["reset", "--quiet", "--hard", "FETCH_HEAD"])
 }
 
 fn clippy(workspace: &Workspace, packages: &[&str]) -> anyhow::Result<()> {

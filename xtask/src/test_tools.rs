@@ -5,6 +5,14 @@ use crate::workspace::{Step, Workspace, check, note, output_of};
 use anyhow::Context;
 use std::path::PathBuf;
 
+/// Installs all tools in advance. Errors are ignored here: the step that needs a tool tries again, and reports them.
+pub fn prefetch(workspace: &Workspace) {
+    for install in [network_tools, promtool, faketime, schemathesis, axe] {
+        let _ = install(workspace);
+    }
+    let _ = chromium(workspace);
+}
+
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
 pub struct Chromium {
@@ -141,12 +149,7 @@ pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
             .args(PYTHON_PACKAGES),
     )
     .context("schemathesis could not be installed. Is PyPI (or your mirror of it) within reach?")?;
-    let programs = workspace.tools().join("bin");
-    std::fs::create_dir_all(&programs)?;
-    let link = programs.join(SCHEMATHESIS);
-    // One of an earlier environment, if there is any.
-    let _ = std::fs::remove_file(&link);
-    std::os::unix::fs::symlink(home.join("bin").join(SCHEMATHESIS), link)?;
+    crate::tools::link(workspace, &home, SCHEMATHESIS)?;
     std::fs::write(installed, wanted)?;
     Ok(())
 }

@@ -1,112 +1,87 @@
-//! What developing and testing the page needs and cargo does not bring: trunk and wasm-bindgen in pinned versions.
+//! Installs pinned versions of Rust tools into `target/tools`.
+//!
+//! Compiling a tool takes minutes, so it is the last resort, after the PATH, cargo-binstall and conda-forge.
 
 use crate::workspace::{Step, Workspace, check, note, output_of};
 use anyhow::{Context, bail};
 use std::path::Path;
 
-/// The newest trunk that builds with the compilers we support; 0.22 asks for a newer one.
-const TRUNK_VERSION: &str = "0.21.14";
+const TRUNK: Tool = Tool {
+    package: "trunk",
+    programs: &["trunk"],
+    // 0.22 needs a newer compiler than the oldest that we support.
+    version: "0.21.14",
+    arguments: &["--no-default-features"],
+    why: "it serves and rebuilds the page during development",
+};
 
-const CARGO_FUZZ_VERSION: &str = "0.13.2";
-const CARGO_DEB_VERSION: &str = "3.8.0";
-const CARGO_AUDIT_VERSION: &str = "0.23.0";
+pub const CARGO_DEB: Tool = Tool {
+    package: "cargo-deb",
+    programs: &["cargo-deb"],
+    version: "3.8.0",
+    arguments: &[],
+    why: "it builds the Debian package",
+};
 
-/// A tool that cargo can install, and how to get it quickly.
-struct Tool {
-    /// The package on crates.io.
-    package: &'static str,
-    /// The program that answers `--version`, and those that come with it.
-    programs: &'static [&'static str],
-    version: String,
-    arguments: &'static [&'static str],
-    why: &'static str,
-    duration: &'static str,
+pub const CARGO_DENY: Tool = Tool {
+    package: "cargo-deny",
+    programs: &["cargo-deny"],
+    version: "0.19.0",
+    arguments: &[],
+    why: "it checks the dependencies",
+};
+
+pub const CARGO_FUZZ: Tool = Tool {
+    package: "cargo-fuzz",
+    programs: &["cargo-fuzz"],
+    version: "0.13.2",
+    arguments: &[],
+    why: "it instruments programs for libFuzzer",
+};
+
+pub struct Tool<'a> {
+    /// The name on crates.io.
+    package: &'a str,
+    programs: &'a [&'a str],
+    version: &'a str,
+    /// Extra arguments for `cargo install`.
+    arguments: &'a [&'a str],
+    why: &'a str,
 }
 
-/// Makes sure that everything is there. Does nothing, quickly, the second time.
+/// Installs the tools that develop and test the page.
 pub fn ensure(workspace: &Workspace) -> anyhow::Result<()> {
-    let tools = tools(workspace)?;
-    // Side by side: each has packages that take one processor for a long time.
-    std::thread::scope(|scope| {
-        let ensured = tools.each_ref().map(|tool| scope.spawn(|| ensure_tool(workspace, tool)));
-        ensured.into_iter().try_for_each(|tool| tool.join().expect("it does not panic"))
-    })
-}
-
-/// What `cargo xtask fuzz` needs beside the compiler.
-pub fn ensure_fuzzer(workspace: &Workspace) -> anyhow::Result<()> {
-    let cargo_fuzz = Tool {
-        package: "cargo-fuzz",
-        programs: &["cargo-fuzz"],
-        version: CARGO_FUZZ_VERSION.to_owned(),
-        arguments: &[],
-        why: "it builds programs that libFuzzer can look into",
-        duration: "half a minute, once",
-    };
-    ensure_tool(workspace, &cargo_fuzz)
-}
-
-/// For `cargo audit`.
-pub fn ensure_auditor(workspace: &Workspace) -> anyhow::Result<()> {
-    let cargo_audit = Tool {
-        package: "cargo-audit",
-        programs: &["cargo-audit"],
-        version: CARGO_AUDIT_VERSION.to_owned(),
-        arguments: &["--no-default-features"],
-        why: "it compares our dependencies with the known vulnerabilities",
-        duration: "1 to 3 minutes, once",
-    };
-    ensure_tool(workspace, &cargo_audit)
-}
-
-/// What `cargo xtask dist` needs beside the compiler.
-pub fn ensure_debian_packager(workspace: &Workspace) -> anyhow::Result<()> {
-    let cargo_deb = Tool {
-        package: "cargo-deb",
-        programs: &["cargo-deb"],
-        version: CARGO_DEB_VERSION.to_owned(),
-        arguments: &[],
-        why: "it makes Debian's packages",
-        duration: "1 to 2 minutes, once",
-    };
-    ensure_tool(workspace, &cargo_deb)
-}
-
-fn tools(workspace: &Workspace) -> anyhow::Result<[Tool; 2]> {
-    let trunk = Tool {
-        package: "trunk",
-        programs: &["trunk"],
-        version: TRUNK_VERSION.to_owned(),
-        arguments: &["--no-default-features"],
-        why: "it shows the page while one develops, and builds it again on each change",
-        duration: "2 to 4 minutes, once",
-    };
     let wasm_bindgen = Tool {
         package: "wasm-bindgen-cli",
         programs: &["wasm-bindgen", "wasm-bindgen-test-runner"],
-        version: locked_version(workspace.root(), "wasm-bindgen")?,
+        version: &locked_version(workspace.root(), "wasm-bindgen")?,
         arguments: &[],
-        why: "it connects Wasm with the browser, in exactly the version of the library",
-        duration: "1 to 2 minutes, once",
+        why: "it generates JavaScript bindings, and runs the Wasm tests",
     };
-    Ok([trunk, wasm_bindgen])
+    TRUNK.ensure(workspace)?;
+    wasm_bindgen.ensure(workspace)
 }
 
-fn ensure_tool(workspace: &Workspace, tool: &Tool) -> anyhow::Result<()> {
-    if tool.programs.iter().all(|program| has_version(workspace, program, &tool.version)) {
-        return Ok(());
+impl Tool<'_> {
+    /// Installs the tool, unless this exact version is present.
+    pub fn ensure(&self, workspace: &Workspace) -> anyhow::Result<()> {
+        let is_present = || self.programs.iter().all(|program| has_version(workspace, program, self.version));
+        if is_present() {
+            return Ok(());
+        }
+        let title = format!("{} {}", self.package, self.version);
+        let step = Step::begin(&title, self.why);
+        if ![binstall, conda_forge].iter().any(|download| download(workspace, self).is_some() && is_present())
+        {
+            note(&format!("compiling it into {} (a few minutes, once)", workspace.tools().display()));
+            compile(workspace, self)?;
+        }
+        if !is_present() {
+            bail!("{title} was installed in {}, but does not start", workspace.tools().display());
+        }
+        step.done();
+        Ok(())
     }
-    let title = format!("{} {}", tool.package, tool.version);
-    let step = Step::begin(&title, tool.why);
-    if !(workspace.which("cargo-binstall").is_some() && binstall(workspace, tool)) {
-        note(&format!("compiling it into {}: {}", workspace.tools().display(), tool.duration));
-        compile(workspace, tool)?;
-    }
-    if !tool.programs.iter().all(|program| has_version(workspace, program, &tool.version)) {
-        bail!("{title} was installed, but does not start from {}", workspace.tools().join("bin").display());
-    }
-    step.done();
-    Ok(())
 }
 
 fn has_version(workspace: &Workspace, program: &str, version: &str) -> bool {
@@ -114,18 +89,37 @@ fn has_version(workspace: &Workspace, program: &str, version: &str) -> bool {
         .is_some_and(|printed| printed.split_whitespace().nth(1) == Some(version))
 }
 
-fn binstall(workspace: &Workspace, tool: &Tool) -> bool {
-    note("asking cargo-binstall for a ready-made program");
+fn binstall(workspace: &Workspace, tool: &Tool) -> Option<()> {
+    workspace.which("cargo-binstall")?;
+    note("looking for a prebuilt program with cargo-binstall");
     let mut command =
         workspace.cargo(&["binstall", "--no-confirm", "--strategies", "crate-meta-data,quick-install"]);
     command.arg("--root").arg(workspace.tools()).arg(format!("{}@{}", tool.package, tool.version));
-    check(&mut command).is_ok()
+    check(&mut command).ok()
+}
+
+fn conda_forge(workspace: &Workspace, tool: &Tool) -> Option<()> {
+    let mut command = workspace.command(workspace.which("micromamba")?);
+    note("looking for a prebuilt program on conda-forge");
+    let prefix = workspace.tools().join(tool.package);
+    command.args(["create", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix"]);
+    output_of(command.arg(&prefix).arg(format!("{}=={}", tool.package, tool.version)))?;
+    tool.programs.iter().try_for_each(|program| link(workspace, &prefix, program).ok())
+}
+
+/// Links `PREFIX/bin/PROGRAM` into the tools' folder, replacing an earlier version.
+pub fn link(workspace: &Workspace, prefix: &Path, program: &str) -> std::io::Result<()> {
+    let folder = workspace.tools().join("bin");
+    std::fs::create_dir_all(&folder)?;
+    let _ = std::fs::remove_file(folder.join(program));
+    std::os::unix::fs::symlink(prefix.join("bin").join(program), folder.join(program))
 }
 
 fn compile(workspace: &Workspace, tool: &Tool) -> anyhow::Result<()> {
     // A directory of its own that survives an interruption: the next attempt goes on where this one stopped.
     let build = workspace.target().join("tools-build").join(tool.package);
-    let mut command = workspace.cargo(&["install", "--locked", tool.package, "--version", &tool.version]);
+    let mut command =
+        workspace.cargo(&["install", "--locked", "--force", tool.package, "--version", tool.version]);
     command.args(tool.arguments).arg("--root").arg(workspace.tools()).arg("--target-dir").arg(&build);
     // They mostly wait for rustc. Optimising them would double the time of a first start and gain a second each time.
     command
