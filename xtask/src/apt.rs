@@ -1,11 +1,11 @@
-//! Debian's packages, where there are any and we may install them.
+//! Installs Debian packages, if apt-get is available and we have root or passwordless sudo.
 
 use crate::workspace::{Workspace, check, note, output_of};
 use anyhow::{Context as _, bail};
 use std::path::Path;
 use std::process::Command;
 
-/// `size`: how much that is, roughly, for whoever waits.
+/// `size` is the approximate download size, for the progress message.
 pub fn install(workspace: &Workspace, packages: &[&str], size: &str) -> anyhow::Result<()> {
     let is_root = may_install(workspace)?;
     note(&format!("apt-get install {} ({size}, once)", packages.join(" ")));
@@ -13,22 +13,21 @@ pub fn install(workspace: &Workspace, packages: &[&str], size: &str) -> anyhow::
     check(apt_get(workspace, is_root).args(["install", "--yes", "--no-install-recommends"]).args(packages))
 }
 
-/// Puts one program of a package among the tools, without installing the package: that could start a service.
-/// `path`: where the package has it, such as `usr/bin/PROGRAM`.
-pub fn take_program(workspace: &Workspace, package: &str, path: &str, size: &str) -> anyhow::Result<()> {
+/// Extracts one file, such as `usr/bin/PROGRAM`, from a package into the tools' folder. Installing the package could start a service.
+pub fn extract_program(workspace: &Workspace, package: &str, path: &str, size: &str) -> anyhow::Result<()> {
     let directory = workspace.tools().join(format!("{package}-package"));
-    // What an interrupted attempt left.
+    // Clean up after an interrupted attempt.
     let _ = std::fs::remove_dir_all(&directory);
     std::fs::create_dir_all(&directory)?;
     note(&format!("apt-get download {package} ({size}, once)"));
     let download = || {
         let mut command = workspace.command("apt-get");
-        // As root it would hand the work to a user who may not write here, and complain.
+        // As root, apt-get would switch to a user who cannot write here, and print a warning.
         command.args(["-qq", "-o", "APT::Sandbox::User=root", "download", package]);
         check(command.current_dir(&directory))
     };
     if download().is_err() {
-        // The lists of packages may be missing, or old.
+        // The package lists may be missing or outdated.
         check(apt_get(workspace, may_install(workspace)?).arg("update"))?;
         download()?;
     }
@@ -41,10 +40,10 @@ pub fn take_program(workspace: &Workspace, package: &str, path: &str, size: &str
     Ok(std::fs::remove_dir_all(directory)?)
 }
 
-/// Whether this is root, who needs no sudo.
+/// Fails if we cannot install packages. Otherwise returns whether we are root.
 fn may_install(workspace: &Workspace) -> anyhow::Result<bool> {
     if workspace.which("apt-get").is_none() {
-        bail!("there is no apt-get here");
+        bail!("apt-get is not available");
     }
     let is_root = output_of(workspace.command("id").arg("-u")).as_deref() == Some("0");
     if !is_root && output_of(workspace.command("sudo").args(["-n", "true"])).is_none() {
@@ -53,7 +52,7 @@ fn may_install(workspace: &Workspace) -> anyhow::Result<bool> {
     Ok(is_root)
 }
 
-/// Another installation may be on its way; and nobody is there to answer questions.
+/// A non-interactive apt-get that waits for other installations to finish.
 fn apt_get(workspace: &Workspace, is_root: bool) -> Command {
     let mut command = workspace.command(if is_root { "env" } else { "sudo" });
     if !is_root {

@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: wordraft beside others. The benchmarks are a workspace of their own, built only when asked for.
+//! `cargo xtask bench`: compares wordraft with other programs. The benchmarks are a separate workspace, built on demand.
 
 use crate::test_tools::{self, Chromium};
 use crate::workspace::{Workspace, check};
@@ -9,20 +9,20 @@ use std::process::Command;
 use wasm_build::WASM_TARGET;
 
 pub const MANIFEST: &str = "benches/Cargo.toml";
-/// Packages that are weighed as Wasm modules.
-const WEIGHED: [&str; 2] = ["size-core", "size-raft-rs"];
-/// Of a text for one counting worker: about what it is given at a time.
+/// Packages whose size as a Wasm module is measured.
+const SIZE_PACKAGES: [&str; 2] = ["size-core", "size-raft-rs"];
+/// The typical size of one counting task.
 const TASK_BYTES: u64 = 8 << 20;
 const TASK_CORPORA: [&str; 3] = ["kjv", "english", "languages"];
 
-/// Cargo for the benchmarks' workspace, with its output beside everything else's.
+/// Cargo for the benchmarks' workspace, with the main target folder.
 pub fn cargo(workspace: &Workspace, subcommand: &str) -> Command {
     let mut command = workspace.cargo(&[subcommand]);
     command.args(["--locked", "--manifest-path", MANIFEST, "--target-dir"]).arg(workspace.target());
     command
 }
 
-/// Gives false for a benchmark that there is not.
+/// Runs a benchmark. Returns false if its name is unknown.
 pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool> {
     match arguments.first().map(String::as_str) {
         Some("raft") => check(cargo(workspace, "run").args(["--release", "--"]).args(arguments))?,
@@ -48,8 +48,8 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
 
 fn servers(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     if workspace.which("etcd").is_none() {
-        apt::install(workspace, &["etcd-server"], "some ten megabytes")
-            .context("this measures beside etcd: the package etcd-server, or an `etcd` on PATH")?;
+        apt::install(workspace, &["etcd-server"], "tens of megabytes")
+            .context("this benchmark needs etcd: install etcd-server, or put `etcd` on PATH")?;
     }
     check(clusters(workspace)?.args(arguments))
 }
@@ -62,17 +62,17 @@ fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
 }
 
 fn words(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    let mut command = beside_wordraft(workspace, &["--release", "--package", "words"])?;
+    let mut command = with_wordraft(workspace, &["--release", "--package", "words"])?;
     check(command.args(options).env("BENCH_TARGET", workspace.target()))
 }
 
-/// Others do all the work that is measured.
+/// The harness only starts other programs, so a profile that builds quickly is enough.
 fn corpus(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    let mut command = beside_wordraft(workspace, &["--profile", "clients", "--package", "corpus"])?;
+    let mut command = with_wordraft(workspace, &["--profile", "clients", "--package", "corpus"])?;
     check(command.args(options).env("BENCH_TARGET", workspace.target()))
 }
 
-/// Starts the program that fetches real texts, with a place for them.
+/// Returns the command that downloads corpora, and their folder.
 fn texts(workspace: &Workspace) -> anyhow::Result<(Command, PathBuf)> {
     let directory = workspace.target().join("bench-corpora");
     std::fs::create_dir_all(&directory)?;
@@ -81,19 +81,19 @@ fn texts(workspace: &Workspace) -> anyhow::Result<(Command, PathBuf)> {
     Ok((command, directory))
 }
 
-/// About texts in English that a cluster has stored.
+/// Measures questions about English texts stored in a cluster.
 fn questions(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     let (mut words, directory) = texts(workspace)?;
     check(words.args(["corpus", "english"]).arg(&directory).arg(u64::MAX.to_string()))?;
     check(clusters(workspace)?.args(arguments).env("TEXT", directory.join("english.txt")))
 }
 
-/// One counting worker of the page as it is released, beside native code. A test does it, which is run with other texts.
+/// Compares a counting worker of the page with native code, by running a browser test on real corpora.
 fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let rounds = match options {
         [] => "20",
         [name, rounds] if name == "--rounds" => rounds,
-        _ => bail!("the one option is --rounds N"),
+        _ => bail!("the only option is --rounds N"),
     };
     let Chromium { browser, driver } = test_tools::chromium(workspace)?;
     let mut made = Vec::new();
@@ -109,29 +109,27 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     check(test.env("CHROMIUM", browser).env("CHROMEDRIVER", driver))
 }
 
-/// Needs nothing else that is ours.
 fn storage(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let mut command = cargo(workspace, "run");
     command.args(["--profile", "clients", "--package", "storage", "--"]).args(options);
     check(command.env("TMPDIR", data(workspace)?))
 }
 
-/// On the disk that `target` is on; /tmp may be memory.
+/// A folder for benchmark data. It is under `target`, because /tmp may be in memory.
 fn data(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     let data = workspace.target().join("bench-data");
     std::fs::create_dir_all(&data)?;
     Ok(data)
 }
 
-/// Starts real processes.
 fn clusters(workspace: &Workspace) -> anyhow::Result<Command> {
-    let mut command = beside_wordraft(workspace, &["--profile", "clients", "--package", "clusters"])?;
+    let mut command = with_wordraft(workspace, &["--profile", "clients", "--package", "clusters"])?;
     command.env("TMPDIR", data(workspace)?);
     Ok(command)
 }
 
-/// Runs one of the benchmarks' packages, which finds what is put on a server: others' packages are no less.
-fn beside_wordraft(workspace: &Workspace, package: &[&str]) -> anyhow::Result<Command> {
+/// A command that runs a benchmark against wordraft's `dist` build, since the other programs are fully optimised too.
+fn with_wordraft(workspace: &Workspace, package: &[&str]) -> anyhow::Result<Command> {
     check(&mut page::cargo_with_page(
         workspace,
         &["build", "--profile", "dist", "--locked", "--package", "wordraft"],
@@ -145,9 +143,9 @@ fn size(workspace: &Workspace) -> anyhow::Result<()> {
     let target = page::build(workspace)?;
     let mut build = workspace.wasm_cargo(&target, &["build", "--locked", "--manifest-path", MANIFEST]);
     build.args(["--profile", "size", "--target", WASM_TARGET, "--target-dir"]).arg(workspace.target());
-    check(build.args(WEIGHED.iter().flat_map(|package| ["--package", package])))?;
+    check(build.args(SIZE_PACKAGES.iter().flat_map(|package| ["--package", package])))?;
     let built = workspace.target().join(WASM_TARGET).join("size");
-    let modules = WEIGHED.map(|package| built.join(package.replace('-', "_")).with_extension("wasm"));
+    let modules = SIZE_PACKAGES.map(|package| built.join(package.replace('-', "_")).with_extension("wasm"));
     check(
         cargo(workspace, "run")
             .args(["--release", "--", "size"])

@@ -1,7 +1,7 @@
-//! `cargo xtask compilers`: members that were built by different compilers count alike.
+//! `cargo xtask compilers`: checks that counts do not depend on the compiler.
 //!
-//! Every compiler brings tables of Unicode of its own, and the counter has to stay clear of them. So the same text, with all
-//! characters that have letters or cases, is counted by two builds.
+//! Each Rust release has its own Unicode tables, which the counter must not use. Two builds therefore count the same text,
+//! which contains every letter.
 
 use crate::apt;
 use crate::workspace::{Step, Workspace, check, note, output_of};
@@ -15,14 +15,14 @@ const PACKAGE: &str = "rustc-web";
 const BUILD: [&str; 6] = ["build", "--locked", "--package", "wordraft-words", "--example", "count_file"];
 
 pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
-    let step = Step::begin("Compilers", "members that were built by different ones have to count alike");
+    let step = Step::begin("Compilers", "builds from different compilers must count alike");
     let ours = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let theirs = second_compiler(workspace)?;
     let (our_version, their_version) = (version(workspace, &ours)?, version(workspace, theirs.as_os_str())?);
     if our_version == their_version {
-        bail!("both compilers are {our_version}: that says nothing");
+        bail!("both compilers are {our_version}; the comparison needs two versions");
     }
-    // The artefacts of one compiler are nothing to the other.
+    // Compilers cannot share build artefacts.
     let apart = workspace.target().join("second-compiler");
     std::fs::create_dir_all(&apart)?;
     check(&mut workspace.cargo(&BUILD))?;
@@ -34,7 +34,7 @@ pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
     let their_count = counted(workspace, &apart, &text)?;
     if our_count != their_count {
         bail!(
-            "{} is counted in two ways.\n\n{our_version}:\n{our_count}\n\n{their_version}:\n{their_count}",
+            "{} has different counts.\n\n{our_version}:\n{our_count}\n\n{their_version}:\n{their_count}",
             text.display()
         );
     }
@@ -47,9 +47,8 @@ fn second_compiler(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     if let Some(found) = installed(workspace) {
         return Ok(found);
     }
-    apt::install(workspace, &[PACKAGE], "some hundred megabytes").with_context(|| {
-        format!("the second compiler is that of Debian's package {PACKAGE}; without it there is nothing to compare")
-    })?;
+    apt::install(workspace, &[PACKAGE], "a few hundred megabytes")
+        .with_context(|| format!("the comparison needs the compiler in Debian's package {PACKAGE}"))?;
     installed(workspace).with_context(|| format!("{PACKAGE} is installed, but has no rustc"))
 }
 
@@ -60,7 +59,7 @@ fn installed(workspace: &Workspace) -> Option<PathBuf> {
 }
 
 fn version(workspace: &Workspace, rustc: impl Into<OsString>) -> anyhow::Result<String> {
-    output_of(workspace.command(rustc).arg("--version")).context("a compiler does not tell its version")
+    output_of(workspace.command(rustc).arg("--version")).context("rustc --version failed")
 }
 
 fn counted(workspace: &Workspace, target: &Path, text: &Path) -> anyhow::Result<String> {
@@ -68,8 +67,8 @@ fn counted(workspace: &Workspace, target: &Path, text: &Path) -> anyhow::Result<
     output_of(workspace.command(program).arg(text)).context("the example count_file has failed")
 }
 
-/// The first two planes, which have all letters but ideographs: each character alone, within a word, and beside a sigma, whose
-/// lower case depends on it.
+/// The first two Unicode planes, which contain all letters except rare ideographs. Each character appears alone, inside a word,
+/// and next to a sigma, whose lower case depends on its neighbours.
 fn characters() -> String {
     let mut text = String::new();
     for character in '\0'..='\u{1ffff}' {

@@ -5,7 +5,7 @@ use crate::{page, tools};
 use anyhow::{Context, bail};
 use std::path::{Path, PathBuf};
 
-const WITH_IT: [&str; 12] = [
+const ARCHIVE_FILES: [&str; 12] = [
     "README.md",
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
@@ -39,14 +39,14 @@ pub fn dist(workspace: &Workspace) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// On Linux it needs no library of the machine that it comes to.
+/// Builds the program, statically linked on Linux.
 fn program(workspace: &Workspace, host: &str) -> anyhow::Result<PathBuf> {
     let mut build = page::cargo_with_page(
         workspace,
         &["build", "--profile", "dist", "--locked", "--package", "wordraft"],
     )?;
-    let step = Step::begin("Program", "with all optimisations, across the borders of crates");
-    // With a target named, flags are not for build scripts.
+    let step = Step::begin("Program", "with link-time optimisation");
+    // With an explicit target, the flags do not apply to build scripts and macros.
     build.args(["--target", host]);
     if host.ends_with("linux-gnu") {
         let flags = format!("CARGO_TARGET_{}_RUSTFLAGS", host.to_uppercase().replace('-', "_"));
@@ -57,18 +57,18 @@ fn program(workspace: &Workspace, host: &str) -> anyhow::Result<PathBuf> {
     Ok(workspace.target().join(host).join("dist/wordraft"))
 }
 
-/// All that belongs to a release, as it is unpacked.
+/// Fills `directory` with the contents of the release archive.
 fn fill(workspace: &Workspace, program: &Path, directory: &Path) -> anyhow::Result<()> {
     if directory.exists() {
         std::fs::remove_dir_all(directory)?;
     }
-    // A container keeps its data in the last one: the empty directory gives it its owner.
+    // The Dockerfile copies the empty `data` folder to set the owner of its volume.
     for inner in ["completions", "man", "data"] {
         std::fs::create_dir_all(directory.join(inner))?;
     }
     let copied = directory.join("wordraft");
     std::fs::copy(program, &copied).with_context(|| format!("cannot copy {}", program.display()))?;
-    for file in WITH_IT {
+    for file in ARCHIVE_FILES {
         check(workspace.command("cp").arg("-R").arg(workspace.root().join(file)).arg(directory))?;
     }
     for (shell, file) in SHELLS {
@@ -93,11 +93,11 @@ fn debian_package(
     let mut command = workspace.cargo(&["deb", "--no-build", "--no-strip", "--package", "wordraft"]);
     command.args(["--target", host, "--profile", "dist", "--output"]).arg(package);
     let made = output_of(&mut command).with_context(|| {
-        format!("{} failed; it says why when it is called by hand", crate::workspace::shown(&command))
+        format!("{} failed; run it yourself to see why", crate::workspace::shown(&command))
     })?;
     match Path::new(made.lines().last().unwrap_or_default()).file_name() {
         Some(file) => Ok(file.to_string_lossy().into_owned()),
-        None => bail!("cargo-deb did not say what it made"),
+        None => bail!("cargo-deb did not print the package's path"),
     }
 }
 
@@ -112,14 +112,12 @@ fn finish(workspace: &Workspace, package: &Path, file: &str) -> anyhow::Result<(
 
 fn host(workspace: &Workspace) -> anyhow::Result<String> {
     let printed = output_of(workspace.command("rustc").arg("-vV")).context("rustc -vV failed")?;
-    let host = printed
-        .lines()
-        .find_map(|line| line.strip_prefix("host: "))
-        .context("rustc does not name its host")?;
+    let host =
+        printed.lines().find_map(|line| line.strip_prefix("host: ")).context("rustc -vV printed no host")?;
     Ok(host.to_owned())
 }
 
-/// `arguments` are those of `cargo install`, such as `--root DIR`.
+/// Passes `arguments`, such as `--root DIR`, to `cargo install`.
 pub fn install(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     let mut cargo = page::cargo_with_page(workspace, &["install", "--locked", "--path", "relay/wordraft"])?;
     let step = Step::begin("Install", "the program, with the page embedded");
@@ -128,7 +126,7 @@ pub fn install(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()
     Ok(())
 }
 
-/// Tags this version. The tagged commit has the page, which no branch has: `cargo install --git` needs no more than Rust.
+/// Tags this version. The tagged commit includes the built page, so installing a release does not need the Wasm target.
 pub fn tag(workspace: &Workspace) -> anyhow::Result<()> {
     let git = |arguments: &[&str]| {
         let mut command = workspace.command("git");
@@ -136,11 +134,11 @@ pub fn tag(workspace: &Workspace) -> anyhow::Result<()> {
         output_of(&mut command).with_context(|| format!("git {} failed", arguments.join(" ")))
     };
     if output_of(workspace.command("git").args(["status", "--porcelain"])).is_none_or(|it| !it.is_empty()) {
-        bail!("there are changes that are not committed: a tag names a commit");
+        bail!("commit your changes before you tag");
     }
     let name = concat!("v", env!("CARGO_PKG_VERSION"));
     if !git(&["tag", "--list", name])?.is_empty() {
-        bail!("{name} is there already; the version stands in Cargo.toml");
+        bail!("tag {name} already exists; change the version in Cargo.toml");
     }
     page::build(workspace)?;
     git(&["read-tree", "HEAD"])?;

@@ -19,13 +19,13 @@ const TARGETS: [&str; 11] = [
     "packed",
     "documents",
 ];
-/// Longer inputs find nothing that short ones do not, and take their time.
+/// Longer inputs are slower, and find no more bugs.
 const INPUT_BYTES_MAX: u32 = 4096;
 
 #[derive(Debug, PartialEq)]
 pub struct Options {
     targets: Vec<&'static str>,
-    /// For each target.
+    /// The time per target.
     seconds: u32,
 }
 
@@ -36,12 +36,12 @@ impl Options {
         while let Some(argument) = arguments.next() {
             if argument == "--seconds" {
                 let seconds = arguments.next().and_then(|seconds| seconds.parse().ok());
-                // Without an end, to libFuzzer.
+                // libFuzzer would treat 0 as unlimited.
                 options.seconds =
-                    seconds.filter(|&seconds| seconds > 0).ok_or("--seconds wants a number above 0")?;
+                    seconds.filter(|&seconds| seconds > 0).ok_or("--seconds takes a number above 0")?;
             } else {
                 let target = TARGETS.into_iter().find(|target| target == argument);
-                let unknown = || format!("there is no target \"{argument}\", but {}", TARGETS.join(", "));
+                let unknown = || format!("unknown target \"{argument}\"; choose from {}", TARGETS.join(", "));
                 options.targets.push(target.ok_or_else(unknown)?);
             }
         }
@@ -59,30 +59,30 @@ pub fn fuzz(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
         let step = Step::begin(target, &format!("libFuzzer tries new inputs for {} s", options.seconds));
         let mut cargo =
             workspace.cargo(&["fuzz", "build", "--fuzz-dir", "proofs/fuzz", target, "--target-dir"]);
-        // What looks into programs is not stable; the compiler is, and takes it on this word.
+        // Allows the unstable sanitiser flags on a stable compiler.
         check(cargo.arg(&build).env("RUSTC_BOOTSTRAP", "1"))?;
-        // Inputs that reach something new stay, for the next time.
+        // Inputs that increase coverage are kept for the next run.
         let corpus = corpora.join(target);
         std::fs::create_dir_all(&corpus)?;
         let mut fuzzer = workspace.command(built(&build, target)?);
         fuzzer.arg(&corpus).arg(format!("-artifact_prefix={}/{target}-", corpora.display()));
         fuzzer.arg(format!("-max_total_time={}", options.seconds)).arg(format!("-max_len={INPUT_BYTES_MAX}"));
         check(fuzzer.arg("-print_final_stats=1")).with_context(|| {
-            format!("{target} broke; the input is the newest {target}-* in {}", corpora.display())
+            format!("{target} failed; the input is the newest {target}-* in {}", corpora.display())
         })?;
         step.done();
     }
     Ok(())
 }
 
-/// Below the name of the machine's kind.
+/// Finds the fuzzer, which is in a folder named after the host triple.
 fn built(build: &Path, target: &str) -> anyhow::Result<PathBuf> {
     let kinds =
         std::fs::read_dir(build)?.filter_map(|kind| Some(kind.ok()?.path().join("release").join(target)));
     kinds
         .into_iter()
         .find(|program| program.is_file())
-        .with_context(|| format!("cargo-fuzz has built no {target}"))
+        .with_context(|| format!("cargo-fuzz did not build {target}"))
 }
 
 #[cfg(test)]

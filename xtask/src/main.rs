@@ -1,4 +1,4 @@
-//! The project's own commands. `cargo xtask run` sets up and starts everything; `cargo xtask test` is all that CI runs.
+//! Development tasks. `cargo xtask run` sets up and starts everything; `cargo xtask test` is all that CI runs.
 
 mod apt;
 mod bench;
@@ -22,34 +22,34 @@ Usage: cargo xtask COMMAND
   run [--nodes N] [--port P]   set up what is missing, build, start a relay with nodes, count a sample, print the link
   test                         everything that CI runs
   ci                           the same as test
-  check                        only what needs no tests to run: format, clippy, documentation, dependencies
+  check                        static checks only: format, clippy, documentation, dependencies
   tools                        only install the Wasm target and the pinned tools
   page                         only build the page into dist/
-  sim [ARGS]                   the simulator, in release (for instance: sim --seeds 1000)
-  upgrade-test [--rounds N]    a cluster goes from the latest release to this program, one member after the other, under load
-  store COMMIT                 keeps a small store of a release, made by its program; a test opens all of them
-  fuzz [TARGET] [--seconds N]  looks for inputs that break a decoder or the counter, ten minutes for each target
-  compilers                    counts a text of all letters with the builds of two compilers, which have to agree
-  bench raft [--rounds N]      the consensus core beside raft-rs
-  bench size                   what the core weighs as a Wasm module beside raft-rs, and the page's files
+  sim [ARGS]                   run a release build of the simulator (for example: sim --seeds 1000)
+  upgrade-test [--rounds N]    test a rolling upgrade from the latest release, under load
+  store COMMIT                 save small stores written by a release, for the compatibility test
+  fuzz [TARGET] [--seconds N]  fuzz the decoders and the counter, ten minutes per target
+  compilers                    check that builds from two compilers count alike
+  bench raft [--rounds N]      the consensus core compared with raft-rs
+  bench size                   the Wasm size of the core and of raft-rs, and the size of the page
   bench cluster [--rounds N] [--stored-mb N] [--uploaded-mb N] [--streamed-mb N]
-                               counting on a cluster beside `count --local`: speed, memory; 0 leaves a part out
-  bench failover [--rounds N]  how long nobody can write when the leader is killed, beside etcd
+                               counting on a cluster compared with `count --local`: speed, memory; 0 skips a part
+  bench failover [--rounds N]  how long writes stall when the leader is killed, compared with etcd
   bench writes [--rounds N] [--seconds N] [--value-bytes N]
-                               durable writes per second of 1, 8 and 64 clients, beside etcd
-  bench writes --tabs [...]    the same in a cluster of three tabs of Chromium, by itself
-  bench storage [--rounds N]   what blocks and log are kept in, beside a hand-made log and plain files
+                               durable writes per second of 1, 8 and 64 clients, compared with etcd
+  bench writes --tabs [...]    the same in a cluster of three Chromium tabs
+  bench storage [--rounds N]   block and log storage, compared with a simple log and plain files
   bench corpus [--rounds N] [--megabytes N]
-                               five questions to a corpus, beside DuckDB, NLTK and SciPy, who have to give the same answers
+                               five corpus questions, compared with DuckDB, NLTK and SciPy; the answers must match
   bench questions [--rounds N] [--megabytes N] [--texts N]
-                               questions about stored texts, while all members are there and while one is killed
+                               questions about stored texts, with all members online and with one killed
   bench words [--corpus NAME] [--megabytes N] [--rounds N] [--quick]
-                               counting words beside Polars, DuckDB and others: speed, memory
-  bench words --equal          real texts of many languages: every table is that of the references
-  bench browser [--rounds N]   one counting worker of a tab beside native code
-  install [ARGS]               the program with its page; ARGS are those of cargo install, such as --root DIR
-  dist                         an archive and a Debian package of the optimised program, in target/package
-  tag                          tags this version, with the page built into the tagged commit, for cargo install --git";
+                               counting words compared with Polars, DuckDB and others: speed, memory
+  bench words --equal          check counts of texts in many languages against the reference implementations
+  bench browser [--rounds N]   one counting worker of a tab compared with native code
+  install [ARGS]               install the program with its page; ARGS, such as --root DIR, go to cargo install
+  dist                         build the release archive and the Debian package in target/package
+  tag                          tag this version, with the built page in the tagged commit";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -95,8 +95,8 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         "dist" => dist::dist(&workspace)?,
         "tag" => dist::tag(&workspace)?,
         "help" | "--help" | "-h" => println!("{USAGE}"),
-        "bench" => return Ok(usage_error("there is no such benchmark")),
-        unknown => return Ok(usage_error(&format!("there is no command \"{unknown}\""))),
+        "bench" => return Ok(usage_error("unknown benchmark")),
+        unknown => return Ok(usage_error(&format!("unknown command \"{unknown}\""))),
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -18,7 +18,7 @@ pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
     let _ = workspace.command("rustup").args(["target", "add", WASM_TARGET]).status();
     if let Err(advice) = WasmTarget::find() {
         note("rustup could not add it; using Debian's compiler, which builds it from source");
-        apt::install(workspace, &DEBIAN_PACKAGES, "some hundred megabytes").context(advice)?;
+        apt::install(workspace, &DEBIAN_PACKAGES, "a few hundred megabytes").context(advice)?;
     }
     step.done();
     Ok(WasmTarget::find()?)
@@ -44,7 +44,7 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     fetch(workspace, &target)?;
     let step = Step::begin("Page", "compiling the application and its workers to Wasm, into dist/");
     let builder = std::thread::scope(|scope| {
-        // Beside the page's own code, which in the end takes one processor.
+        // In parallel, because the last steps of the page's build leave processors idle.
         let builder = scope.spawn(|| check(workspace.cargo(&["build", "--bin", "page"]).args(NATIVE)));
         check(workspace.wasm_cargo(&target, &BUILD_MODULES).args(["--offline", "--profile", profile]))?;
         builder.join().expect("it does not panic")
@@ -53,14 +53,14 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     let built = emptied(workspace, "page-files")?;
     let modules = workspace.target().join(WASM_TARGET).join(profile);
     let mut builder = workspace.command(workspace.target().join("debug/page"));
-    check(builder.arg(modules).arg(&built)).context("the page's files could not be put together")?;
+    check(builder.arg(modules).arg(&built)).context("the page's files could not be assembled")?;
     let dist = workspace.root().join("dist");
     mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
     step.done();
     Ok(target)
 }
 
-/// What `trunk serve` shows while one develops has the same files as [`build`] makes.
+/// Checks that trunk, which serves the page during development, produces the same file names as [`build`].
 pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
     let mut trunk = workspace.command("trunk");
     target.prepare(&mut trunk);
@@ -70,12 +70,12 @@ pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow:
     check(trunk.arg(&built))?;
     let (theirs, ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
     if theirs != ours {
-        bail!("trunk makes other files than `cargo xtask page`\n  trunk: {theirs:?}\n  page:  {ours:?}");
+        bail!("trunk and `cargo xtask page` produce different files\n  trunk: {theirs:?}\n  page:  {ours:?}");
     }
     Ok(())
 }
 
-/// Without the hashes in them.
+/// The file names in a folder, without their content hashes.
 fn names_in(directory: &Path) -> io::Result<BTreeSet<String>> {
     let name = |entry: io::Result<std::fs::DirEntry>| {
         let name = entry?.file_name().to_string_lossy().into_owned();
@@ -99,8 +99,7 @@ fn emptied(workspace: &Workspace, name: &str) -> anyhow::Result<PathBuf> {
     Ok(directory)
 }
 
-/// Makes `to` the same as `from`. What is the same already is not touched: the relay, which carries
-/// the files, would be compiled again each time.
+/// Makes `to` a copy of `from`. Unchanged files keep their timestamps, so that a server that embeds them is not recompiled.
 fn mirror(from: &Path, to: &Path) -> io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(to)? {
@@ -124,14 +123,14 @@ fn mirror(from: &Path, to: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// All that cargo will need from its registry, at once: later steps work without a network.
+/// Downloads all dependencies, so that later steps work offline.
 fn fetch(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
     let native = workspace.cargo(&["fetch", "--locked"]);
-    // The standard library has dependencies of its own, where it is built from source.
+    // When it is built from source, the standard library has its own dependencies.
     let wasm = workspace.wasm_cargo(target, &["fetch", "--locked", "--target", WASM_TARGET]);
     for mut command in [native, wasm] {
         check(&mut command).context(
-            "the dependencies could not be fetched. Is crates.io (or your mirror of it) within reach, and is Cargo.lock current?",
+            "the dependencies could not be fetched. Is crates.io (or your mirror) reachable, and is Cargo.lock current?",
         )?;
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! Programs of earlier releases, built from the repository's own history: what an upgrade begins with.
+//! Builds earlier releases from the Git history, to test upgrades and old stores.
 
 use crate::test_tools;
 use crate::workspace::{Step, Workspace, check, note};
@@ -9,18 +9,18 @@ use std::process::Stdio;
 /// The latest commit that counts as released.
 const LATEST: &str = "603609b";
 
-/// Upgrades a cluster from the latest release to what is here, so many times.
+/// Repeatedly upgrades a cluster from the latest release to the working tree.
 pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     let rounds = match arguments {
         [] => "20",
         [flag, rounds] if flag == "--rounds" && rounds.parse::<u32>().is_ok() => rounds,
-        _ => bail!("this takes --rounds N and nothing else"),
+        _ => bail!("the only option is --rounds N"),
     };
     let released = program(workspace, LATEST)?;
     let chromium = test_tools::chromium(workspace)?;
     let test = ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser"];
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
-    let step = Step::begin("Upgrades", "a cluster goes from the latest release to this program, under load");
+    let step = Step::begin("Upgrades", "a rolling upgrade from the latest release, under load");
     command
         .args(["--", "--ignored", "--nocapture", "upgrade::"])
         .env("RELEASED", released)
@@ -30,9 +30,9 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
     Ok(())
 }
 
-/// Keeps small stores of a release, made by its own program, for the test that opens all of them.
+/// Saves small stores written by a release, as fixtures for the compatibility test.
 pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
-    let [commit] = arguments else { bail!("this takes the commit of a release") };
+    let [commit] = arguments else { bail!("store takes the commit of a release") };
     let released = program(workspace, commit)?;
     let chromium = test_tools::chromium(workspace)?;
     let step =
@@ -51,7 +51,7 @@ pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result
     Ok(())
 }
 
-/// The program as this commit has it, with its page. It is built once.
+/// Builds the program and page of `commit`, unless they are cached.
 fn program(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
     let source = workspace.target().join("released").join(commit);
     let program = source.join("target/release/wordraft");
@@ -59,16 +59,16 @@ fn program(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
         return Ok(program);
     }
     let step = Step::begin("Release", &format!("the program of commit {commit}, from this repository"));
-    std::fs::create_dir_all(&source).with_context(|| format!("cannot make {}", source.display()))?;
+    std::fs::create_dir_all(&source).with_context(|| format!("cannot create {}", source.display()))?;
     let mut archive = workspace.command("git");
     let mut archive =
         archive.args(["archive", commit]).stdout(Stdio::piped()).spawn().context("cannot start git")?;
     let files = archive.stdout.take().context("git has no output")?;
     check(workspace.command("tar").args(["-x", "-C"]).arg(&source).stdin(files))?;
     if !archive.wait()?.success() {
-        bail!("commit {commit} is not here: fetch the whole history (git fetch --unshallow)");
+        bail!("commit {commit} was not found: fetch the whole history (git fetch --unshallow)");
     }
-    // It has the same tools, or installs its own.
+    // Share our tools with that build.
     let tools = source.join("target/tools");
     if workspace.tools().is_dir() && !tools.exists() {
         std::fs::create_dir_all(source.join("target"))?;

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 const READY_TIME_MAX: Duration = Duration::from_secs(60);
 const SAMPLE_SIZE: &str = "5MB";
-/// How many ports after the wanted one are tried.
+/// How many further ports to try if the requested one is in use.
 const PORTS_TRIED: u16 = 20;
 
 pub struct Options {
@@ -50,11 +50,11 @@ pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
     let mut server = start(workspace, options)?;
     if options.nodes > 0 {
         count_sample(workspace, &mut server)?;
-        note(&format!("{} status shows the cluster; its page is next", shown_path(server.program())));
+        note(&format!("{} status shows the cluster; the page is built next", shown_path(server.program())));
     }
     if !server.stop_asked() {
         let built = page::build(workspace);
-        // Ctrl-C ends the compiler, too.
+        // Ctrl-C also stops the compiler, which is not an error.
         if !server.stop_asked() {
             built?;
             announce(&server, started.elapsed());
@@ -62,14 +62,15 @@ pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
     }
     match server.wait()? {
         Ended::Asked => {
-            eprintln!("\nStopped. What was stored is still in {}", server.data().display());
+            eprintln!("\nStopped. Your data is still in {}", server.data().display());
             Ok(())
         }
-        Ended::Alone(status) => bail!("the relay ended by itself with {status}\n{}", server.last_words()),
+        Ended::Unexpectedly(status) => {
+            bail!("the relay exited unexpectedly with {status}\n{}", server.log_tail())
+        }
     }
 }
 
-/// It reads the page from its folder: the cluster can work while the page, which takes longer, is built.
 fn build_program(workspace: &Workspace) -> anyhow::Result<()> {
     let step = Step::begin("Program", "one binary with the relay, the node and the command line");
     let build = ["build", "--profile", "quick", "--locked", "--package", "wordraft", "--no-default-features"];
@@ -83,10 +84,10 @@ fn start(workspace: &Workspace, options: &Options) -> anyhow::Result<Server> {
     let step = Step::begin(&title, "they elect a leader, and tabs and servers can join");
     let port = free_port(options.port)?;
     if port != options.port {
-        note(&format!("port {} is taken by another program: using {port}", options.port));
+        note(&format!("port {} is in use; using {port}", options.port));
     }
     let mut server = Server::start(workspace, port, options.nodes)?;
-    note(&format!("data in {}, messages in {}", server.data().display(), server.log().display()));
+    note(&format!("data in {}, log in {}", server.data().display(), server.log().display()));
     server.wait_until_ready(READY_TIME_MAX)?;
     step.done();
     Ok(server)
@@ -95,7 +96,9 @@ fn start(workspace: &Workspace, options: &Options) -> anyhow::Result<Server> {
 fn free_port(wanted: u16) -> anyhow::Result<u16> {
     (wanted..=wanted.saturating_add(PORTS_TRIED))
         .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
-        .with_context(|| format!("the ports from {wanted} on are all taken; choose another with --port"))
+        .with_context(|| {
+            format!("port {wanted} and the next {PORTS_TRIED} are in use; choose another with --port")
+        })
 }
 
 /// `wordraft sample --bytes 5MB | wordraft count - --relay LINK`
@@ -118,7 +121,7 @@ fn count_sample(workspace: &Workspace, server: &mut Server) -> anyhow::Result<()
     if server.stop_asked() {
         return Ok(());
     }
-    counted.with_context(|| format!("the sample could not be counted\n{}", server.last_words()))?;
+    counted.with_context(|| format!("the sample could not be counted\n{}", server.log_tail()))?;
     if !sampled.success() {
         bail!("wordraft sample ended with {sampled}");
     }
@@ -129,13 +132,13 @@ fn count_sample(workspace: &Workspace, server: &mut Server) -> anyhow::Result<()
 fn announce(server: &Server, elapsed: Duration) {
     println!("\nwordraft is running ({}). Open this in several tabs:\n", crate::workspace::seconds(elapsed));
     println!("    {}\n", server.link());
-    println!("A server joins with:  {} node --relay {}", shown_path(server.program()), server.link());
+    println!("To add a server:  {} node --relay {}", shown_path(server.program()), server.link());
     println!("Ctrl-C stops everything.");
-    // The caller may have sent the output into a file or a pipe; the link should be there now, not at the end.
+    // Show the link now, even if the output is redirected.
     let _ = std::io::stdout().flush();
 }
 
-/// Relative to where the person is, when it is below.
+/// The path relative to the current directory, if it is inside it.
 fn shown_path(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
     path.strip_prefix(here).unwrap_or(path).display().to_string()
@@ -143,9 +146,9 @@ fn shown_path(path: &Path) -> String {
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const PROBE_TIME_MAX: Duration = Duration::from_secs(2);
-/// A relay that was asked to stop first lets answers come to their end and its nodes close their stores.
+/// Time for the relay to finish its requests and close its stores.
 const STOP_TIME_MAX: Duration = Duration::from_secs(15);
-const LAST_WORDS: usize = 20;
+const LOG_TAIL_LINES: usize = 20;
 
 pub struct Server {
     child: Child,
@@ -158,28 +161,27 @@ pub struct Server {
     log: PathBuf,
 }
 
-/// How the server came to its end.
 pub enum Ended {
-    /// Somebody asked for it: Ctrl-C or a signal.
+    /// By Ctrl-C or another signal.
     Asked,
-    Alone(ExitStatus),
+    Unexpectedly(ExitStatus),
 }
 
 impl Server {
-    /// Each port has its own data, so that two clusters beside each other do not share a store.
+    /// Starts the relay as a child process. Each port has its own data folder, so that two clusters never share a store.
     pub fn start(workspace: &Workspace, port: u16, nodes: u16) -> anyhow::Result<Server> {
         let program = workspace.target().join("quick/wordraft");
         let home = workspace.target().join("run");
         let data = home.join(format!("port-{port}"));
         let log = home.join(format!("port-{port}.log"));
-        std::fs::create_dir_all(&data).with_context(|| format!("cannot make {}", data.display()))?;
+        std::fs::create_dir_all(&data).with_context(|| format!("cannot create {}", data.display()))?;
         let messages = File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
         let signals = Signals::new([SIGINT, SIGTERM, SIGHUP, SIGCHLD])?;
         let listen = format!("127.0.0.1:{port}");
         let mut command = workspace.command(&program);
         command.args(["relay", "--listen", &listen, "--nodes", &nodes.to_string(), "--data"]).arg(&data);
         command.stdin(Stdio::null()).stdout(messages.try_clone()?).stderr(messages);
-        // A group of its own: Ctrl-C in the terminal reaches only us, and we decide in which order things end.
+        // With its own process group, the relay does not receive Ctrl-C, so we control the order of shutdown.
         command.process_group(0);
         let child = command.spawn().with_context(|| format!("cannot start {}", program.display()))?;
         let link = format!("http://{listen}/r/lobby");
@@ -202,12 +204,12 @@ impl Server {
         &self.log
     }
 
-    /// Ready means that a leader was elected and requests are served.
-    pub fn wait_until_ready(&mut self, patience: Duration) -> anyhow::Result<()> {
-        let deadline = Instant::now() + patience;
+    /// Waits until the cluster has a leader and serves requests.
+    pub fn wait_until_ready(&mut self, timeout: Duration) -> anyhow::Result<()> {
+        let deadline = Instant::now() + timeout;
         loop {
             if let Some(status) = self.child.try_wait()? {
-                bail!("the relay ended with {status} before it was ready\n{}", self.last_words());
+                bail!("the relay ended with {status} before it was ready\n{}", self.log_tail());
             }
             if self.stop_asked() {
                 bail!("interrupted");
@@ -216,7 +218,7 @@ impl Server {
                 return Ok(());
             }
             if Instant::now() > deadline {
-                bail!("the relay was not ready within {} s\n{}", patience.as_secs(), self.last_words());
+                bail!("the relay was not ready within {} s\n{}", timeout.as_secs(), self.log_tail());
             }
             std::thread::sleep(POLL_INTERVAL);
         }
@@ -238,13 +240,13 @@ impl Server {
         ask().is_ok_and(|answer| answer.starts_with("HTTP/1.1 200"))
     }
 
-    /// Whether Ctrl-C or a signal to end arrived by now.
+    /// Whether Ctrl-C or another termination signal has arrived.
     pub fn stop_asked(&mut self) -> bool {
         self.stop_asked |= self.signals.pending().any(|signal| signal != SIGCHLD);
         self.stop_asked
     }
 
-    /// Stays until the server ends by itself or somebody asks for the end of both.
+    /// Blocks until the server exits, or stops it when a termination signal arrives.
     pub fn wait(&mut self) -> anyhow::Result<Ended> {
         loop {
             if self.stop_asked() {
@@ -252,7 +254,7 @@ impl Server {
                 return Ok(Ended::Asked);
             }
             if let Some(status) = self.child.try_wait()? {
-                return Ok(Ended::Alone(status));
+                return Ok(Ended::Unexpectedly(status));
             }
             self.stop_asked |= self.signals.wait().any(|signal| signal != SIGCHLD);
         }
@@ -266,9 +268,9 @@ impl Server {
                 self.signal(Signal::KILL);
                 self.child.wait()?;
                 bail!(
-                    "the relay did not end within {} s and was killed\n{}",
+                    "the relay did not stop within {} s and was killed\n{}",
                     STOP_TIME_MAX.as_secs(),
-                    self.last_words()
+                    self.log_tail()
                 );
             }
             std::thread::sleep(POLL_INTERVAL);
@@ -276,25 +278,26 @@ impl Server {
         Ok(())
     }
 
-    /// To the child and all that it may have started. A group that is gone needs no signal.
+    /// Signals the child's process group, if it still exists.
     fn signal(&self, signal: Signal) {
         if let Some(group) = i32::try_from(self.child.id()).ok().and_then(Pid::from_raw) {
             let _ = kill_process_group(group, signal);
         }
     }
 
-    /// The end of its log, for a message about what went wrong.
-    pub fn last_words(&self) -> String {
+    /// The last lines of the log, for error messages.
+    pub fn log_tail(&self) -> String {
         let log = std::fs::read(&self.log).unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
-        let tail = lines[lines.len().saturating_sub(LAST_WORDS)..].iter().map(|line| format!("    {line}\n"));
+        let tail =
+            lines[lines.len().saturating_sub(LOG_TAIL_LINES)..].iter().map(|line| format!("    {line}\n"));
         format!("  the end of {}:\n{}", self.log.display(), tail.collect::<String>())
     }
 }
 
 impl Drop for Server {
-    /// On the way out with an error: leave no process behind.
+    /// Leaves no process behind after an error.
     fn drop(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
             let _ = self.stop();

@@ -1,6 +1,6 @@
-//! `cargo xtask test`: everything that CI runs, in one order, with the time that each step took.
+//! `cargo xtask test`: runs every check and test, as CI does, and times each step.
 //!
-//! A failed check or test does not stop the others. A build that fails does: what follows would say the same again.
+//! The run continues after a failed check or test. It stops after a failed build, since later steps would repeat the error.
 
 mod tally;
 
@@ -14,9 +14,9 @@ use tally::Tally;
 use wasm_build::{WASM_TARGET, WasmTarget};
 
 const SIMULATOR_SEEDS: &str = "1000";
-/// More than a small machine has processors: most tests of real processes wait.
+/// More threads than a small machine has cores, because integration tests mostly wait.
 const TEST_THREADS: &str = "4";
-/// Seconds that a Wasm test may take; the runner's own 20 are short for a busy machine.
+/// The timeout for Wasm tests. The default of 20 s is too short for a busy machine.
 const WASM_TEST_SECONDS: &str = "180";
 /// Integration tests that drive a browser run last, one at a time.
 const BROWSER_TESTS: &str = "browser";
@@ -42,18 +42,16 @@ fn verdict(tally: &Tally) -> ExitCode {
 }
 
 fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
-    let why = "the page as the release has it, and what runs the Wasm tests";
+    let why = "the release build of the page, and the tools that tests need";
     let target = tally.must("Page and tools", why, || page_and_tools(workspace))?;
-    let why = "it makes the same files for development";
+    let why = "the development build must produce the same files";
     tally.check("Trunk", why, || page::compare_with_trunk(workspace, &target));
     static_checks(workspace, tally, &target);
-    let why = "some tests make networks of their own, or put proxies and authorities beside a relay";
+    let why = "some tests need network namespaces, proxies or an ACME server";
     tally.check("Network tools", why, || test_tools::network_tools(workspace));
-    tally.check("Promtool", "it checks the metrics, and raises the alerts", || {
-        test_tools::promtool(workspace)
-    });
+    tally.check("Promtool", "it checks the metrics and alerts", || test_tools::promtool(workspace));
     tally.check("Faketime", "a test sets the clock of a node", || test_tools::faketime(workspace));
-    let why = "it holds the API against its description";
+    let why = "it tests the API against its description";
     tally.check("Schemathesis", why, || test_tools::schemathesis(workspace));
     native_tests(workspace, tally)?;
     simulate(workspace, tally);
@@ -62,7 +60,7 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
         note(&format!("{} and {}", chromium.browser.display(), chromium.driver.display()));
         Ok(chromium)
     });
-    tally.check("Axe", "it finds what keeps people out of the page", || test_tools::axe(workspace));
+    tally.check("Axe", "it checks the page's accessibility", || test_tools::axe(workspace));
     match &chromium {
         Some(chromium) => {
             wasm_tests(workspace, tally, &target, chromium)?;
@@ -87,7 +85,7 @@ fn page_and_tools(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
     })
 }
 
-/// With the program that was built with the tests: its assertions are on.
+/// Runs the simulator that was built with the tests, which has debug assertions enabled.
 fn simulate(workspace: &Workspace, tally: &mut Tally) {
     let simulator = |arguments: &[&str]| {
         check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
@@ -95,20 +93,20 @@ fn simulate(workspace: &Workspace, tally: &mut Tally) {
     tally.check("Simulator", "many seeds of faults, with every safety invariant checked", || {
         simulator(&["--saved", "--seeds", SIMULATOR_SEEDS])
     });
-    tally.check("Sabotage", "the simulator notices each rule of the core that is broken on purpose", || {
+    tally.check("Sabotage", "the simulator must detect each injected bug", || {
         simulator(&["--sabotage", "all"])
     });
 }
 
 fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) {
     let wasm = ["--locked", "--package", "web-peer", "--target", WASM_TARGET];
-    tally.check("Format", "rustfmt has the last word", || {
+    tally.check("Format", "checking with rustfmt", || {
         check(&mut workspace.cargo(&["fmt", "--all", "--check"]))?;
         check(&mut workspace.cargo(&["fmt", "--all", "--check", "--manifest-path", bench::MANIFEST]))?;
         check(&mut workspace.cargo(&["fmt", "--check", "--manifest-path", fuzz::MANIFEST]))
     });
     tally.check("Clippy, native", "warnings are errors", || clippy(workspace, &NATIVE));
-    tally.check("Clippy, benchmarks", "they are built only when asked for, and must not rot", || {
+    tally.check("Clippy, benchmarks", "they are a separate workspace", || {
         check(bench::cargo(workspace, "clippy").args([
             "--workspace",
             "--all-targets",
@@ -121,12 +119,12 @@ fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) 
     if matches!(target, WasmTarget::Installed) {
         let why = "the page's code compiles only for its own target";
         tally.check("Clippy, Wasm", why, || clippy(workspace, &wasm));
-        tally.check("Documentation, Wasm", "links and examples hold", || document(workspace, &wasm));
+        tally.check("Documentation, Wasm", "all links must resolve", || document(workspace, &wasm));
     } else {
         tally.skip("Clippy, Wasm");
         tally.skip("Documentation, Wasm");
     }
-    tally.check("Documentation, native", "links and examples hold", || document(workspace, &NATIVE));
+    tally.check("Documentation, native", "all links must resolve", || document(workspace, &NATIVE));
     let why = "cargo-deny checks for duplicate versions, licences and sources";
     tally.check("Dependencies", why, || deny(workspace, &["bans", "licenses", "sources"]));
     if fetch_advisories(workspace).is_ok() {
@@ -164,7 +162,7 @@ fn clippy(workspace: &Workspace, packages: &[&str]) -> anyhow::Result<()> {
 }
 
 fn document(workspace: &Workspace, packages: &[&str]) -> anyhow::Result<()> {
-    // Private items are documented too, so that links to them lead somewhere.
+    // Private items are included, so that links to them resolve.
     let mut command = workspace.cargo(&["doc", "--no-deps", "--document-private-items"]);
     check(command.args(packages).env("RUSTDOCFLAGS", "-D warnings -A rustdoc::private-intra-doc-links"))
 }
@@ -183,7 +181,7 @@ fn native_tests(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// As the other tests are built: half of their dependencies are there already.
+/// Tests the benchmarks. The profile matches that of the other tests, so that compiled dependencies are reused.
 fn benchmarks(workspace: &Workspace, tally: &mut Tally) {
     let mut benchmarks = bench::cargo(workspace, "test");
     benchmarks.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_PROFILE_DEV_LTO", "off");
@@ -197,18 +195,18 @@ fn benchmarks(workspace: &Workspace, tally: &mut Tally) {
         "--package",
         "words",
     ]);
-    let why = "both sides do the work that is measured; nothing is measured here";
+    let why = "testing that they work, without measuring";
     tally.tests("Benchmarks", why, benchmarks);
 }
 
-/// Runs the integration tests with such names.
+/// A command that runs the integration tests whose names pass the filter.
 fn native_test_command(workspace: &Workspace, wanted: impl Fn(&str) -> bool) -> anyhow::Result<Command> {
     let mut command = workspace.cargo(&["test", "--no-fail-fast"]);
     command.args(NATIVE).args(integration_tests(workspace, wanted)?.iter().flat_map(|name| ["--test", name]));
     Ok(command)
 }
 
-/// With the profile of the page: most of what they need is built already.
+/// Runs the Wasm tests with the page's profile, whose dependencies are already compiled.
 fn wasm_tests(
     workspace: &Workspace,
     tally: &mut Tally,
@@ -247,7 +245,7 @@ fn browser_tests(workspace: &Workspace, tally: &mut Tally, chromium: &Chromium) 
     Ok(())
 }
 
-/// Integration tests by name: cargo can be told which to run, but not which to leave out.
+/// Lists integration tests by name, because cargo has no option to exclude one.
 fn integration_tests(workspace: &Workspace, wanted: impl Fn(&str) -> bool) -> anyhow::Result<Vec<String>> {
     let manifest = std::fs::read_to_string(workspace.root().join("Cargo.toml"))?;
     let members = members(&manifest).context("Cargo.toml lists no members")?;
@@ -260,7 +258,7 @@ fn integration_tests(workspace: &Workspace, wanted: impl Fn(&str) -> bool) -> an
     names.retain(|name| wanted(name));
     names.sort();
     if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
-        bail!("two packages have an integration test named {}; give them names of their own", pair[0]);
+        bail!("two packages have an integration test named {}; rename one", pair[0]);
     }
     Ok(names)
 }

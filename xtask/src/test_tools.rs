@@ -25,13 +25,10 @@ pub fn chromium(workspace: &Workspace) -> anyhow::Result<Chromium> {
     if let Some(found) = find_chromium(workspace) {
         return Ok(found);
     }
-    let step = Step::begin(
-        "Chromium",
-        "the browser tests drive a real browser; Debian's packages bring both halves",
-    );
-    apt::install(workspace, &["chromium", "chromium-driver"], "some hundred megabytes").context(
+    let step = Step::begin("Chromium", "installing the browser and its driver");
+    apt::install(workspace, &["chromium", "chromium-driver"], "a few hundred megabytes").context(
         "Chromium and chromedriver are missing and could not be installed.\n  \
-         On Debian and its relatives: sudo apt-get install chromium chromium-driver\n  \
+         On Debian: sudo apt-get install chromium chromium-driver\n  \
          Elsewhere: put `chromium` (or google-chrome) and a `chromedriver` of the same version on PATH",
     )?;
     let found = find_chromium(workspace)
@@ -47,7 +44,7 @@ fn find_chromium(workspace: &Workspace) -> Option<Chromium> {
 
 const AXE_VERSION: &str = "4.14.1";
 
-/// Puts it where the tests look for it, `target/tools/axe/node_modules/axe-core/axe.min.js`.
+/// Installs axe-core, the accessibility checker, where the tests expect it: in `target/tools/axe`.
 pub fn axe(workspace: &Workspace) -> anyhow::Result<()> {
     let home = workspace.tools().join("axe");
     let manifest = home.join("node_modules/axe-core/package.json");
@@ -56,15 +53,15 @@ pub fn axe(workspace: &Workspace) -> anyhow::Result<()> {
         return Ok(());
     }
     if workspace.which("npm").is_none() {
-        apt::install(workspace, &["npm"], "some hundred megabytes")
-            .context("axe-core comes by npm, which is missing: put it on PATH")?;
+        apt::install(workspace, &["npm"], "a few hundred megabytes")
+            .context("installing axe-core needs npm: put it on PATH")?;
     }
-    note("installing it with npm: some seconds, once");
+    note("installing it with npm: a few seconds, once");
     std::fs::create_dir_all(&home)?;
     let mut npm = workspace.command("npm");
     npm.args(["install", "--silent", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix"]);
     check(npm.arg(&home).arg(format!("axe-core@{AXE_VERSION}")))
-        .context("axe-core could not be installed. Is the registry of npm within reach?")
+        .context("axe-core could not be installed. Is the npm registry reachable?")
 }
 
 const FAKETIME: &str = "libfaketimeMT.so.1";
@@ -74,16 +71,16 @@ pub fn faketime(workspace: &Workspace) -> anyhow::Result<()> {
         return Ok(());
     }
     let path = format!("usr/lib/{}-linux-gnu/faketime/{FAKETIME}", std::env::consts::ARCH);
-    apt::take_program(workspace, "libfaketime", &path, "50 kilobytes").with_context(|| {
+    apt::extract_program(workspace, "libfaketime", &path, "50 kilobytes").with_context(|| {
         format!("the test that sets a clock needs {FAKETIME} on the PATH; Debian has it in libfaketime")
     })
 }
 
-/// Programs, and Debian's packages that bring them.
+/// Programs that set up test networks, and their Debian packages.
 const NETWORK_TOOLS: [(&str, &str); 4] =
     [("ip", "iproute2"), ("nft", "nftables"), ("nsenter", "util-linux"), ("unshare", "util-linux")];
 
-/// Servers, the packages that have them, and where.
+/// Proxies and ACME servers: program, package, path in the package, download size.
 const SERVERS: [(&str, &str, &str, &str); 4] = [
     ("nginx", "nginx", "usr/sbin/nginx", "half a megabyte"),
     ("caddy", "caddy", "usr/bin/caddy", "9 megabytes"),
@@ -94,7 +91,7 @@ const SERVERS: [(&str, &str, &str, &str); 4] = [
 pub fn network_tools(workspace: &Workspace) -> anyhow::Result<()> {
     for (program, package, path, size) in SERVERS {
         if workspace.which(program).is_none() {
-            apt::take_program(workspace, package, path, size)
+            apt::extract_program(workspace, package, path, size)
                 .with_context(|| format!("the tests of public relays need {program}: put it on PATH"))?;
         }
     }
@@ -106,28 +103,27 @@ pub fn network_tools(workspace: &Workspace) -> anyhow::Result<()> {
     if missing.is_empty() {
         return Ok(());
     }
-    apt::install(workspace, &missing, "a megabyte").with_context(|| {
-        format!("the tests that make networks of their own need the packages {}", missing.join(" "))
-    })
+    apt::install(workspace, &missing, "a megabyte")
+        .with_context(|| format!("the network tests need the packages {}", missing.join(" ")))
 }
 
-/// Finds it, or takes it out of Debian's package. Installing that one would start a server.
+/// Installs Prometheus' checker for metrics and alerts.
 pub fn promtool(workspace: &Workspace) -> anyhow::Result<()> {
     if workspace.which("promtool").is_some() {
         return Ok(());
     }
-    apt::take_program(workspace, "prometheus", "usr/bin/promtool", "20 megabytes").context(
+    apt::extract_program(workspace, "prometheus", "usr/bin/promtool", "20 megabytes").context(
         "promtool is missing and could not be downloaded; the tests of metrics and alerts need it.\n  \
          Put it on PATH: it comes with Prometheus, in Debian with the package `prometheus`",
     )
 }
 
-/// What it tries follows from its seed only with this version of the package that draws it.
+/// Hypothesis is pinned too, because the requests that a seed generates depend on its version.
 const PYTHON_PACKAGES: [&str; 2] = ["schemathesis==4.32.5", "hypothesis==6.177.1"];
 
 const SCHEMATHESIS: &str = "schemathesis";
 
-/// Puts it beside the other pinned tools, in an environment of its own.
+/// Installs Schemathesis, which tests the API against its OpenAPI description, in a virtual environment.
 pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
     let home = workspace.tools().join(SCHEMATHESIS);
     let installed = home.join("packages.txt");
@@ -138,7 +134,7 @@ pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
     note("installing it from PyPI: half a minute, once");
     let python = || workspace.command("python3");
     if output_of(python().args(["-c", "import ensurepip"])).is_none() {
-        apt::install(workspace, &["python3-venv"], "some megabytes")
+        apt::install(workspace, &["python3-venv"], "a few megabytes")
             .context("schemathesis needs Python 3 with its modules venv and ensurepip")?;
     }
     check(python().args(["-m", "venv", "--clear"]).arg(&home))?;
@@ -148,7 +144,7 @@ pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
             .args(["install", "--quiet", "--disable-pip-version-check"])
             .args(PYTHON_PACKAGES),
     )
-    .context("schemathesis could not be installed. Is PyPI (or your mirror of it) within reach?")?;
+    .context("schemathesis could not be installed. Is PyPI (or your mirror) reachable?")?;
     crate::tools::link(workspace, &home, SCHEMATHESIS)?;
     std::fs::write(installed, wanted)?;
     Ok(())

@@ -116,12 +116,12 @@ pub fn link(workspace: &Workspace, prefix: &Path, program: &str) -> std::io::Res
 }
 
 fn compile(workspace: &Workspace, tool: &Tool) -> anyhow::Result<()> {
-    // A directory of its own that survives an interruption: the next attempt goes on where this one stopped.
+    // A persistent build folder lets an interrupted build resume.
     let build = workspace.target().join("tools-build").join(tool.package);
     let mut command =
         workspace.cargo(&["install", "--locked", "--force", tool.package, "--version", tool.version]);
     command.args(tool.arguments).arg("--root").arg(workspace.tools()).arg("--target-dir").arg(&build);
-    // They mostly wait for rustc. Optimising them would double the time of a first start and gain a second each time.
+    // Optimising the tools would double their build time, and save only a second per run.
     command
         .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
         .env("CARGO_PROFILE_RELEASE_LTO", "off")
@@ -129,17 +129,17 @@ fn compile(workspace: &Workspace, tool: &Tool) -> anyhow::Result<()> {
         .env("CARGO_PROFILE_RELEASE_DEBUG", "0");
     check(&mut command).with_context(|| {
         format!(
-            "{} {} could not be installed. Is crates.io (or your mirror of it) within reach?\n  \
-             A program of this very version that is on PATH is taken as well",
+            "{} {} could not be installed. Is crates.io (or your mirror) reachable?\n  \
+             You can also put this exact version on PATH",
             tool.package, tool.version
         )
     })?;
-    // Some hundred megabytes that nothing needs any more. If it cannot be removed, nothing is lost but space.
+    // Best effort: this only frees disk space.
     let _ = std::fs::remove_dir_all(&build);
     Ok(())
 }
 
-/// The version that Cargo.lock pins, so that tool and library cannot part.
+/// The version in Cargo.lock, so that a tool always matches its library.
 fn locked_version(root: &Path, package: &str) -> anyhow::Result<String> {
     let path = root.join("Cargo.lock");
     let lock = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// All that is not for the page alone. What is built natively asks for the same packages: others would need other features,
-/// and their dependencies would be built again.
+/// Selects all native packages. Commands share this selection, because another would change features and rebuild dependencies.
 pub const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-peer"];
 
 pub struct Workspace {
@@ -17,11 +16,11 @@ pub struct Workspace {
 
 impl Workspace {
     pub fn find() -> anyhow::Result<Workspace> {
-        let here = std::env::current_dir().context("there is no current directory")?;
+        let here = std::env::current_dir().context("cannot read the current directory")?;
         let root = here
             .ancestors()
             .find(|directory| directory.join("xtask/Cargo.toml").is_file())
-            .context("start this inside the project's directory")?
+            .context("run this inside the project's directory")?
             .to_owned();
         let target = match std::env::var_os("CARGO_TARGET_DIR") {
             Some(directory) => here.join(directory),
@@ -38,15 +37,15 @@ impl Workspace {
         &self.target
     }
 
-    /// What `cargo install --root` of the pinned tools fills.
+    /// The installation root of the pinned tools.
     pub fn tools(&self) -> PathBuf {
         self.target.join("tools")
     }
 
     /// A command that runs in the workspace's root and finds the pinned tools before any others.
     ///
-    /// `cargo run` tells this program about its own package through the environment. Build scripts that watch those
-    /// variables would run again each time a build is started from here and then from a shell, so they stay here.
+    /// It does not inherit the package variables that `cargo run` sets. Build scripts that watch them would otherwise rerun
+    /// whenever builds alternate between xtask and a shell.
     pub fn command(&self, program: impl Into<OsString>) -> Command {
         let mut command = Command::new(program.into());
         command.current_dir(&self.root).env("PATH", self.search_path());
@@ -85,7 +84,7 @@ impl Workspace {
         check(command.args(arguments))
     }
 
-    /// The program as [`Workspace::command`] would find it.
+    /// Looks up a program on the PATH of [`Workspace::command`].
     pub fn which(&self, program: &str) -> Option<PathBuf> {
         std::env::split_paths(&self.search_path())
             .map(|directory| directory.join(program))
@@ -100,7 +99,7 @@ impl Workspace {
     }
 }
 
-/// Runs a command to its end; anything but success is an error that names it.
+/// Runs a command, and returns an error that names it if it fails.
 pub fn check(command: &mut Command) -> anyhow::Result<()> {
     let status = command.status().with_context(|| format!("cannot start {}", shown(command)))?;
     if !status.success() {
@@ -109,20 +108,20 @@ pub fn check(command: &mut Command) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a command prints to its standard output, or nothing when it cannot be started or fails.
+/// Returns a command's standard output, or `None` if it fails.
 pub fn output_of(command: &mut Command) -> Option<String> {
     let output = command.stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// A command as one would type it.
+/// Formats a command for display.
 pub fn shown(command: &Command) -> String {
     let program = Path::new(command.get_program()).file_name().unwrap_or(command.get_program());
     let words = std::iter::once(program).chain(command.get_args());
     words.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")
 }
 
-/// One heading, and the time since it was printed.
+/// A step of a task. Prints a heading when it begins, and its duration when it is done.
 pub struct Step {
     started: Instant,
 }
@@ -142,7 +141,7 @@ impl Step {
     }
 }
 
-/// One more line of detail under the heading.
+/// Prints a line under the current heading.
 pub fn note(text: &str) {
     eprintln!("    {text}");
 }

@@ -1,4 +1,4 @@
-//! The lines of `index.html` that name something to build: `<link data-trunk rel="…" … />`.
+//! Parses trunk's directives in `index.html`: `<link data-trunk rel="…" … />`.
 
 use anyhow::{Context, bail};
 
@@ -12,7 +12,7 @@ pub enum Entry<'a> {
     Worker { binary: &'a str },
 }
 
-/// What a line names, if anything.
+/// Returns `None` if the line is not a directive.
 pub fn parse(line: &str) -> anyhow::Result<Option<Entry<'_>>> {
     if !line.trim_start().starts_with("<link data-trunk ") {
         return Ok(None);
@@ -34,7 +34,7 @@ pub fn parse(line: &str) -> anyhow::Result<Option<Entry<'_>>> {
     Ok(Some(entry))
 }
 
-/// The elements that load and start the application. Its script finds the module beside itself.
+/// The HTML elements that load and start the application.
 pub fn start_of(name: &str) -> Vec<String> {
     vec![
         format!("<link rel=\"modulepreload\" href=\"/{name}.js\" />"),

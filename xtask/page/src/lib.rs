@@ -1,5 +1,5 @@
-//! Puts the page's files together from `index.html` and compiled modules, as trunk does while one develops. Trunk itself takes
-//! longer to compile than the whole page, which nobody should have to wait for who only wants to see it.
+//! Assembles the page from `index.html` and the compiled Wasm modules. Trunk does the same during development, but takes longer
+//! to compile than the page itself.
 
 mod index;
 
@@ -8,13 +8,13 @@ use index::Entry;
 use std::path::Path;
 use wasm_bindgen_cli_support::Bindgen;
 
-/// Writes the page into the folder `out`. `modules` is where the compiled ones are; all else lies in the current folder.
+/// Writes the page into `out`. Reads the compiled modules from `modules`, and everything else from the current directory.
 pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
     std::fs::create_dir_all(out)?;
     let index = read(Path::new("index.html"))?;
     let index = String::from_utf8(index).context("index.html is not UTF-8")?;
     let lines: Vec<&str> = index.lines().collect();
-    // Side by side: each module takes one processor.
+    // In parallel, because wasm-bindgen mostly uses one core per module.
     let built = std::thread::scope(|scope| {
         let built: Vec<_> = lines.iter().map(|line| scope.spawn(|| build_line(line, modules, out))).collect();
         built
@@ -26,7 +26,7 @@ pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes the files that a line of `index.html` asks for, and returns what stands in its place.
+/// Builds the files for one line of `index.html`, and returns the line's replacement.
 fn build_line(line: &str, modules: &Path, out: &Path) -> anyhow::Result<String> {
     let indent = &line[..line.len() - line.trim_start().len()];
     let Some(entry) = index::parse(line)? else { return Ok(format!("{line}\n")) };
@@ -38,7 +38,7 @@ fn build_line(line: &str, modules: &Path, out: &Path) -> anyhow::Result<String> 
         Entry::Application { binary } => {
             let module = modules.join(format!("{binary}.wasm"));
             let name = format!("{binary}-{}", hash(&read(&module)?));
-            // Started without a path, it looks for the module beside itself.
+            // By default, the script loads the module from its own folder.
             bind(&module, &name, out, |bindgen| {
                 bindgen.web(true)?.omit_default_module_path(false);
                 Ok(())
@@ -66,7 +66,7 @@ fn bind(
     bindgen.input_path(module).out_name(name).typescript(false).generate(out)
 }
 
-/// Under a name that changes with the contents: browsers keep such files for good.
+/// Copies an asset to a name with its content hash, so that browsers can cache it indefinitely.
 fn store(path: &Path, out: &Path) -> anyhow::Result<String> {
     let data = read(path)?;
     let part = |part: Option<&std::ffi::OsStr>| part.unwrap_or_default().to_string_lossy().into_owned();

@@ -1,4 +1,4 @@
-//! What passed, failed and was skipped, and how long each step took.
+//! Counts passed, failed and skipped tests, and times each step.
 
 use crate::workspace::{Step, seconds};
 use std::io::{BufRead as _, BufReader};
@@ -6,7 +6,7 @@ use std::ops::AddAssign;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-/// A step without tests of its own counts as one.
+/// A step that runs no tests counts as one test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Counts {
     passed: usize,
@@ -41,7 +41,7 @@ impl Tally {
         Tally { rows: Vec::new() }
     }
 
-    /// A check that counts as one. Its failure is shown and remembered; the next steps still run.
+    /// Runs a check that counts as one test. A failure is printed and recorded, but does not stop the run.
     pub fn check<T>(&mut self, title: &str, why: &str, run: impl FnOnce() -> anyhow::Result<T>) -> Option<T> {
         match self.must(title, why, run) {
             Ok(value) => Some(value),
@@ -52,7 +52,7 @@ impl Tally {
         }
     }
 
-    /// A step without which the following make no sense.
+    /// Runs a step that later steps depend on, and returns its error.
     pub fn must<T>(
         &mut self,
         title: &str,
@@ -65,7 +65,7 @@ impl Tally {
         outcome
     }
 
-    /// A command that prints `test result:` lines, as libtest and wasm-bindgen-test do.
+    /// Runs a command that prints `test result:` lines, as libtest and wasm-bindgen-test do.
     pub fn tests(&mut self, title: &str, why: &str, command: Command) {
         let step = Step::begin(title, why);
         let counts = run_tests(command).unwrap_or_else(|error| {
@@ -76,7 +76,7 @@ impl Tally {
     }
 
     pub fn skip(&mut self, title: &str) {
-        eprintln!("\n==> {title}: skipped, because what it needs is missing");
+        eprintln!("\n==> {title}: skipped, because a prerequisite is missing");
         self.rows.push(Row { title: title.to_owned(), counts: ONE_SKIPPED, duration: Duration::ZERO });
     }
 
@@ -95,7 +95,7 @@ impl Tally {
         total
     }
 
-    /// The table, and the one line on standard output that says it all.
+    /// Prints the table to standard error, and the totals to standard output.
     pub fn print(&self) {
         eprintln!("\n{:<28}{:>8}{:>8}{:>8}  time", "step", "passed", "failed", "skipped");
         for Row { title, counts, duration } in &self.rows {
@@ -112,7 +112,7 @@ fn run_tests(mut command: Command) -> std::io::Result<Counts> {
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let mut counts = Counts::default();
     if let Some(output) = child.stdout.take() {
-        // By bytes: what a test prints need not be UTF-8.
+        // Test output may not be valid UTF-8.
         for line in BufReader::new(output).split(b'\n') {
             let line = String::from_utf8_lossy(&line?).into_owned();
             println!("{line}");
@@ -120,14 +120,14 @@ fn run_tests(mut command: Command) -> std::io::Result<Counts> {
         }
     }
     let status = child.wait()?;
-    // A runner that crashed has no line that says so.
+    // A runner that crashed prints no result line.
     if !status.success() && counts.failed == 0 {
         counts += ONE_FAILED;
     }
     Ok(counts)
 }
 
-/// From `test result: ok. 3 passed; 0 failed; 1 ignored; 0 measured; …`.
+/// Parses `test result: ok. 3 passed; 0 failed; 1 ignored; 0 measured; …`.
 fn counts_in(line: &str) -> Option<Counts> {
     let (_, numbers) = line.trim().strip_prefix("test result: ")?.split_once(". ")?;
     let number = |what: &str| {

@@ -1,4 +1,4 @@
-//! The API's description as JSON, and as a page on which it can be tried. The page's parts are in this program.
+//! Serves the OpenAPI description as JSON, and through an embedded Swagger UI.
 
 use super::{Shared, packed, page};
 use axum::Json;
@@ -12,7 +12,7 @@ use utoipa::openapi::OpenApi;
 
 const PAGE: &str = include_str!("docs.html");
 
-/// This description
+/// Get the OpenAPI description
 #[utoipa::path(
     get, path = "/api/openapi.json", tag = "server", operation_id = "describe",
     responses((status = 200, body = Object)),
@@ -21,7 +21,7 @@ pub async fn description(State(state): State<Shared>) -> Json<OpenApi> {
     Json(super::described(&state).description)
 }
 
-/// This description as a page on which it can be tried
+/// Browse and try the API
 #[utoipa::path(
     get, path = "/api/docs", tag = "server", operation_id = "show_description",
     responses((status = 200, body = String, content_type = "text/html")),
@@ -30,12 +30,12 @@ pub async fn show() -> Response {
     (page::policy_of(PAGE.as_bytes()), Html(PAGE)).into_response()
 }
 
-/// What is below the page: its script and its style, which are packed already.
+/// Serves Swagger UI's script and style sheet, which are embedded in gzip format.
 pub fn file(name: &str, request: &HeaderMap) -> Option<Response> {
     if name.is_empty() {
         return Some(Redirect::temporary("/api/docs").into_response());
     }
-    // Swagger UI has a page of its own, which shows another API.
+    // Serve only the files that our page uses: Swagger UI's own index page shows a sample API.
     if !PAGE.contains(&format!("\"docs/{name}\"")) {
         return None;
     }
