@@ -53,7 +53,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
         note(&format!("{} status shows the cluster; the page is built next", shown_path(server.program())));
     }
     if !server.stop_asked() {
-        let built = page::build(workspace);
+        let built = page::build_with_profile(workspace, "quick-page");
         // Ctrl-C also stops the compiler, which is not an error.
         if !server.stop_asked() {
             built?;
