@@ -73,8 +73,6 @@ pub const BULK_QUEUE_BYTES_MAX: usize = 32 << 20;
 
 /// Frames that a relay buffers for links with injected latency.
 pub const DELAYED_KIBIBYTES_MAX: usize = 64 << 10;
-#[doc(hidden)] // The released name.
-pub const LATE_KIBIBYTES_MAX: usize = DELAYED_KIBIBYTES_MAX;
 
 /// Connections that have not sent a valid `Hello` yet. They are unauthenticated, but can send full-size messages.
 pub const HANDSHAKES_MAX: usize = 64;
@@ -87,8 +85,6 @@ pub const HANDSHAKE_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// How often a relay pings a connection, and an idle node resends its profile.
 pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
-#[doc(hidden)] // The released name.
-pub const SIGN_OF_LIFE_INTERVAL: Duration = KEEP_ALIVE_INTERVAL;
 
 /// Both ends close a connection after receiving nothing, not even a pong, for this long.
 pub const SILENCE_MAX: Duration = Duration::from_secs(4);
@@ -96,21 +92,15 @@ pub const SILENCE_MAX: Duration = Duration::from_secs(4);
 /// A node that did not run for this long assumes that it was suspended and restarts its timers. Normal delays are
 /// shorter.
 pub const SUSPENSION_MIN: Duration = Duration::from_secs(2);
-#[doc(hidden)] // The released name.
-pub const STANDSTILL_MIN: Duration = SUSPENSION_MIN;
 
 /// A tab that is silent for this long while its browser still answers pings is considered frozen, and shown as hidden.
 pub const FROZEN_AFTER: Duration = Duration::from_secs(3);
 
 /// The leader reassigns a connected member's work after not hearing from it for this long.
 pub const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(3);
-#[doc(hidden)] // The released name.
-pub const MUTE_AFTER: Duration = UNRESPONSIVE_AFTER;
 
 /// Time allowed for delivering the close reason before a connection is dropped.
 pub const CLOSE_TIME_MAX: Duration = Duration::from_secs(1);
-#[doc(hidden)] // The released name.
-pub const FAREWELL_TIME_MAX: Duration = CLOSE_TIME_MAX;
 
 /// The initial delay before a node reconnects to its relay. Doubles with every failure.
 pub const RECONNECT_PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -229,8 +219,6 @@ pub const KEYS_MAX: usize = 1_000_000;
 /// Key versions skipped when a new cluster continues from another's state. More than the old one could assign in hours
 /// at full speed, yet versions remain exact in JavaScript after millions of such recoveries.
 pub const VERSIONS_SKIPPED: u64 = 1_000_000_000;
-#[doc(hidden)] // The released name.
-pub const VERSIONS_LEFT_OUT: u64 = VERSIONS_SKIPPED;
 
 /// Expired keys deleted by one command.
 pub const EXPIRED_KEYS_MAX: usize = 5_000;
@@ -398,8 +386,6 @@ pub const TASK_BYTES: u64 = 48 << 20;
 /// Input of one n-gram task. Each word starts an entry of up to five words, which [may triple in size](WORD_BYTES_MAX),
 /// and the result must fit in [`PARTIAL_BYTES_MAX`].
 pub const NGRAM_TASK_BYTES: u64 = 6 << 20;
-#[doc(hidden)] // The released name.
-pub const SEQUENCE_TASK_BYTES: u64 = NGRAM_TASK_BYTES;
 
 /// Inputs of one task: the partials of the largest job, or all chunks of a document.
 pub const TASK_INPUTS_MAX: usize = JOB_TASKS_MAX;
@@ -565,3 +551,11 @@ pub const RECORD_BYTES_MAX: usize = SOCKET_MESSAGE_BYTES_MAX + 4096;
 
 /// Recorded data waiting to be written. If the disk falls further behind, the recording stops and the node continues.
 pub const RECORDING_QUEUE_BYTES_MAX: usize = 64 << 20;
+
+#[doc(hidden)] // The released names.
+pub use self::{
+    CLOSE_TIME_MAX as FAREWELL_TIME_MAX, DELAYED_KIBIBYTES_MAX as LATE_KIBIBYTES_MAX,
+    KEEP_ALIVE_INTERVAL as SIGN_OF_LIFE_INTERVAL, NGRAM_TASK_BYTES as SEQUENCE_TASK_BYTES,
+    SUSPENSION_MIN as STANDSTILL_MIN, UNRESPONSIVE_AFTER as MUTE_AFTER,
+    VERSIONS_SKIPPED as VERSIONS_LEFT_OUT,
+};

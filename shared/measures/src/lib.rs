@@ -22,14 +22,10 @@ pub use report::{ComparedTexts, ComparedWord, ComparisonReport, ExplainedWord, T
 pub use spectrum::Spectrum;
 pub use variety::{Variety, Window};
 
-#[doc(hidden)] // The released name.
-pub type Spread = Distribution;
-#[doc(hidden)] // The released name.
-pub type Gathered = DispersionAccumulator;
-#[doc(hidden)] // The released name.
-pub type Typical<W> = Keywords<W>;
-#[doc(hidden)] // The released name.
-pub type KeyWord<W> = Keyword<W>;
+#[doc(hidden)] // The released names.
+pub use self::{
+    DispersionAccumulator as Gathered, Distribution as Spread, Keyword as KeyWord, Keywords as Typical,
+};
 
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]

@@ -613,10 +613,8 @@ impl Raft {
     }
 }
 
-#[doc(hidden)] // The released name.
-pub type Arrival = SnapshotProgress;
-#[doc(hidden)] // The released name.
-pub type Answer = PreVoteResult;
+#[doc(hidden)] // The released names.
+pub use self::{PreVoteResult as Answer, SnapshotProgress as Arrival};
 
 impl Raft {
     #[doc(hidden)] // The released name.

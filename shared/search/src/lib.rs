@@ -55,22 +55,11 @@ pub use query::{Query, QueryError};
 pub use reader::Reader;
 pub use segment::{Segment, Segmenter, Span};
 
-#[doc(hidden)] // The released name.
-pub type Stretch = Segment;
-#[doc(hidden)] // The released name.
-pub type Stretches = Segmenter;
-#[doc(hidden)] // The released name.
-pub type Reach = Span;
-#[doc(hidden)] // The released name.
-pub type Lines = Concordance;
-#[doc(hidden)] // The released name.
-pub type Line = ConcordanceLine;
-#[doc(hidden)] // The released name.
-pub type Place = SortKey;
-#[doc(hidden)] // The released name.
-pub type Wanted = ConcordanceRequest;
-#[doc(hidden)] // The released name.
-pub type Marks = HitPositions;
+#[doc(hidden)] // The released names.
+pub use self::{
+    Concordance as Lines, ConcordanceLine as Line, ConcordanceRequest as Wanted, HitPositions as Marks,
+    Segment as Stretch, Segmenter as Stretches, SortKey as Place, Span as Reach,
+};
 
 #[cfg(test)]
 mod tests;

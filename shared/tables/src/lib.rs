@@ -13,15 +13,13 @@ mod workbook;
 pub use sheet::{Cell, Sheet};
 pub use workbook::ROWS_MAX;
 
+#[doc(hidden)] // The released names.
+pub use self::{Format as Form, escape_formulas as marked};
 use measures::per_million;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::io;
 use words::{CountReport, ReportWord};
-#[doc(hidden)] // The released name.
-pub type Form = Format;
-#[doc(hidden)] // The released name.
-pub use escape_formulas as marked;
 
 /// An export file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

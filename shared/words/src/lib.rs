@@ -115,42 +115,14 @@ pub use top::{ByCount, CountedWord, Top};
 pub use unicode::lowercase_of;
 pub use unspaced::{lacks_dictionaries, load_dictionaries};
 
-#[doc(hidden)] // The released name.
-pub type Ability = InstructionSet;
-#[doc(hidden)] // The released name.
-pub type Lane = ThreadCounter;
-#[doc(hidden)] // The released name.
-pub type Seam = EdgeMerger;
-#[doc(hidden)] // The released name.
-pub const ALONE: Pool<'static> = SINGLE_THREAD;
-#[doc(hidden)] // The released name.
-pub type Sequences = NgramCounter;
-#[doc(hidden)] // The released name.
-pub type SequenceLength = NgramLength;
-#[doc(hidden)] // The released name.
-pub type SequenceEdges = NgramEdges;
-#[doc(hidden)] // The released name.
-pub type SequenceLane = NgramThreadCounter;
-#[doc(hidden)] // The released name.
-pub type SequenceSeam = NgramEdgeMerger;
-#[doc(hidden)] // The released name.
-pub type FoundSequences = NgramPartitions;
-#[doc(hidden)] // The released name.
-pub type SeenSequences = NgramStats;
-#[doc(hidden)] // The released name.
-pub type Words = WordMap;
-#[doc(hidden)] // The released name.
-pub type Found = WordCounts;
-#[doc(hidden)] // The released name.
-pub type InOrder = Tokenizer;
-#[doc(hidden)] // The released name.
-pub use for_each_token as for_each_place;
-#[doc(hidden)] // The released name.
-pub const STAND_INS: std::ops::RangeInclusive<char> = PLACEHOLDERS;
-#[doc(hidden)] // The released name.
-pub type CutWords = HyphenatedWords;
-#[doc(hidden)] // The released name.
-pub use hyphenated_words as cut_words;
+#[doc(hidden)] // The released names.
+pub use self::{
+    EdgeMerger as Seam, HyphenatedWords as CutWords, InstructionSet as Ability, NgramCounter as Sequences,
+    NgramEdgeMerger as SequenceSeam, NgramEdges as SequenceEdges, NgramLength as SequenceLength,
+    NgramPartitions as FoundSequences, NgramStats as SeenSequences, NgramThreadCounter as SequenceLane,
+    PLACEHOLDERS as STAND_INS, SINGLE_THREAD as ALONE, ThreadCounter as Lane, Tokenizer as InOrder,
+    WordCounts as Found, WordMap as Words, for_each_token as for_each_place, hyphenated_words as cut_words,
+};
 
 #[cfg(test)]
 mod tests;

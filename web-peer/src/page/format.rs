@@ -2,18 +2,7 @@
 
 use base::time::Time;
 
-/// `1234567` as `1,234,567`.
-pub fn count(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (at, digit) in digits.chars().enumerate() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
+pub use questions::report::thousands as count;
 
 /// Removes characters that change the direction of text: in a name, they would affect the rest of the sentence.
 pub fn sentence(mut text: String) -> String {

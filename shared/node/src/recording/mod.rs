@@ -21,11 +21,8 @@ mod transcript;
 pub use frames::MAGIC;
 pub use transcript::{Topic, Transcriber, TranscriptLine};
 
-#[doc(hidden)] // The released name.
-pub type Told = TranscriptLine;
-
-#[doc(hidden)] // The released name.
-pub type Teller = Transcriber;
+#[doc(hidden)] // The released names.
+pub use self::{Transcriber as Teller, TranscriptLine as Told};
 
 use crate::state_machine::STATE_VERSION;
 use crate::wire::PEER_VERSION;
