@@ -34,7 +34,7 @@ struct Member {
     cluster: Cluster,
     /// None: the relay's own.
     process: Option<TestNode>,
-    /// Where it answers clients of memcached: the benchmark's are such then.
+    /// Where it serving memcached clients: the benchmark's are such then.
     door: Option<String>,
 }
 

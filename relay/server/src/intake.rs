@@ -44,7 +44,7 @@ pub fn read(name: String, file: impl Read + Send + 'static, options: Options) ->
         let read = std::panic::catch_unwind(AssertUnwindSafe(|| {
             texts::read(&name, file, options, &mut ChannelSink(sender))
         }));
-        let read = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "what is in it cannot be followed")));
+        let read = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "its contents cannot be parsed")));
         if let Err(refusal) = read {
             // The receiver may have been dropped.
             let _ = failed.blocking_send(ReadEvent::Failed(refusal));
@@ -60,7 +60,7 @@ pub fn read_first(name: &str, file: impl Read) -> Result<Vec<u8>, Refusal> {
     let read = std::panic::catch_unwind(AssertUnwindSafe(|| {
         texts::read(name, file, Options::default(), &mut first)
     }));
-    let read = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "what is in it cannot be followed")));
+    let read = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "its contents cannot be parsed")));
     match read.err().or(first.refused) {
         Some(refusal) if !first.is_whole => Err(refusal),
         _ => Ok(first.text),

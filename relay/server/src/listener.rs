@@ -204,7 +204,7 @@ async fn serve(
         }
     };
     if let Err(error) = ended {
-        tracing::debug!(target: LOG, %error, "a connection broke off");
+        tracing::debug!(target: LOG, %error, "a connection was interrupted");
     }
 }
 

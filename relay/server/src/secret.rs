@@ -26,7 +26,7 @@ pub enum SecretError {
     Unreadable { path: PathBuf, source: io::Error },
     #[error("the secret in {} is shorter than {SECRET_CHARS_MIN} characters: choose a longer one", path.display())]
     TooShort { path: PathBuf },
-    #[error("{} has an invitation, which only relays can make: choose a secret of your own", path.display())]
+    #[error("{} has an invitation, which only relays can make: choose your own secret", path.display())]
     Invitation { path: PathBuf },
     #[error("the secret cannot be saved in {}: {source}", path.display())]
     Unwritable { path: PathBuf, source: io::Error },

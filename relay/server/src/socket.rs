@@ -92,7 +92,7 @@ async fn upgrade(
             .hint("this is the socket of the cluster's members: open /r/ROOM in a browser, or use /api/v1")
     })?;
     let share = handshakes.take(from.ip(), 1).ok_or_else(|| {
-        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "too many nodes are about to connect")
+        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "too many nodes are connecting")
             .hint("try again in a moment")
             .header(header::RETRY_AFTER, header::HeaderValue::from_static("1"))
     })?;

@@ -54,7 +54,7 @@ impl Spectrum {
             0 => Vec::new(),
             different => vec![
                 share("TTR = different words / words", different, self.total()),
-                share("share of hapaxes = words that come once / different words", self.once(), different),
+                share("share of hapaxes = words that occur once / different words", self.once(), different),
             ],
         }
     }
@@ -129,7 +129,7 @@ mod tests {
             text.explain(),
             [
                 "TTR = different words / words = 12 / 22 = 0.54545",
-                "share of hapaxes = words that come once / different words = 5 / 12 = 0.41667",
+                "share of hapaxes = words that occur once / different words = 5 / 12 = 0.41667",
             ]
         );
         let counts = [5, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1];

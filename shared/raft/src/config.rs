@@ -108,12 +108,12 @@ pub enum ConfigError {
     Zero(&'static str),
     /// `heartbeat_interval` exceeds a third of the election timeout.
     #[error(
-        "the heartbeat interval must be at most a third of the election timeout, or one lost message elects"
+        "the heartbeat interval must be at most a third of the election timeout, or one lost message triggers an election"
     )]
     HeartbeatTooSlow,
     /// `prompt_delay` exceeds a twelfth of the election timeout.
     #[error(
-        "the prompt delay must be at most a twelfth of the election timeout, or a notice that the leader is gone saves no time"
+        "the prompt delay must be at most a twelfth of the election timeout, or a notice that the leader has disconnected saves no time"
     )]
     PromptTooSlow,
     /// The named setting exceeds [`limits::RAFT_SETTING_MAX`].

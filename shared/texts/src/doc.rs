@@ -22,11 +22,11 @@ pub fn read(file: Vec<u8>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     }
     if !file.is_stream("/WordDocument") {
         let (what, hint) = if file.is_stream("/Workbook") || file.is_stream("/Book") {
-            ("a spreadsheet of before 2007", "save it as .xlsx")
+            ("an Excel 97-2003 spreadsheet", "save it as .xlsx")
         } else if file.is_stream("/PowerPoint Document") {
-            ("a presentation of before 2007", "save it as .pptx")
+            ("a PowerPoint 97-2003 presentation", "save it as .pptx")
         } else {
-            ("a file of an unknown program", "save its text in that program")
+            ("a file in an unknown format", "export it as text from the program that created it")
         };
         return Err(Refusal::Unread { what, hint });
     }
@@ -78,7 +78,7 @@ impl Header {
         let (magic, version, flags) =
             (number(0)? as u16, (number(0)? >> 16) as u16, (number(8)? >> 16) as u16);
         if !matches!(magic, 0xA5EC | 0xA5DC | 0xA697..=0xA699) || version < 101 {
-            return Err(Refusal::Unread { what: "a document of Word 2 or older", hint: SAVE_AS_DOCX });
+            return Err(Refusal::Unread { what: "a document from Word 2 or older", hint: SAVE_AS_DOCX });
         }
         if flags & 0x0100 != 0 {
             return Err(Refusal::Locked);

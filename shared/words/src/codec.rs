@@ -26,9 +26,7 @@ pub enum DecodeError {
         ours: u8,
     },
     /// The [`UNICODE_VERSION`] differs.
-    #[error(
-        "counted by Unicode {theirs}, and cannot be put together with what this build counts by Unicode {ours}"
-    )]
+    #[error("counted by Unicode {theirs}, but this build uses Unicode {ours}")]
     Unicode {
         /// The version in the input.
         theirs: UnicodeVersion,
@@ -36,7 +34,7 @@ pub enum DecodeError {
         ours: UnicodeVersion,
     },
     /// The header does not announce the expected kind of value, which is named here.
-    #[error("these bytes are no {0}")]
+    #[error("these bytes are not a valid {0}")]
     Kind(&'static str),
     /// The words were counted in a different mode.
     #[error("counted in the mode {theirs} instead of {ours}")]
@@ -56,10 +54,10 @@ pub enum DecodeError {
     #[error("words are not in strictly ascending order")]
     Order,
     /// A word or an edge is not in its canonical encoding.
-    #[error("a word is not encoded the one way it has to be")]
+    #[error("a word is not encoded canonically")]
     NotCanonical,
     /// An entry has a count of 0.
-    #[error("a word stands there with a count of 0")]
+    #[error("a word has a count of 0")]
     NoCount,
     /// A length exceeds its limit.
     #[error("{what} of {bytes} bytes, but {max} are allowed")]

@@ -147,7 +147,7 @@ impl fmt::Display for Mode {
 /// The string is not the name of a mode.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "\"{text}\" is not a mode: expected words, unicode, whitespace or ascii. Options go behind words, as in \"words,no-numbers\": \
+    "\"{text}\" is not a mode: expected words, unicode, whitespace or ascii. Options follow words, as in \"words,no-numbers\": \
      elision, turkish, no-accents, no-numbers"
 )]
 pub struct ParseModeError {
@@ -195,7 +195,7 @@ impl utoipa::PartialSchema for Mode {
             "^(unicode|whitespace|ascii|words(,(elision|turkish|no-accents|no-numbers)){0,4})$";
         ObjectBuilder::new()
             .schema_type(Type::String)
-            .description(Some("The rule by which a text falls into words. `words` may have options."))
+            .description(Some("The rules for splitting a text into words. `words` may have options."))
             .pattern(Some(PATTERN))
             .default(Some(Mode::default().as_str().into()))
             .examples(["words", "unicode", "words,no-accents,no-numbers"])

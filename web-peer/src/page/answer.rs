@@ -17,7 +17,7 @@ pub const ADDRESS_BYTES_MAX: usize = 60_000;
 async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, String> {
     if path.len() > ADDRESS_BYTES_MAX {
         return Err(
-            "these are too many single texts: give them a field, such as a group, and choose that".to_owned()
+            "too many texts are selected: give them a field, such as a group, and choose that".to_owned()
         );
     }
     let lost = "the relay cannot be reached";
@@ -30,8 +30,7 @@ async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, S
         // A late failure sends its error in the body, then breaks the stream.
         return Err(said(&text).unwrap_or_else(|| lost.to_owned()));
     }
-    serde_json::from_str(&text)
-        .map_err(|error| format!("the relay answers in another way than this page knows: {error}"))
+    serde_json::from_str(&text).map_err(|error| format!("the relay sent an unexpected answer: {error}"))
 }
 
 /// Why a question was refused.

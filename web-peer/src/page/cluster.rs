@@ -144,7 +144,7 @@ fn Blocked(props: &BlockedProps) -> Html {
                 { format!("{name} was removed by {by} and cannot connect. ") }
                 if place::permission() == Permission::Manage {
                     <button class="small" onclick={move |_: MouseEvent| controller.block(node, false)}
-                        aria-label={format!("let in again: {name}")}>{ "Let in again" }</button>
+                        aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
                 }
             </li>
         }

@@ -41,7 +41,7 @@ pub fn Describe(props: &Props) -> Html {
             let meant: Vec<Rc<Document>> = texts.iter().filter(is_meant).cloned().collect();
             let changes = TextFields::from([(name.trim().to_owned(), value.trim().to_owned())]);
             if meant.is_empty() {
-                return outcome.set(Some(Err("Tick the texts of which it is true.".to_owned())));
+                return outcome.set(Some(Err("Select at least one text.".to_owned())));
             }
             if let Err(reason) = check_fields(&changes) {
                 return outcome.set(Some(Err(reason)));

@@ -65,7 +65,7 @@ fn JobCard(props: &JobProps) -> Html {
     let title = model.title_of(job);
     let counted = match job.kind.sequence() {
         None => text::mode(job.options.mode).to_owned(),
-        Some(words) => format!("{words} words in a row, {}", text::mode(job.options.mode)),
+        Some(words) => format!("{words}-word phrases, {}", text::mode(job.options.mode)),
     };
     let waiting_for = model.cluster.as_ref().map(|cluster| cluster.waiting_for(job)).unwrap_or_default();
     let state_text = match waiting_for.as_slice() {

@@ -247,7 +247,7 @@ impl Model {
             0 | 1 => name,
             count => format!("{name} and {} more", count - 1),
         };
-        job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words} words in a row"))
+        job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
     }
 
     fn notice(&mut self, notice: Notice) {

@@ -40,7 +40,7 @@ impl Reading {
     /// All texts of a file: one, or those of an archive.
     pub async fn read(&mut self, file: &BroughtFile) -> Vec<Result<ReadText, RefusedFile>> {
         let unreadable = |why: &str| {
-            let hint = "it may have changed or gone since it was chosen: choose it again";
+            let hint = "it may have been changed or deleted: choose it again";
             vec![Err(refused(&file.name, format!("it cannot be read: {why}"), hint))]
         };
         let blob = match &file.blob {
@@ -66,8 +66,8 @@ impl Reading {
             }
             // The next file gets another worker.
             None => {
-                let message = "what is in it cannot be followed".to_owned();
-                let hint = "open it in the program that made it and save it anew";
+                let message = "its contents cannot be parsed".to_owned();
+                let hint = "open it in the program that made it and save it again";
                 vec![Err(refused(&file.name, message, hint))]
             }
         }
@@ -118,8 +118,8 @@ fn refused(name: &str, message: String, hint: &str) -> RefusedFile {
 }
 
 fn not_loaded(name: &str, why: &str) -> RefusedFile {
-    let message = format!("what reads files of this kind could not be loaded ({why})");
-    refused(name, message, "check that the relay is within reach, and bring the file again")
+    let message = format!("the reader for this file type could not be loaded ({why})");
+    refused(name, message, "check that the relay is reachable, and add the file again")
 }
 
 /// The worker for files.
@@ -154,7 +154,7 @@ impl Files {
         match files.told.next().await {
             Some(Ok(told)) if told.as_string().as_deref() == Some(READY) => Ok(files),
             Some(Err(why)) => Err(why),
-            _ => Err("it said something else".to_owned()),
+            _ => Err("unexpected reply".to_owned()),
         }
     }
 

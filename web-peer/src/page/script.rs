@@ -44,10 +44,10 @@ async fn put(client: Client, key: JsValue, value: JsValue) -> Result<JsValue, Js
 
 /// The versions in the order of the entries, an `Error` for each that was not stored.
 async fn put_all(client: Client, entries: JsValue) -> Result<JsValue, JsValue> {
-    let entries: Array = entries.dyn_into().map_err(|_| wrong("putAll wants a list of [key, value]"))?;
+    let entries: Array = entries.dyn_into().map_err(|_| wrong("putAll expects a list of [key, value]"))?;
     let requests: Result<Vec<Request>, JsValue> = (entries.iter())
         .map(|entry| {
-            let pair: Array = entry.dyn_into().map_err(|_| wrong("putAll wants a list of [key, value]"))?;
+            let pair: Array = entry.dyn_into().map_err(|_| wrong("putAll expects a list of [key, value]"))?;
             change(&pair.get(0), &pair.get(1))
         })
         .collect();

@@ -62,7 +62,7 @@ impl Calls {
         if self.waiting.len() >= limits::REQUESTS_WAITING_MAX {
             let busy = RequestError {
                 code: ErrorCode::Busy,
-                message: format!("{} requests wait for an answer already", limits::REQUESTS_WAITING_MAX),
+                message: format!("{} requests are already pending", limits::REQUESTS_WAITING_MAX),
                 hint: "try again in a moment".to_owned(),
             };
             self.tell(caller, Err(busy));
@@ -118,7 +118,7 @@ pub fn replies(id: CallId, results: Vec<Answer>) -> ToPage {
         for large in results.iter_mut().filter(is_large) {
             *large = Err(RequestError {
                 code: ErrorCode::TooLarge,
-                message: "the answers are too large to come together".to_owned(),
+                message: "the answers are too large for one reply".to_owned(),
                 hint: "ask for less at once".to_owned(),
             });
         }

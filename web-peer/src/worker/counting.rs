@@ -175,7 +175,7 @@ impl Pool {
         }
         if self.counters.is_empty() {
             for task in self.waiting.drain(..) {
-                let error = ComputeError::Unable("this browser starts no counting workers".to_owned());
+                let error = ComputeError::Unable("this browser cannot start counting workers".to_owned());
                 blocks.add(Work::Computed { ticket: task.ticket, result: Err(error) });
             }
         }

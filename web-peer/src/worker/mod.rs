@@ -45,8 +45,8 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
 /// Explains to the user why the earlier node and its texts are not in use.
-const OTHER_CLUSTER: &str = "This room now belongs to another cluster than the one this browser knew. \
-    The tab has joined as a new node; what the former one stored is kept.";
+const OTHER_CLUSTER: &str = "This room now belongs to a different cluster. \
+    The tab has joined as a new node; its earlier data is kept.";
 
 /// A disk that fails again within this time is not opened a third time.
 const DISK_TRUSTED_AFTER_MS: f64 = 60_000.0;
@@ -155,14 +155,14 @@ async fn assemble(
     disk_failure: Option<&str>,
     signals: Signals,
 ) -> Result<(Driver, u32), String> {
-    let random = random_seed().map_err(|_| "this browser gives no randomness".to_owned())?;
+    let random = random_seed().map_err(|_| "this browser has no random number generator".to_owned())?;
     let mut rng = Rng::new(random);
     let home = home::open(start, slots, disk_failure, rng.bytes(), || tell_page(&ToPage::Opened)).await;
     let home = home.map_err(|error| error.to_string())?;
     let NodeStorage { identity, name, slot, domain, returned, stored, log, blocks, files, place, remark } =
         home;
     let remark = remark.or_else(|| (slots.start > 0).then(|| OTHER_CLUSTER.to_owned()));
-    let clock = Clock::start().ok_or("this browser gives no clock")?;
+    let clock = Clock::start().ok_or("this browser has no clock")?;
     let threads = pool_size();
     let durable = matches!(place, StoragePlace::Disk { .. });
     let hidden = start.hidden;

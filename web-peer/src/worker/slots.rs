@@ -128,7 +128,10 @@ impl Directory {
     pub async fn root() -> Result<Directory, io::Error> {
         let storage = scope().navigator().storage();
         if storage.is_undefined() {
-            return Err(io::Error::new(io::ErrorKind::Unsupported, "this browser keeps no private files"));
+            return Err(io::Error::new(
+                io::ErrorKind::Unsupported,
+                "this browser has no private file storage",
+            ));
         }
         Directory(settled(storage.get_directory()).await?).directory(FOLDER).await
     }

@@ -180,11 +180,7 @@ impl Chunks<'_> {
     async fn slice(&self, end: u64) -> Result<Vec<u8>, RequestError> {
         let unreadable = |thrown| {
             let message = format!("the file cannot be read: {}", text_of(&thrown));
-            error(
-                ErrorCode::BadRequest,
-                &message,
-                "it may have changed or gone since it was chosen: choose it again",
-            )
+            error(ErrorCode::BadRequest, &message, "it may have been changed or deleted: choose it again")
         };
         let slice = self.blob.slice_with_f64_and_f64(self.at as f64, end as f64).map_err(unreadable)?;
         let buffer = JsFuture::from(slice.array_buffer()).await.map_err(unreadable)?;
@@ -197,8 +193,8 @@ fn too_long() -> RequestError {
 }
 
 fn unexpected(reply: &Reply) -> RequestError {
-    let message = format!("the node answered an upload with something else: {reply:.40?}");
-    error(ErrorCode::Internal, &message, "this is a defect of the program: please report it")
+    let message = format!("the node sent an unexpected reply to an upload: {reply:.40?}");
+    error(ErrorCode::Internal, &message, "this is a bug in wordraft: please report it")
 }
 
 fn error(code: ErrorCode, message: &str, hint: &str) -> RequestError {

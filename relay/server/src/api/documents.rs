@@ -81,7 +81,7 @@ fn as_written<'de, D: Deserializer<'de>>(fields: D) -> Result<TextFields, D::Err
         Value::String(text) => Ok((name, text)),
         Value::Number(number) => Ok((name, number.to_string())),
         Value::Null => Ok((name, String::new())),
-        _ => Err(D::Error::custom(format!("the value of \"{name}\" is no text and no number"))),
+        _ => Err(D::Error::custom(format!("the value of \"{name}\" must be a string or a number"))),
     };
     BTreeMap::<String, Value>::deserialize(fields)?.into_iter().map(written).collect()
 }

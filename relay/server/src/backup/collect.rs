@@ -194,7 +194,7 @@ impl Snapshot {
         let machine = StateMachine::restore(&bytes).map_err(|error| RequestError {
             code: ErrorCode::Internal,
             message: format!("the state cannot be read back: {error}"),
-            hint: "this is a defect of wordraft: please report it".to_owned(),
+            hint: "this is a bug in wordraft: please report it".to_owned(),
         })?;
         Ok(Snapshot { index, bytes, machine })
     }

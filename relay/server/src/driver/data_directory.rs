@@ -57,7 +57,7 @@ pub enum DataError {
 /// Advice for the operator.
 pub(super) fn remedy(error: &StorageError) -> &'static str {
     match error {
-        StorageError::Full => "make room on this disk",
+        StorageError::Full => "free up space on this disk",
         StorageError::Locked => "stop the other process that uses this directory",
         StorageError::OtherFormat { .. } => "or choose another data directory",
         StorageError::Damaged(_) | StorageError::Failed(_) => {

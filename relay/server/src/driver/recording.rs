@@ -22,7 +22,7 @@ pub struct RecordingOptions {
 
 #[derive(Debug, thiserror::Error)]
 pub enum RecordingError {
-    #[error("{} is there already: choose another file for the recording, or delete it", path.display())]
+    #[error("{} already exists: choose another file for the recording, or delete it", path.display())]
     Exists { path: PathBuf },
     #[error("the recording cannot be written to {}: {source}", path.display())]
     Unwritable { path: PathBuf, source: io::Error },

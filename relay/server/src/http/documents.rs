@@ -339,7 +339,7 @@ pub fn read_options(
             return Err(error.hint("leave out one of them"));
         }
         Some(other) => {
-            let error = ApiError::bad_request(format!("a file cannot be taken as \"{other}\""));
+            let error = ApiError::bad_request(format!("a file cannot be read as \"{other}\""));
             return Err(error.hint("leave `as` out, or send as=plain to use the bytes unchanged"));
         }
     }

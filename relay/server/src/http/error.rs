@@ -79,7 +79,7 @@ impl ApiError {
 
     pub fn defect(message: &'static str) -> ApiError {
         ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
-            .hint("this is a defect of wordraft: please report it")
+            .hint("this is a bug in wordraft: please report it")
     }
 
     /// Whether the same request may succeed later.

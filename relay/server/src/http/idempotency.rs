@@ -41,7 +41,7 @@ impl IdempotencyKey {
             return Ok(IdempotencyKey(Some(key.to_owned())));
         }
         let max = limits::IDEMPOTENCY_KEY_BYTES_MAX;
-        Err(ApiError::bad_request(format!("{what} has 1 to {max} printable characters of ASCII"))
+        Err(ApiError::bad_request(format!("{what} has 1 to {max} printable ASCII characters"))
             .hint("send one, such as \"8e03978e-40d5-43e8-bc93-6894a57f9324\""))
     }
 

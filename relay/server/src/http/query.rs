@@ -88,7 +88,7 @@ pub fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {
         let said = rejection.body_text();
         let why = said.strip_prefix("Failed to deserialize query string: ").unwrap_or(&said);
         ApiError::bad_request(format!("the parameters cannot be read: {why}"))
-            .hint("/api/docs lists those of each route, with what they take")
+            .hint("/api/docs lists the parameters of each route")
     })
 }
 

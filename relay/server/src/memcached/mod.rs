@@ -73,7 +73,7 @@ async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
             counters.connections.fetch_add(1, Ordering::Relaxed);
             counters.total_connections.fetch_add(1, Ordering::Relaxed);
             if let Err(error) = serve(stream, from.ip(), &node, &counters).await {
-                tracing::debug!(target: LOG, %error, "a client of memcached has left");
+                tracing::debug!(target: LOG, %error, "a memcached client disconnected");
             }
             counters.connections.fetch_sub(1, Ordering::Relaxed);
         });

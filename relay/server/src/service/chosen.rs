@@ -158,7 +158,7 @@ fn with_commas(names: &Names<'_>, mut parts: &[String]) -> Vec<String> {
 
 pub(super) fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {
     let [only] = missing else {
-        let message = format!("{} texts are not there: {}", missing.len(), some_of(missing.iter().copied()));
+        let message = format!("{} texts were not found: {}", missing.len(), some_of(missing.iter().copied()));
         return refusal(ErrorCode::NotFound, message);
     };
     let error = refusal(ErrorCode::NotFound, format!("there is no text called \"{only}\""));

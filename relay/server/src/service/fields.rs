@@ -123,7 +123,7 @@ mod tests {
         let fields: Vec<usize> = resolved.values().map(TextFields::len).collect();
         assert_eq!(fields, [1, 2]);
         let unknown = resolve(&texts, vec![field("novel", "a"), field("play", "b"), field("poem", "b")]);
-        assert_eq!(unknown.unwrap_err().message, "2 texts are not there: \"play\", \"poem\"");
+        assert_eq!(unknown.unwrap_err().message, "2 texts were not found: \"play\", \"poem\"");
         assert_eq!(resolve(&texts, vec![field("novel", "a=b")]).unwrap_err().code, ErrorCode::BadRequest);
     }
 

@@ -36,6 +36,6 @@ fn unexpected_reply() -> RequestError {
     RequestError {
         code: ErrorCode::Internal,
         message: "the node sent an unexpected reply".to_owned(),
-        hint: "this is a defect of wordraft: please report it".to_owned(),
+        hint: "this is a bug in wordraft: please report it".to_owned(),
     }
 }

@@ -93,7 +93,7 @@ impl NodeHandle {
             None if !may_count => {
                 return Err(RequestError {
                     code: ErrorCode::Conflict,
-                    message: "nobody has counted these texts together yet".to_owned(),
+                    message: "these texts have not been counted together yet".to_owned(),
                     hint: "this link is view-only: ask a member to count these texts".to_owned(),
                 });
             }

@@ -155,7 +155,7 @@ async fn run_on_cluster(
     if view.mode != arguments.mode {
         let (mode, wanted) = (view.mode, arguments.mode);
         print_message!(
-            "wordraft: counted in the mode {mode}: not all members have said that they know {wanted}\n  \
+            "wordraft: counted in the mode {mode}: not all members are known to support {wanted}\n  \
              `wordraft status` shows the program of each; in a new cluster, wait some seconds"
         );
     }

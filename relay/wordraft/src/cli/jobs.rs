@@ -110,7 +110,7 @@ async fn list(client: &Client, output: &mut Output) -> Result<(), Failure> {
                 None if waiting_for.is_empty() => state_name(state).to_owned(),
                 None => format!("waiting for {}", waiting_for.join(" and ")),
             },
-            sequence.map_or_else(|| mode.to_string(), |words| format!("{mode}, {words} in a row")),
+            sequence.map_or_else(|| mode.to_string(), |words| format!("{mode}, {words}-grams")),
             thousands(documents.len() as u64),
             figure(figures.as_ref().map(|figures| figures.total)),
             figure(figures.as_ref().map(|figures| figures.unique)),

@@ -130,7 +130,7 @@ fn announce(global: &Global, running: &StandaloneNode, output: &mut Output) -> R
         tracing::info!(%http, "answers HTTP");
     }
     if let Some(memcached) = running.memcached {
-        tracing::info!(%memcached, "answers clients of memcached");
+        tracing::info!(%memcached, "serving memcached clients");
     }
     if output.is_json() {
         let memcached = running.memcached;

@@ -68,7 +68,7 @@ fn exit(json: bool) -> ! {
 
 /// Waits for a graceful shutdown, unless a second signal arrives.
 pub async fn stop(signal: &str, stopping: impl Future<Output = ()>) -> Result<(), Failure> {
-    tracing::info!(signal, "stopping; a second time stops at once");
+    tracing::info!(signal, "stopping; a second signal stops immediately");
     tokio::select! {
         () = stopping => Ok(()),
         _ = received() => Err(Failure::interrupted()),

@@ -91,7 +91,7 @@ pub fn for_each<M, T>(
 
 fn out_of_order(input: &Input) -> Failure {
     Failure::failed(format!("{} was not read in order", input.name()))
-        .hint("this is a defect of wordraft: please report it")
+        .hint("this is a bug in wordraft: please report it")
 }
 
 struct Reader {

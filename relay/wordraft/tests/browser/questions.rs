@@ -188,7 +188,7 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
     let ids: Vec<_> = texts["documents"].as_array().unwrap().iter().map(|text| &text["id"]).collect();
     room.post_json("jobs", &json!({ "documents": ids, "sequence": 2 })).await.unwrap().ok();
     watching
-        .until("document.querySelector('#job-state')?.innerText.includes('2 words in a row')", PATIENCE)
+        .until("document.querySelector('#job-state')?.innerText.includes('2-word phrases')", PATIENCE)
         .await;
     watching.until("document.querySelector('#job')?.dataset.state == 'done'", PATIENCE).await;
     assert_eq!(watching.run("return document.body.innerText.includes('old ship')").await, json!(false));
@@ -269,7 +269,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     }
     tab.has_no_barriers("described").await;
     tab.click("#describe button[type=submit]").await;
-    assert_eq!(tab.text("#describe [role=alert]").await, "Tick the texts of which it is true.");
+    assert_eq!(tab.text("#describe [role=alert]").await, "Select at least one text.");
 
     // Others see it at once.
     let menu = "document.querySelector('#ask-texts select')?.textContent";

@@ -111,7 +111,7 @@ async fn a_table_leaves_in_the_form_that_its_name_asks_for() {
     let column = wordraft(&["count", "--local", "--json", "--column", "word", &table], b"").await.json();
     assert_eq!(column["unique"], 4, "{column}");
     let missing = wordraft(&["count", "--local", "--column", "name", &table], b"").await;
-    assert!(missing.stderr.contains("no column \"name\", but word, count"), "{}", missing.stderr);
+    assert!(missing.stderr.contains("no column \"name\"; its columns are word, count"), "{}", missing.stderr);
     let refused = wordraft(&["count", "--local", &text, "--output", &path("table.doc")], b"").await;
     assert_eq!(refused.code, Some(2));
     assert!(refused.stderr.contains(".xlsx, .csv or .json"), "{}", refused.stderr);

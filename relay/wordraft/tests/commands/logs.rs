@@ -82,7 +82,7 @@ async fn operators_read_what_happens_and_nobody_reads_secrets() {
     for process in [&mut node, &mut relay] {
         let why = [("signal", "SIGTERM")];
         process
-            .logged("why it stops", |line| says(line, "stopping; a second time stops at once", &why))
+            .logged("why it stops", |line| says(line, "stopping; a second signal stops immediately", &why))
             .await;
         lines.extend(process.log());
     }

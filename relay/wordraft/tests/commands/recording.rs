@@ -36,7 +36,7 @@ async fn a_killed_nodes_recording_gives_the_same_bytes_again() {
     // What was recorded is never written over.
     node.restart();
     assert_eq!(node.process().end().await.code(), Some(5));
-    assert!(node.process().log().join("\n").contains("is there already"));
+    assert!(node.process().log().join("\n").contains("already exists"));
 
     // The same node again, with a log and blocks to begin with; stopped in order this time.
     fs::rename(&file, &first).unwrap();
@@ -82,7 +82,7 @@ async fn assert_damage_is_noticed(file: &Path, copy: &Path) {
     fs::write(copy, b"a text of mine").unwrap();
     let refused = replay(copy, &[]).await;
     assert!(
-        refused.code == Some(1) && refused.stderr.contains("no recording of wordraft"),
+        refused.code == Some(1) && refused.stderr.contains("not a wordraft recording"),
         "{}",
         refused.stderr
     );
@@ -96,13 +96,13 @@ async fn a_full_recording_ends_and_its_node_goes_on() {
     let record = ["--record", file.to_str().unwrap(), "--record-limit", "20kB"];
     let mut node = TestNode::start_with(&relay.link(), "Brief Heron", &record);
     let process: &mut Process = node.process();
-    process.logged("the end of the recording", |line| line.contains("limit of size").then_some(())).await;
+    process.logged("the end of the recording", |line| line.contains("size limit").then_some(())).await;
     relay.cluster().see_member("Brief Heron").await;
     let text = Text::generate(100 << 10, 3);
     let path = text.path().to_str().unwrap();
     let counted = wordraft(&["count", "--relay", &relay.link(), "--json", path], b"").await.json();
     assert_eq!(counted["total"], text.total);
     let told = replay(&file, &[]).await.output();
-    assert!(told.contains("limit of size") && told.contains("the same bytes out"), "{told}");
+    assert!(told.contains("size limit") && told.contains("the same bytes out"), "{told}");
     assert!(fs::metadata(&file).unwrap().len() < 20_100);
 }

@@ -274,7 +274,7 @@ fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
         });
         assert_eq!(ended.await.code(), Some(1));
         let said = unlucky.process.process().log().join("\n");
-        assert!(said.contains("make room on this disk, then start the node again"), "{said}");
+        assert!(said.contains("free up space on this disk, then start the node again"), "{said}");
 
         run_mount(&["-o", "remount,ro"], unlucky.process.data());
         unlucky.process.restart();

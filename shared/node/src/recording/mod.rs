@@ -99,7 +99,7 @@ pub enum Record<I = Input> {
 pub enum End {
     #[error("the node stopped")]
     NodeStopped,
-    #[error("the recording had reached its limit of size; the node kept running")]
+    #[error("the recording reached its size limit; the node kept running")]
     Limit,
     #[error("the disk was too slow for the recording; the node kept running")]
     DiskTooSlow,
@@ -154,7 +154,7 @@ pub struct Recorder {
 /// The reason why a recording cannot start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StartError {
-    #[error("what the node has stored takes {bytes} bytes, more than the recording's limit of {bytes_max}")]
+    #[error("the node's data takes {bytes} bytes, more than the recording's limit of {bytes_max}")]
     StoreTooLarge { bytes: u64, bytes_max: u64 },
 }
 
@@ -232,7 +232,7 @@ pub struct Reader {
 /// An error in parsing a recording, which is untrusted input.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    #[error("this is no recording of wordraft, or one of another version")]
+    #[error("this is not a wordraft recording, or it is from another version")]
     NoRecording,
     #[error(
         "the recording was made by {theirs}, and this is {ours}: replay it with the program that made it"

@@ -269,7 +269,7 @@ impl StateMachine {
             )));
         }
         if document.origin.as_ref().is_some_and(Origin::is_too_long) {
-            return Err(Rejection::Invalid("the kind of a file has a longer name than any".to_owned()));
+            return Err(Rejection::Invalid("the name of the file type is too long".to_owned()));
         }
         self.check_room()?;
         self.sums.add(document.fingerprint());

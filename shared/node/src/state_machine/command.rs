@@ -268,15 +268,13 @@ pub enum Rejection {
     TooManyDocuments { documents_max: u32 },
     #[error("the cluster counts {jobs_max} jobs at a time, its limit")]
     TooManyJobs { jobs_max: u32 },
-    #[error(
-        "what the cluster remembers of its documents, jobs and keys has reached {bytes_max} bytes, its limit"
-    )]
+    #[error("the cluster's state (documents, jobs and keys) has reached {bytes_max} bytes, its limit")]
     StateFull { bytes_max: u64 },
     #[error("{0}")]
     Invalid(String),
     #[error("{0} is not in quarantine")]
     NotQuarantined(NodeId),
-    #[error("a member that is in quarantine cannot pardon anybody")]
+    #[error("a member in quarantine cannot grant a pardon")]
     OwnPardon,
     #[error("there is no such key")]
     NoKey,

@@ -269,14 +269,14 @@ pub enum Refusal {
     TooManyRooms { rooms_max: u32 },
     #[error("malformed or unexpected frame: {reason}")]
     Protocol { reason: String },
-    #[error("this connection reads too slowly and was cut")]
+    #[error("this connection was closed because it reads too slowly")]
     TooSlow,
     #[error("the relay is shutting down")]
     ShuttingDown,
     #[error("{}", outdated(*room, program))]
     Level { room: Level, program: Program },
     #[error(
-        "the room's cluster {room} has its majority, and needs no successor: start this node with another data directory, and it joins it; what this one has stays there"
+        "the room's cluster {room} has its majority, and needs no successor: start this node with another data directory to join that cluster; the current directory is kept"
     )]
     NotLost { room: ClusterId },
     #[error("this link is view-only: to join, ask for a link to contribute")]
@@ -284,12 +284,12 @@ pub enum Refusal {
     #[error("this link expired on {}: ask for a new one", until.in_words())]
     Expired { until: Minute },
     #[error(
-        "the members that have this room's texts in memory are away: the relay waits some minutes for them"
+        "the members that have this room's texts in memory are offline: the relay waits a few minutes for them"
     )]
     Deserted,
     /// Version 3 and earlier have [`Refusal::AlreadyConnected`] instead.
     #[error(
-        "this identity is that of the member {name:?}, which is connected: stop the other node, or use another data directory"
+        "this identity belongs to the member {name:?}, which is connected: stop the other node, or use another data directory"
     )]
     InUse { name: String },
     #[error(

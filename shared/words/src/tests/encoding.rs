@@ -181,10 +181,7 @@ fn a_partial_by_another_unicode_is_refused() {
     let partial = Partial::of(Mode::Unicode, b"one\ntwo\nthree").unwrap();
     for at in [0, partial.encode_edges().len()] {
         let error = Partial::decode(&older(partial.encode(), at)).unwrap_err();
-        assert_eq!(
-            error.to_string(),
-            "counted by Unicode 16.0.0, and cannot be put together with what this build counts by Unicode 17.0.0"
-        );
+        assert_eq!(error.to_string(), "counted by Unicode 16.0.0, but this build uses Unicode 17.0.0");
     }
 }
 

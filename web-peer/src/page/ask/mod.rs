@@ -98,7 +98,7 @@ pub fn Ask(props: &Props) -> Html {
                 <h2 id="ask-title">{ "Ask the texts" }</h2>
                 <p>{ "Words in context, phrases, keywords and vocabulary." }</p>
                 if let Some(link) = link {
-                    <CopyButton text={link} what="link that shows this to others" label="Copy link" />
+                    <CopyButton text={link} what="link to this result" label="Copy link" />
                 }
             </div>
             <Forms model={model.clone()} asked={(*question).clone()} on_ask={on_form} on_change={on_ask.clone()} />

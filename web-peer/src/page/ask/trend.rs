@@ -128,9 +128,9 @@ fn Groups(props: &GroupsProps) -> Html {
     html! {
         <>
             if let Some(points) = points(groups).filter(|_| !by.is_empty()) {
-                <Plot title={format!("How often “{phrase}” is in a million words, by {by}")} drawn={drawn(groups, &points)} {points}
+                <Plot title={format!("Frequency of “{phrase}” per million words, by {by}")} drawn={drawn(groups, &points)} {points}
                     x={Axis { label: by.clone().into(), scale: Scale::Even { from_zero: false } }}
-                    y={Axis { label: "times in a million words".into(), scale: Scale::Even { from_zero: true } }} />
+                    y={Axis { label: "per million words".into(), scale: Scale::Even { from_zero: true } }} />
                 <details><summary>{ "As a table" }</summary>{ table }</details>
             } else {
                 { table }

@@ -92,7 +92,7 @@ impl Socket {
         match next(&mut self.stream).await? {
             RelayFrame::Welcome(welcome) => Ok(welcome),
             RelayFrame::Refused(refusal) => Err(LinkError::Refused(refusal)),
-            _ => Err(LinkError::NoRelay("it answers a Hello with something else".to_owned())),
+            _ => Err(LinkError::NoRelay("it sent an unexpected reply to Hello".to_owned())),
         }
     }
 }
@@ -102,7 +102,7 @@ async fn dial(address: &RelayAddress) -> Result<Raw, LinkError> {
     // "http" becomes "ws", and "https" becomes "wss".
     let url = match origin.strip_prefix("http") {
         Some(rest) => format!("ws{rest}/ws/{room}?session={SESSION_VERSION}"),
-        None => return Err(LinkError::Unreachable(format!("{origin} is no address of a relay"))),
+        None => return Err(LinkError::Unreachable(format!("{origin} is not a relay address"))),
     };
     let mut request =
         url.into_client_request().map_err(|error| LinkError::Unreachable(format!("{origin}: {error}")))?;

@@ -52,7 +52,7 @@ pub fn may_pass(outcome: &ApiResult<AddedFile>) -> bool {
 }
 
 pub fn spool_error(error: &io::Error) -> ApiError {
-    let message = format!("this server's disk cannot take what comes: {error}");
+    let message = format!("this server cannot write the upload to its disk: {error}");
     ApiError::new(StatusCode::INSUFFICIENT_STORAGE, "storage_full", message)
         .hint("free some disk space and send this part again: the earlier parts are kept for a while")
 }
