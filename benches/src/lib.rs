@@ -1,4 +1,4 @@
-//! wordraft beside others: the same work, measured in the same run. What is measured and what came out is in
+//! Compares wordraft with other programs on the same work, in the same run. Methods and results are in
 //! `docs/benchmarks.md`.
 
 pub mod allocations;

@@ -1,4 +1,4 @@
-//! What files weigh, as they are and as they travel.
+//! File sizes, raw and compressed.
 
 use anyhow::Context;
 use flate2::{Compression, write::GzEncoder};

@@ -43,7 +43,7 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
 }
 
 /// Two members with one counting thread each count a text that both have stored; `--local` counts it on two threads. Each
-/// round has a text of its own and counts it once in each mode, so nobody finds a partial that was counted before.
+/// round has its own text and counts it once in each mode, so no partial is cached.
 async fn stored(bytes: u64, (vocabulary, words): (&str, &[&str]), rounds: usize) -> anyhow::Result<()> {
     let mut cluster = Wordraft::start_with(Layout::Apart, 2, &["--threads", "1"]).await;
     cluster.complete().await;

@@ -1,4 +1,4 @@
-//! The leader is killed while somebody writes: how long until a write is acknowledged again?
+//! The leader is killed while a client writes: how long until a write is acknowledged again?
 
 use crate::client::Client;
 use crate::figures::{milliseconds, percentile};
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use testkit::cluster::PATIENCE;
 use tokio::task::JoinSet;
 
-/// Every so often another request sets out, to the survivors in turn, whatever became of those before.
+/// The interval between requests. They go to the survivors in turn, without waiting for earlier ones.
 const REQUEST_EVERY: Duration = Duration::from_millis(5);
 
 /// A request and what became of it.
@@ -42,7 +42,7 @@ pub async fn report(rounds: usize) -> anyhow::Result<()> {
         let mut client = servers.client(0);
         for Request { key, .. } in measured.requests.iter().filter(|request| request.is_acknowledged) {
             let found = client.get(key).await?;
-            ensure!(found.is_some(), "{key} was acknowledged by {} and is gone", servers.name());
+            ensure!(found.is_some(), "{key} was acknowledged by {} and is lost", servers.name());
         }
     }
     print(&clusters, &measured);

@@ -1,4 +1,4 @@
-//! What is made of many measurements.
+//! Summary statistics.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Questions about stored texts, to each member in turn: while all are there, and while one of them is killed.
+//! Questions about stored texts, to each member in turn: while all are online, and while one of them is killed.
 
 use crate::counting::store;
 use crate::figures::percentile;

@@ -40,7 +40,7 @@ impl Servers {
         }
     }
 
-    /// Waits until all members are there, have caught up and agree who leads: that one.
+    /// Waits until all members are online, have caught up and agree on a leader. Returns the leader.
     pub async fn leader(&self) -> usize {
         match self {
             Servers::Wordraft(wordraft) => wordraft.leader().await,

@@ -34,7 +34,7 @@ const WRITE: &str = "
     await Promise.all(Array.from({ length: calls }, (_, call) => caller(call)));
     return { puts: took.length * keys, seconds: (performance.now() - begun) / 1000, took };";
 
-/// What this tab put last, as it should be found.
+/// The last values that this tab put, for verification.
 const EXPECTED: &str = "
     return [...window.stored.values()].flatMap(([entries]) => entries);";
 

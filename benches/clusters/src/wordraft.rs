@@ -83,7 +83,7 @@ impl Wordraft {
         }
     }
 
-    /// What commands are given as `--relay`.
+    /// The value for `--relay`.
     pub fn link(&self, member: usize) -> String {
         let url = self.member(member).room().url("");
         url.split("/api/").next().unwrap_or_default().to_owned()
@@ -94,7 +94,7 @@ impl Wordraft {
         &self.members[member].cluster
     }
 
-    /// Waits until all members are there and have caught up, be they voters or not.
+    /// Waits until all members are online and have caught up, including learners.
     pub async fn complete(&self) {
         for member in &self.members {
             let is_complete = |view: &Value| {

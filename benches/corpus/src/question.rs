@@ -1,4 +1,4 @@
-//! What is asked, and of whom.
+//! The questions, and the programs that answer them.
 
 use anyhow::Context;
 use others::python::{DUCKDB, Python};
@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::path::Path;
 use std::process::Command;
 
-/// Who answers beside wordraft. The second takes its time, and is asked about small corpora only.
+/// The programs that wordraft is compared with. The second is slow, and runs on small corpora only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Peer {
     DuckDb,

@@ -1,8 +1,8 @@
 //! A corpus of any size, half of it in the folder `a` and half in `b`.
 //!
-//! It begins with English dictionaries. What is longer goes on with pieces of them in random order, some words each: so phrases come
+//! It begins with English dictionaries. A longer corpus continues with pieces of them in random order, some words each: so phrases come
 //! again about as often as in real texts of that size, where copies would have no new ones. Nothing but letters and digits is in it,
-//! with a space between words: then everybody finds the same words, and by the fastest way that they have.
+//! with a space between words: every program then finds the same words with its fastest tokeniser.
 
 use anyhow::ensure;
 use others::packages::Packages;

@@ -45,7 +45,7 @@ pub struct Cluster<M: Member> {
 }
 
 impl<M: Member> Cluster<M> {
-    /// Elects a leader, and waits until everybody follows it.
+    /// Elects a leader, and waits until all members follow it.
     pub fn new(is_encoded: bool) -> Cluster<M> {
         let mut cluster = Cluster {
             members: (0..MEMBERS).map(M::new).collect(),
@@ -69,7 +69,7 @@ impl<M: Member> Cluster<M> {
     }
 
     /// Commits `total` proposals with at most `in_flight` of them open, until every member has got all of them.
-    /// `committed` is told who got what.
+    /// `committed` is called with each member's committed entries.
     pub fn commit(
         &mut self,
         total: u64,
@@ -107,7 +107,7 @@ impl<M: Member> Cluster<M> {
                 self.sent.drain(..).for_each(|(to, message)| self.inboxes[to].push((number, message)));
                 continue;
             }
-            // What goes to several members as it is gets encoded once.
+            // Data that is sent unchanged to several members is encoded once.
             for same in self.sent.chunk_by(|(_, one), (_, next)| one == next) {
                 let bytes = M::encode(&same[0].1);
                 for (to, _) in &same[1..] {

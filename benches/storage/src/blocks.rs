@@ -14,7 +14,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-/// Length of the blocks, and how many share a sync: chunks of a text that comes in, and a partial with its receipt.
+/// Length of the blocks, and how many share a sync: chunks of an upload, and a partial with its receipt.
 const SHAPES: [(usize, usize); 2] = [(1 << 20, 8), (128 << 10, 1)];
 const TEXT_BYTES: usize = 128 << 20;
 

@@ -1,4 +1,4 @@
-//! The log of consensus: entries that are durable before anybody hears of them, and read once, at the start.
+//! The Raft log: entries are synced before they are acknowledged, and read once, at the start.
 
 use crate::{Sample, disk_bytes, median};
 use anyhow::ensure;
@@ -127,6 +127,6 @@ fn sample(open: Open, together: usize) -> anyhow::Result<Sample> {
     drop(log);
     let begun = Instant::now();
     let (_, entries) = open(directory.path())?;
-    ensure!(entries == SYNCS * together, "{entries} entries of {} are there", SYNCS * together);
+    ensure!(entries == SYNCS * together, "{entries} entries of {} were found", SYNCS * together);
     Ok(Sample { writing, disk_bytes, reading: begun.elapsed() })
 }

@@ -15,7 +15,7 @@ const ROUNDS: usize = 7;
 /// One round of one contender.
 struct Sample {
     writing: Duration,
-    /// What its files take on the disk then.
+    /// The disk space that its files then use.
     disk_bytes: u64,
     reading: Duration,
 }

@@ -1,4 +1,4 @@
-//! Who counts, how each is started, and how those get here that we do not build.
+//! The competing word counters, and how each is installed and started.
 
 use crate::corpora::Corpus;
 use anyhow::{Context, ensure};
@@ -12,7 +12,7 @@ use std::process::Command;
 const POLARS: (&str, &str) = ("polars", "2.1.0");
 const UUTILS: &str = "0.12.0";
 
-/// What is asked for.
+/// The work to measure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Question {
     /// The table of the mode `ascii`.
@@ -27,7 +27,7 @@ pub enum Question {
 pub enum Who {
     Wordraft,
     WordraftOnTwoThreads,
-    /// In the mode `words`, which nobody else has: it is to be as fast as `unicode`.
+    /// In the mode `words`, which no other program has. It should be as fast as `unicode`.
     WordraftInWords,
     /// [`crate::peers`].
     HashMap,
@@ -118,7 +118,7 @@ impl Who {
 /// Where the programs are.
 pub struct Programs {
     wordraft: PathBuf,
-    /// What is installed for this benchmark alone.
+    /// The installation for this benchmark alone.
     peers: PathBuf,
 }
 
@@ -135,7 +135,7 @@ impl Programs {
         self.peers.join("bin/wc")
     }
 
-    /// Sees to it that a contender is there.
+    /// Installs a contender if it is missing.
     pub fn ensure(&self, who: Who, question: Question) -> anyhow::Result<()> {
         match who {
             Who::Polars => self.python().ensure_package(POLARS),

@@ -1,4 +1,4 @@
-//! The texts that are counted, made anew for each run from packages that are fetched once.
+//! The texts that are counted, generated for each run from packages that are fetched once.
 //!
 //! Polars and DuckDB take nothing but UTF-8, and split fastest at single spaces and lines. So that they find the
 //! same words, invalid bytes become U+FFFD, and control characters, one of which ends columns for DuckDB, spaces.
@@ -45,7 +45,7 @@ impl Corpus {
         }
     }
 
-    /// Then lower-casing is the same for everybody.
+    /// Then lower-casing is the same for every program.
     pub fn is_ascii(self) -> bool {
         self == Corpus::Kjv
     }

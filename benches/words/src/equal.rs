@@ -1,4 +1,4 @@
-//! Real texts of many languages, counted by every ability of this machine in every mode, beside the references.
+//! Real texts of many languages, counted with every available instruction set and mode, and compared with the references.
 
 use anyhow::ensure;
 use others::packages::{LANGUAGES, Packages};

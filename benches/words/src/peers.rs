@@ -41,7 +41,7 @@ fn is_white(byte: &u8) -> bool {
     matches!(byte, b'\t'..=b'\r' | b' ')
 }
 
-/// Blocks end after a line feed, where no word of either mode goes on, or with the text.
+/// Blocks end after a line feed, which ends a word in both modes, or with the text.
 fn for_blocks(mut input: impl Read, mut count: impl FnMut(&mut [u8])) -> io::Result<()> {
     let mut buffer = vec![0; BLOCK_BYTES];
     let mut filled = 0;

@@ -1,4 +1,4 @@
-//! Rounds in which everybody counts the same text, one after the other; and what is made of their figures.
+//! Runs rounds in which each program counts the same text in turn, and summarises the results.
 
 use crate::contenders::{Answer, Programs, Question, Who};
 use crate::corpora::Corpus;
@@ -33,7 +33,7 @@ fn goal(corpus: Corpus, question: Question, who: Who) -> Option<f64> {
     }
 }
 
-/// What ours may take on one thread.
+/// The limit for wordraft on one thread.
 fn goal_bytes(corpus: Corpus) -> Option<u64> {
     match corpus {
         Corpus::Kjv => Some(8_000_000),
@@ -84,7 +84,7 @@ pub fn report(corpus: Corpus, text: &Path, programs: &Programs, options: &Option
     Ok(())
 }
 
-/// What ours said first, and who contradicts.
+/// The first result of wordraft, and the programs that disagree.
 #[derive(Default)]
 struct Answers {
     ascii: Answer,

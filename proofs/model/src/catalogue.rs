@@ -27,7 +27,7 @@ pub fn votes_and_a_crash() -> Scenario {
     three().stand(&[1, 2]).trouble(&[3]).budget(Budget { crashes: 1, slow_disks: 1, ..NOTHING })
 }
 
-/// Two leaders in a row, a command, a crash.
+/// Two successive leaders, a command, a crash.
 pub fn replication() -> Scenario {
     three().stand(&[1]).stand(&[2, 3]).budget(Budget { commands: 1, crashes: 1, ..NOTHING })
 }

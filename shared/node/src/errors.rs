@@ -118,7 +118,7 @@ pub(super) fn rejected(rejection: Rejection) -> RequestError {
             "read the key",
         ),
         Rejection::NotQuarantined(_) => {
-            failure(ErrorCode::NotFound, message, "`wordraft status` shows who is")
+            failure(ErrorCode::NotFound, message, "`wordraft status` shows the members in quarantine")
         }
         Rejection::NotPermitted => {
             failure(ErrorCode::NotPermitted, message, "ask a person who manages the room")
@@ -218,7 +218,7 @@ pub(super) fn not_a_voter(node: NodeId) -> RequestError {
 }
 
 pub(super) fn voter_offline(node: NodeId) -> RequestError {
-    failure(ErrorCode::Conflict, format!("{node} is not online"), "choose a voter that is")
+    failure(ErrorCode::Conflict, format!("{node} is not online"), "choose a voter that is online")
 }
 
 pub(super) fn no_other_voter() -> RequestError {
@@ -233,7 +233,7 @@ pub(super) fn no_member(node: NodeId) -> RequestError {
     failure(
         ErrorCode::NotFound,
         format!("{node} is not a member of this cluster"),
-        "`wordraft members ls` shows who is",
+        "`wordraft members ls` lists the members",
     )
 }
 

@@ -8,7 +8,7 @@
 //! let window = Span { left: 1, right: 1 };
 //! let mut collocates = Collocates::default();
 //! let mut segmenter = Segmenter::new(&query, window);
-//! // A text comes in pieces that may be cut anywhere.
+//! // A text arrives in pieces that may be cut anywhere.
 //! for piece in ["The deep s", "ea, and the dee", "p seas."] {
 //!     for segment in segmenter.push(piece.as_bytes())? {
 //!         collocates.search(&query, &segment, window);

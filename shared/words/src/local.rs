@@ -134,7 +134,7 @@ impl EdgeMerger {
     }
 }
 
-/// Counts a text that comes in pieces, cut anywhere.
+/// Counts a text that arrives in pieces, cut anywhere.
 pub fn count_all<P: AsRef<[u8]>>(
     mode: Mode,
     pieces: impl IntoIterator<Item = P>,

@@ -16,7 +16,7 @@ const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
 #[wasm_bindgen]
 extern "C" {
-    /// A `Worker`, or a worker's own global scope: whatever can be posted to.
+    /// A `Worker`, or a worker's own global scope: a target of `postMessage`.
     type Target;
 
     #[wasm_bindgen(method, catch, js_name = postMessage)]

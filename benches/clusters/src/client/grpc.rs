@@ -1,4 +1,4 @@
-//! The few calls of etcd's gRPC interface that are needed, from its `rpc.proto`, written down here so that nobody needs a
+//! The few calls of etcd's gRPC interface that are needed, from its `rpc.proto`, written down here so that no build needs a
 //! compiler for it. Fields that are not read are left out.
 
 use anyhow::Result;

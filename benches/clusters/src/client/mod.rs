@@ -1,4 +1,4 @@
-//! What stores and reads keys: each kind of server through the interface that it is best at, both with connections that
+//! Key-value clients. Each kind of server is used through its fastest interface, both with connections that
 //! stay open, on the same runtime.
 
 pub mod grpc;

@@ -171,7 +171,7 @@ mod tests {
     /// Longer than anything here takes on a busy machine.
     const PATIENCE: Duration = Duration::from_secs(60);
 
-    /// A text of which one piece is there and the end never comes, and what the node hears meanwhile.
+    /// An upload that stalls after its first piece, and the requests that the node receives.
     async fn heard_of(piece: Vec<u8>, keep_interval: Duration, wanted: impl Fn(&Request) -> bool) {
         let (heard, mut hears) = mpsc::unbounded_channel();
         let node = NodeHandle::made_up(broadcast::channel(1).0, move |request| {
