@@ -8,8 +8,8 @@ use texts::TextSink;
 use tokio::sync::mpsc;
 
 pub use texts::{
-    Encoding, Evidence, HEAD_BYTES, Kind, Metadata, Note, Options, Refusal, TextColumn, WINDOW_BYTES,
-    is_plain, notes_on, rows,
+    About, By, Encoding, Evidence, HEAD_BYTES, Kind, Metadata, Note, Options, Refusal, TextColumn,
+    WINDOW_BYTES, is_plain, notes_on, rows,
 };
 
 /// The hint for an unknown encoding name.

@@ -488,7 +488,7 @@ pub const LINES_PAGE_MAX: u64 = 1_000;
 /// Concurrent searches per process. Further ones wait.
 pub const SEARCHES_MAX: usize = 4;
 
-/// Questions per process that hold a thread, while they search or wait for a count. Further ones wait without one.
+/// Questions per process that hold a thread, while they search or wait for their turn. Further ones wait without one.
 pub const QUESTIONS_MAX: usize = 64;
 
 /// Rows of a frequency table.

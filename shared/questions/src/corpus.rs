@@ -53,11 +53,6 @@ pub trait Corpus: Sync {
         Ok(None)
     }
 
-    /// The same, but a corpus that stores counts makes one if necessary.
-    fn count(&self) -> Result<Option<Self::Count>, Self::Error> {
-        Ok(None)
-    }
-
     /// The number of words in a text, if it is cached.
     fn cached_size(&self, _text: usize) -> Option<u64> {
         None
@@ -87,7 +82,7 @@ pub struct Scan {
     pub span: Span,
     /// The index of a text and a byte in it. What comes before may be skipped.
     pub start: (usize, u64),
-    /// Ends the scan early. The segments that were added then have no gaps.
+    /// Ends the scan early. The segments that were added have no gaps, but results may be missing.
     pub stop: AtomicBool,
 }
 

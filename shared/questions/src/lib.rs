@@ -64,6 +64,8 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     const QUOTES_TEXTS: bool;
     /// Whether it takes [`Options::hidden`].
     const HIDES_WORDS: bool = false;
+    /// Whether a cluster counts the texts first, unless it has a [finished count](Corpus::finished_count).
+    const NEEDS_COUNT: bool = false;
     /// Set if it takes [`Options::limit`].
     const PAGING: Option<Paging> = None;
 

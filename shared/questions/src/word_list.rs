@@ -91,6 +91,7 @@ impl Question for WordList {
     const NAME: &str = "words";
     const OPERATION: &str = "list_words";
     const QUOTES_TEXTS: bool = false;
+    const NEEDS_COUNT: bool = true;
     const HIDES_WORDS: bool = true;
     const PAGING: Option<Paging> = Some(Paging {
         rows: "words",
@@ -101,7 +102,7 @@ impl Question for WordList {
         cursor: Some("^[a-z2-7]{16}-[0-9]+-[0-9]+$"),
     });
 
-    /// The corpus decides which counts a view-only link may read.
+    /// The server decides which counts a view-only link may read.
     fn reveals_order(&self, _: Mode) -> bool {
         false
     }
@@ -111,7 +112,7 @@ impl Question for WordList {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<FrequencyList, C::Error> {
-        let Some(count) = corpus.count()? else {
+        let Some(count) = corpus.finished_count()? else {
             // Standard input can be read only once, so the table of each text is kept.
             let tables = count_each(corpus, corpus.mode(), |table| table)?;
             let mut page = self.select(&Table::merge(corpus.mode(), &tables), options)?;
@@ -119,7 +120,7 @@ impl Question for WordList {
             return Ok(page.finish());
         };
         let mut page = self.select(&count, options)?;
-        if let Some([_]) = corpus.texts() {
+        if let Some([] | [_]) = corpus.texts() {
             page.list.texts = 1;
             page.dispersions.iter_mut().for_each(|word| word.add(word.all()));
         } else {

@@ -16,9 +16,7 @@ pub const ADDRESS_BYTES_MAX: usize = 60_000;
 /// The answer to `GET path`, below the room's address; otherwise why there is none.
 async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, String> {
     if path.len() > ADDRESS_BYTES_MAX {
-        return Err(
-            "too many texts are selected: give them a field, such as a group, and choose that".to_owned()
-        );
+        return Err("too many words or texts: shorten the list, or select the texts by a field".to_owned());
     }
     let lost = "the relay cannot be reached";
     let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| lost)?;

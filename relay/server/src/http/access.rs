@@ -92,7 +92,13 @@ impl Access {
 
     /// Refuses n-grams and sentence-long tokens to view-only clients, who could reconstruct a text from them.
     pub fn check_passages(&self, are_shown: bool) -> ApiResult<()> {
-        if !are_shown || self.may_count() { Ok(()) } else { Err(passages_refused()) }
+        if !are_shown || self.may_count() {
+            Ok(())
+        } else {
+            Err(view_only(
+                "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words",
+            ))
+        }
     }
 
     pub fn check_table(&self, job: &Job) -> ApiResult<()> {
@@ -102,12 +108,6 @@ impl Access {
     pub fn shown(&self, job: Job) -> Job {
         if self.may_count() { job } else { without_passages(job) }
     }
-}
-
-pub fn passages_refused() -> ApiError {
-    view_only(
-        "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words",
-    )
 }
 
 /// Strips a result down to its totals if it would reveal passages.

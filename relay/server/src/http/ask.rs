@@ -1,6 +1,6 @@
 //! The routes for questions about texts. One generic handler serves every [`Question`], and describes it to OpenAPI.
 
-use super::access::{Access, passages_refused};
+use super::access::Access;
 use super::description::Described;
 use super::error::{ApiError, ApiResult};
 use super::jobs::check_top;
@@ -107,7 +107,7 @@ impl Registry for Described {
             help.get_long_about().and_then(|all| Some(all.to_string().split_once("\n\n")?.1.to_owned()));
         let json = Content::new(Some(Ref::from_schema_name(Q::Answer::name())));
         let refusal = |why| ResponseBuilder::new().description(why);
-        let operation = OperationBuilder::new()
+        let mut operation = OperationBuilder::new()
             .tag("questions")
             .operation_id(Some(Q::OPERATION))
             .summary(help.get_about().map(ToString::to_string))
@@ -115,13 +115,13 @@ impl Registry for Described {
             .parameters(Some(parameters::<Q>()))
             .response("200", ResponseBuilder::new().content("application/json", json))
             .response(
-                "409",
-                refusal("`conflict`: a count is needed, but it was cancelled, or the link is view-only"),
-            )
-            .response(
                 "413",
                 refusal("`too_large`: the answer needs too much memory; the hint says what helps"),
             );
+        if Q::NEEDS_COUNT {
+            let why = "`conflict`: the count was cancelled, or there is none and the link is view-only";
+            operation = operation.response("409", refusal(why));
+        }
         let (mut schemas, mut paths) = (vec![(Q::Answer::name().into(), Q::Answer::schema())], Paths::new());
         Q::Answer::schemas(&mut schemas);
         paths.add_path_operation(format!("/{}", Q::NAME), vec![HttpMethod::Get], operation);
@@ -143,10 +143,18 @@ async fn ask<Q: Question + IntoParams>(access: Access, uri: Uri) -> ApiResult<Re
         options.limit = limit.unwrap_or(page) as usize;
     }
     let job = options.cursor.as_deref().map_or(Ok(None), Q::job)?;
-    let texts = access.node.select(&documents, mode, job).await?;
+    let mut texts = access.node.select(&documents, mode, job).await?;
     options.hidden = hiding.read(texts.mode)?;
-    let ask = move |cluster| question.ask(&StoredCorpus::new(cluster, texts, options.view_only), &options);
-    Ok(answer(async move { Ok(Blocking::run(access.node, ask).await?) }).await)
+    let work = async move {
+        // A count can take long, so wait for it before taking a thread.
+        if Q::NEEDS_COUNT && texts.job.is_none() && !texts.documents.is_empty() {
+            texts.job = Some(access.node.count_together(&texts.documents, mode, access.may_count()).await?);
+        }
+        texts.job.iter().try_for_each(|job| access.check_table(job))?;
+        let ask = move |cluster| question.ask(&StoredCorpus::new(cluster, texts), &options);
+        Ok(Blocking::run(access.node, ask).await?)
+    };
+    Ok(answer(work).await)
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -200,11 +208,11 @@ pub async fn compare(
         hiding.read(sides.mode)?;
         let view_only = !access.may_count();
         let jobs = access.node.pair(&sides.a, &sides.b, sides.mode, !view_only).await?;
+        jobs.iter().try_for_each(|(_, job)| access.check_table(job))?;
         let hidden = hiding.read(jobs[0].1.options.mode)?;
         let options = Options { hidden, limit: sides.top as usize, cursor: None, view_only };
         let ask = move |cluster| {
-            let [a, b] =
-                jobs.map(|(name, job)| StoredCount::new(&cluster, job, view_only).map(|count| (name, count)));
+            let [a, b] = jobs.map(|(name, job)| StoredCount::new(&cluster, job).map(|count| (name, count)));
             question.ask([a?, b?], &options)
         };
         Ok(Blocking::run(access.node, ask).await?)
@@ -229,10 +237,7 @@ async fn answer<T: Serialize>(work: impl Future<Output = ApiResult<T>> + Send + 
 
 impl From<CorpusError> for ApiError {
     fn from(error: CorpusError) -> ApiError {
-        match error {
-            CorpusError::Request(error) => error.into(),
-            CorpusError::ViewOnly => passages_refused(),
-        }
+        error.0.into()
     }
 }
 

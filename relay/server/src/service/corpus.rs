@@ -2,6 +2,7 @@
 //!
 //! Questions are synchronous and CPU-bound, so each runs on a blocking thread, which waits for the node when it needs a block.
 
+use super::ServiceResult;
 use super::chosen::{AllFields, Stored};
 use super::conditions::{no_field, value_of};
 use super::sides::is_count_of;
@@ -33,17 +34,13 @@ static SIZES: LazyLock<Mutex<HashMap<(Hash, Mode), u64>>> = LazyLock::new(Mutex:
 
 /// Why a question about stored texts failed.
 #[derive(Debug)]
-pub enum CorpusError {
-    Request(RequestError),
-    /// A view-only link must not read this count.
-    ViewOnly,
-}
+pub struct CorpusError(pub RequestError);
 
 type Result<T> = std::result::Result<T, CorpusError>;
 
 impl From<RequestError> for CorpusError {
     fn from(error: RequestError) -> CorpusError {
-        CorpusError::Request(error)
+        CorpusError(error)
     }
 }
 
@@ -58,15 +55,15 @@ impl From<questions::Error> for CorpusError {
     }
 }
 
-fn aborted(why: impl std::fmt::Display) -> CorpusError {
+fn aborted(why: impl std::fmt::Display) -> RequestError {
     let hint = "this is a bug in wordraft: please report it".to_owned();
-    RequestError { code: ErrorCode::Internal, message: format!("the search ended early: {why}"), hint }.into()
+    RequestError { code: ErrorCode::Internal, message: format!("the search ended early: {why}"), hint }
 }
 
 /// Access to a node from a blocking thread.
 #[derive(Clone)]
 pub struct Blocking {
-    node: NodeHandle,
+    pub(super) node: NodeHandle,
     runtime: Handle,
     /// Closes when the client disconnects.
     client: watch::Receiver<()>,
@@ -86,7 +83,7 @@ impl Blocking {
         tokio::task::spawn_blocking(work).await.map_err(aborted)?
     }
 
-    fn wait<T>(&self, call: impl Future<Output = T>) -> Result<T> {
+    pub(super) fn wait<T>(&self, call: impl Future<Output = T>) -> ServiceResult<T> {
         let mut client = self.client.clone();
         self.runtime.block_on(async {
             tokio::select! {
@@ -96,34 +93,26 @@ impl Blocking {
             }
         })
     }
+}
 
-    /// Runs `work` for each item on a thread of its own, and returns the results in order.
-    fn in_parallel<I: Send, T: Send>(
-        &self,
-        items: impl IntoIterator<Item = I>,
-        work: impl Fn(I) -> Result<T> + Sync,
-    ) -> Result<Vec<T>> {
-        let work = &|item| {
-            let _runtime = self.runtime.enter();
-            work(item)
-        };
-        std::thread::scope(|scope| {
-            let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(move || work(item))).collect();
-            threads
-                .into_iter()
-                .map(|thread| thread.join().map_err(|_| aborted("a thread panicked"))?)
-                .collect()
-        })
-    }
+/// Runs `work` for each item on a separate thread, and returns the results in order.
+fn in_parallel<I: Send, T: Send>(
+    items: impl IntoIterator<Item = I>,
+    work: &(impl Fn(I) -> Result<T> + Sync),
+) -> Result<Vec<T>> {
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(move || work(item))).collect();
+        threads.into_iter().map(|thread| thread.join().map_err(|_| aborted("a thread panicked"))?).collect()
+    })
 }
 
 /// The texts and word rules of a question.
 pub struct Selected {
     pub mode: Mode,
-    documents: Vec<Document>,
+    pub documents: Vec<Document>,
     fields: AllFields,
-    /// The count that an earlier page came from.
-    job: Option<Arc<Job>>,
+    /// Their count, if the question needs one.
+    pub job: Option<Arc<Job>>,
 }
 
 impl NodeHandle {
@@ -135,7 +124,9 @@ impl NodeHandle {
         };
         let job = Arc::new(self.job(job).await?);
         result_of(&job)?;
-        let documents = try_join_all(job.documents.iter().map(|id| self.document(*id))).await?;
+        // The count of a single text says all about it, and outlives it.
+        let ids = job.documents.iter().filter(|_| job.documents.len() > 1);
+        let documents = try_join_all(ids.map(|id| self.document(*id))).await?;
         Ok(Selected { mode: job.options.mode, documents, fields: AllFields::new(), job: Some(job) })
     }
 }
@@ -144,16 +135,15 @@ pub struct StoredCorpus {
     cluster: Blocking,
     selected: Selected,
     texts: Vec<Text>,
-    view_only: bool,
 }
 
 impl StoredCorpus {
-    pub fn new(cluster: Blocking, selected: Selected, view_only: bool) -> StoredCorpus {
+    pub fn new(cluster: Blocking, selected: Selected) -> StoredCorpus {
         let texts = selected.documents.iter().map(|Document { id, name, .. }| {
             let fields = selected.fields.get(id).cloned().unwrap_or_default();
             Text { id: id.to_string(), name: name.clone(), fields }
         });
-        StoredCorpus { cluster, texts: texts.collect(), selected, view_only }
+        StoredCorpus { cluster, texts: texts.collect(), selected }
     }
 
     fn size_key(&self, text: usize) -> (Hash, Mode) {
@@ -234,8 +224,9 @@ impl Corpus for StoredCorpus {
         let work = || -> Result<_> {
             let mut results = Vec::new();
             while let Some((text, state, segment)) = next()? {
-                add(&state, &segment)?;
-                if let Some(state) = Arc::into_inner(state) {
+                // Stop before releasing the state, or another thread could end an incomplete text.
+                add(&state, &segment).inspect_err(|_| scan.stop.store(true, Relaxed))?;
+                if let Some(state) = Arc::into_inner(state).filter(|_| !scan.stop.load(Relaxed)) {
                     results.push((text, end(state)?));
                 }
             }
@@ -243,8 +234,7 @@ impl Corpus for StoredCorpus {
         };
         // One thread more than cores: one of them is usually waiting for a block.
         let threads = 0..=std::thread::available_parallelism().map_or(1, usize::from);
-        let results =
-            self.cluster.in_parallel(threads, |_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
+        let results = in_parallel(threads, &|_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
         let mut results: Vec<_> = results.into_iter().flatten().collect();
         results.sort_unstable_by_key(|(text, _)| *text);
         Ok(results.into_iter().map(|(text, result)| (self.texts[text].clone(), result)).collect())
@@ -260,20 +250,13 @@ impl Corpus for StoredCorpus {
     }
 
     fn finished_count(&self) -> Result<Option<StoredCount>> {
+        if let Some(job) = &self.selected.job {
+            return StoredCount::new(&self.cluster, job.clone()).map(Some);
+        }
         let ids = self.selected.documents.iter().map(|text| text.id).collect();
         let jobs = self.cluster.wait(self.cluster.node.jobs())??.into_iter();
         let mut jobs = jobs.filter(|job| is_count_of(job, &ids, (self.mode(), JobKind::Words)));
-        Ok(jobs.find_map(|job| StoredCount::new(&self.cluster, job.into(), self.view_only).ok()))
-    }
-
-    fn count(&self) -> Result<Option<StoredCount>> {
-        let StoredCorpus { cluster, selected: Selected { mode, documents, job, .. }, view_only, .. } = self;
-        let job = match job {
-            Some(job) => job.clone(),
-            None if documents.is_empty() => return Ok(None),
-            None => cluster.wait(cluster.node.count_together(documents, *mode, !view_only))??,
-        };
-        StoredCount::new(cluster, job, *view_only).map(Some)
+        Ok(jobs.find_map(|job| StoredCount::new(&self.cluster, job.into()).ok()))
     }
 
     fn cached_size(&self, text: usize) -> Option<u64> {
@@ -297,10 +280,7 @@ pub struct StoredCount {
 }
 
 impl StoredCount {
-    pub fn new(cluster: &Blocking, job: Arc<Job>, view_only: bool) -> Result<StoredCount> {
-        if view_only && job.shows_passages() {
-            return Err(CorpusError::ViewOnly);
-        }
+    pub fn new(cluster: &Blocking, job: Arc<Job>) -> Result<StoredCount> {
         Ok(StoredCount { cluster: cluster.clone(), totals: result_of(&job)?.summary.totals, job })
     }
 }
@@ -336,10 +316,11 @@ impl Count for StoredCount {
         begin: impl Fn() -> S + Sync,
         visit: impl Fn(&mut S, &[u8], [u64; 2]) + Sync,
     ) -> Result<Vec<S>> {
+        let _permit = self.cluster.wait(SCANS.acquire())?;
         let results = [result_of(&self.job)?, result_of(&other.job)?];
-        self.cluster.in_parallel(table::slices(results), |range| {
+        in_parallel(table::slices(results), &|range| {
             let mut state = begin();
-            table::join(&self.cluster.node, results, &range, |word, counts| visit(&mut state, word, counts))?;
+            table::join(&self.cluster, results, &range, |word, counts| visit(&mut state, word, counts))?;
             Ok(state)
         })
     }

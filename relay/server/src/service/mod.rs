@@ -22,7 +22,11 @@ pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};
 pub use files::{SMALL_TEXTS_AT_ONCE, Taken, TakenText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
 pub use names::{by_name, some_of};
-pub use questions::{Hidden, MergedCounts as Whole};
+#[doc(hidden)] // The released names.
+pub use questions::{
+    Hidden, MergedCounts as Whole,
+    word_list::{Order, Rank as Place, Selection},
+};
 pub use report::report;
 pub use stop_words::{stop_list, stop_lists};
 pub use table::{StoredTable, deleted_result, result_of};

@@ -1,6 +1,6 @@
 //! Reads the word list of a finished job from the cluster, a few blocks at a time: it may be larger than memory.
 
-use super::ServiceResult;
+use super::{Blocking, ServiceResult};
 use crate::driver::NodeHandle;
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
@@ -9,7 +9,6 @@ use node::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState, Tab
 use questions::word_list::{Selected, Selection};
 use std::ops::ControlFlow;
 use std::thread::available_parallelism;
-use tokio::runtime::Handle;
 use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
 
 /// The number of blocks to read ahead.
@@ -135,14 +134,14 @@ pub fn slices(results: [&JobResult; 2]) -> Vec<WordRange> {
 
 /// Visits the words of a range with their frequency in both tables. Blocks the thread.
 pub fn join(
-    node: &NodeHandle,
+    cluster: &Blocking,
     results: [&JobResult; 2],
     range: &WordRange,
     mut each: impl FnMut(&[u8], [u64; 2]),
 ) -> ServiceResult<()> {
     let mut streams = Vec::new();
     for (side, result) in results.into_iter().enumerate() {
-        let mut words = StoredWords::new(node, result, range, side);
+        let mut words = StoredWords::new(cluster, result, range, side);
         if words.advance()? {
             streams.push(words);
         }
@@ -160,6 +159,7 @@ pub fn join(
 struct StoredWords<'a> {
     /// The first block of each part of the table comes with that part.
     blocks: BoxStream<'a, ServiceResult<(Option<TablePart<'a>>, Bytes)>>,
+    cluster: &'a Blocking,
     reader: TableReader,
     range: &'a WordRange,
     side: usize,
@@ -167,7 +167,7 @@ struct StoredWords<'a> {
 
 impl<'a> StoredWords<'a> {
     fn new(
-        node: &'a NodeHandle,
+        cluster: &'a Blocking,
         result: &'a JobResult,
         range: &'a WordRange,
         side: usize,
@@ -176,9 +176,9 @@ impl<'a> StoredWords<'a> {
         let blocks = parts.flat_map(|part| {
             part.blocks.iter().enumerate().map(move |(at, block)| ((at == 0).then_some(part), *block))
         });
-        let read = move |(part, block)| async move { Ok((part, node.read_block(block).await?)) };
+        let read = move |(part, block)| async move { Ok((part, cluster.node.read_block(block).await?)) };
         let blocks = stream::iter(blocks).map(read).buffered(BLOCKS_AHEAD).boxed();
-        StoredWords { blocks, reader: TableReader::new(), range, side }
+        StoredWords { cluster, blocks, reader: TableReader::new(), range, side }
     }
 
     fn advance(&mut self) -> ServiceResult<bool> {
@@ -190,7 +190,7 @@ impl<'a> StoredWords<'a> {
                 }
                 continue;
             }
-            let next = Handle::current().block_on(self.blocks.next()).transpose()?;
+            let next = self.cluster.wait(self.blocks.next())?.transpose()?;
             let begins = next.as_ref().is_none_or(|(part, _)| part.is_some());
             if begins && !self.reader.is_drained() {
                 return Err(damaged(DecodeError::Truncated("table")));

@@ -133,7 +133,8 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
             Input::Field if !fields.is_empty() => html! {
                 <label class="pair">
                     { "By" }
-                    <select onchange={set.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value())}>
+                    <select ~value={values[at].clone()} autocomplete="off"
+                        onchange={set.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value())}>
                         <option value="" selected={values[at].is_empty()}>{ "text" }</option>
                         { for fields.iter().map(|name| html! { <option value={name.clone()} selected={*name == values[at]}>{ name }</option> }) }
                     </select>
