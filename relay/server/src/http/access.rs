@@ -6,7 +6,7 @@ use super::{AppState, OnDemandNode, Shared, origin, redirect};
 use crate::driver::NodeHandle;
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use base::ids::RoomName;
 use base::time::Time;
 use node::state_machine::{Author, Job, JobState};
@@ -14,6 +14,7 @@ use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::minute::Minute;
 use relay::os;
+use std::collections::HashMap;
 use std::ops::Deref;
 use std::str::FromStr;
 use words::Summary;
@@ -27,6 +28,8 @@ const WHOLE_LINK: &str = "use the whole link, with the part after #";
 pub struct Scope {
     pub state: AppState,
     pub required: Permission,
+    /// The names of the query parameters of each method.
+    pub parameters: HashMap<Method, Vec<String>>,
 }
 
 impl Deref for Scope {

@@ -5,11 +5,11 @@ use super::description::Described;
 use super::error::{ApiError, ApiResult};
 use super::jobs::check_top;
 use super::keep_alive;
-use super::query::{self, NoParameters, Query};
+use super::query::{NoParameters, Query};
 use crate::api::{StopWordList, StopWordLists};
 use crate::service::{Blocking, CorpusError, StoredCorpus, StoredCount, stop_list, stop_lists};
 use axum::Json;
-use axum::http::{StatusCode, Uri};
+use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use node::wire::invitation::Permission;
 use questions::keywords::{Compare, Compared};
@@ -60,10 +60,6 @@ pub struct Hiding {
     #[param(example = "ship,boat")]
     #[serde(default)]
     without: String,
-}
-
-impl query::Parameters for Hiding {
-    const NAMES: &'static [&'static str] = &["stop_words", "without"];
 }
 
 impl Hiding {
@@ -130,11 +126,13 @@ impl Registry for Described {
     }
 }
 
-async fn ask<Q: Question + IntoParams>(access: Access, uri: Uri) -> ApiResult<Response> {
-    query::check_names(&uri, &parameters::<Q>().iter().map(|it| it.name.as_str()).collect::<Vec<_>>())?;
-    let (CorpusParameters { documents, mode }, PageParameters { limit, cursor }) =
-        (query::read(&uri)?, query::read(&uri)?);
-    let (question, hiding): (Q, Hiding) = (query::read(&uri)?, query::read(&uri)?);
+async fn ask<Q: Question>(
+    access: Access,
+    Query(CorpusParameters { documents, mode }): Query<CorpusParameters>,
+    Query(hiding): Query<Hiding>,
+    Query(question): Query<Q>,
+    Query(PageParameters { limit, cursor }): Query<PageParameters>,
+) -> ApiResult<Response> {
     question.check(mode)?;
     access.check_passages(question.reveals_order(mode))?;
     let mut options = Options { cursor, view_only: !access.may_count(), ..Options::default() };
@@ -179,14 +177,6 @@ fn top() -> u32 {
     50
 }
 
-impl query::Parameters for Sides {
-    const NAMES: &'static [&'static str] = &["a", "b", "mode", "top"];
-}
-
-impl query::Parameters for Compare {
-    const NAMES: &'static [&'static str] = &["min", "explain"];
-}
-
 /// Find words that are unusually frequent in some texts compared with others (keywords)
 ///
 /// Texts that have not been counted together are counted first.
@@ -200,7 +190,9 @@ impl query::Parameters for Compare {
 )]
 pub async fn compare(
     access: Access,
-    Query((hiding, sides, question)): Query<(Hiding, Sides, Compare)>,
+    Query(hiding): Query<Hiding>,
+    Query(sides): Query<Sides>,
+    Query(question): Query<Compare>,
 ) -> Response {
     answer(async move {
         // Report mistakes before anything is counted.

@@ -6,7 +6,7 @@ use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
-use super::query::{self, NoParameters, Query};
+use super::query::{NoParameters, Query};
 use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, Transfer};
 use crate::backup::{Backup, collect};
 use crate::driver::NodeHandle;
@@ -201,10 +201,6 @@ pub struct BackupParameters {
     #[param(default = false)]
     #[serde(default)]
     incomplete: bool,
-}
-
-impl query::Parameters for BackupParameters {
-    const NAMES: &'static [&'static str] = &["incomplete"];
 }
 
 /// Download a backup of the cluster

@@ -7,7 +7,7 @@ use super::documents::{TakenAs, named, read_options, unnamed};
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
-use super::query::{self, Query};
+use super::query::Query;
 use crate::api::{CountedFile, Options, RefusedFile};
 use crate::driver::NodeHandle;
 use crate::service::{deleted_result, report};
@@ -54,11 +54,6 @@ pub struct Parameters {
     /// `plain`: use the bytes unchanged, without detecting format or encoding
     #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
-}
-
-impl query::Parameters for Parameters {
-    const NAMES: &'static [&'static str] =
-        &["mode", "top", "verify", "sequence", "name", "encoding", "column", "as"];
 }
 
 /// Count the words of a file

@@ -6,11 +6,12 @@ use super::redirect;
 use super::{AppState, Shared};
 use crate::api::{Happened, KeyEventView, ProgressView};
 use axum::Router;
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::routing::MethodRouter;
 use base::ids::RoomName;
 use node::wire::invitation::Permission;
 use serde_json::json;
+use std::collections::HashMap;
 use std::sync::Arc;
 use utoipa::ToSchema;
 use utoipa::openapi::path::{Operation, Parameter, ParameterBuilder, ParameterIn, PathItem};
@@ -112,11 +113,14 @@ impl Described {
     ) -> Described {
         self.description.components.get_or_insert_default().schemas.extend(schemas);
         for (path, mut item) in paths.paths {
-            for operation in operations(&mut item) {
+            let mut parameters = HashMap::new();
+            for (method, operation) in operations(&mut item) {
+                parameters
+                    .insert(method, operation.parameters.iter().flatten().filter_map(query_name).collect());
                 complete(&self, required, operation);
                 operation.responses.responses.iter_mut().for_each(name);
             }
-            let scope = Arc::new(Scope { state: self.state.clone(), required });
+            let scope = Arc::new(Scope { state: self.state.clone(), required, parameters });
             let methods = MethodRouter::clone(&methods).with_state(scope);
             self.routes = self.routes.route(&format!("{base}{path}"), methods);
             // OpenAPI has no multi-segment path parameters, so its clients percent-encode the slashes.
@@ -169,8 +173,15 @@ fn name((status, answer): (&String, &mut RefOr<Response>)) {
     }
 }
 
-fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
-    [&mut item.get, &mut item.put, &mut item.post, &mut item.patch, &mut item.delete].into_iter().flatten()
+fn query_name(parameter: &RefOr<Parameter>) -> Option<String> {
+    let RefOr::T(Parameter { name, parameter_in: ParameterIn::Query, .. }) = parameter else { return None };
+    Some(name.clone())
+}
+
+fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operation)> {
+    let methods = [Method::GET, Method::PUT, Method::POST, Method::PATCH, Method::DELETE];
+    let operations = [&mut item.get, &mut item.put, &mut item.post, &mut item.patch, &mut item.delete];
+    methods.into_iter().zip(operations).filter_map(|(method, operation)| Some((method, operation.as_mut()?)))
 }
 
 fn room(name: &RoomName) -> Parameter {

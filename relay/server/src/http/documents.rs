@@ -7,7 +7,7 @@ use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
-use super::query::{self, NoParameters, Query};
+use super::query::{NoParameters, Query};
 use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
 };
@@ -52,10 +52,6 @@ pub struct AddParameters {
     r#as: Option<String>,
 }
 
-impl query::Parameters for AddParameters {
-    const NAMES: &'static [&'static str] = &["name", "keep", "encoding", "column", "rows", "as"];
-}
-
 pub fn unnamed() -> String {
     "text".to_owned()
 }
@@ -73,10 +69,6 @@ pub struct ListParameters {
     /// How to list duplicates. `false`: one of each, as questions use them. `true`: all copies, even those whose name
     /// or fields do not match. By default, exactly the texts that `documents` selects
     copies: Option<bool>,
-}
-
-impl query::Parameters for ListParameters {
-    const NAMES: &'static [&'static str] = &["documents", "copies"];
 }
 
 /// List the texts

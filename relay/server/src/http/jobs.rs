@@ -5,7 +5,7 @@ use super::body::Buffered;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
-use super::query::{self, NoParameters, Query};
+use super::query::{NoParameters, Query};
 use crate::api::{JobList, JobView, Options, Submission, Submitted};
 use crate::service::report;
 use axum::Json;
@@ -54,10 +54,6 @@ pub struct ShowParameters {
     #[param(maximum = 100_000, default = 10)]
     #[serde(default = "crate::api::top_default")]
     top: u32,
-}
-
-impl query::Parameters for ShowParameters {
-    const NAMES: &'static [&'static str] = &["top"];
 }
 
 /// List the jobs
@@ -129,10 +125,6 @@ pub struct EndParameters {
     #[param(default = false)]
     #[serde(default)]
     forget: bool,
-}
-
-impl query::Parameters for EndParameters {
-    const NAMES: &'static [&'static str] = &["forget"];
 }
 
 /// Cancel or delete a job

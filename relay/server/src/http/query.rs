@@ -1,81 +1,35 @@
-//! Extracts query parameters, and refuses unknown ones.
+//! Extracts query parameters, and refuses those that the route's description does not list: a misspelt condition must not be
+//! silently ignored.
 
 use super::error::{ApiError, ApiResult};
-use super::redirect;
+use super::{Shared, redirect};
 use axum::extract::FromRequestParts;
-use axum::http::Uri;
 use axum::http::request::Parts;
-use serde::de::DeserializeOwned;
+use axum::http::{Method, Uri};
+use serde::de::{DeserializeOwned, IgnoredAny};
 
-/// A group of parameters, which several routes may share.
-pub trait Parameters: DeserializeOwned {
-    const NAMES: &'static [&'static str];
-}
-
-/// All parameters of a route: one group, or a tuple of groups.
-pub trait ParameterSet: Sized {
-    fn names() -> Vec<&'static str>;
-    fn read(uri: &Uri) -> ApiResult<Self>;
-}
-
-impl<T: Parameters> ParameterSet for T {
-    fn names() -> Vec<&'static str> {
-        T::NAMES.to_vec()
-    }
-
-    fn read(uri: &Uri) -> ApiResult<T> {
-        read(uri)
-    }
-}
-
-impl<A: Parameters, B: Parameters> ParameterSet for (A, B) {
-    fn names() -> Vec<&'static str> {
-        [A::NAMES, B::NAMES].concat()
-    }
-
-    fn read(uri: &Uri) -> ApiResult<(A, B)> {
-        Ok((read(uri)?, read(uri)?))
-    }
-}
-
-impl<A: Parameters, B: Parameters, C: Parameters> ParameterSet for (A, B, C) {
-    fn names() -> Vec<&'static str> {
-        [A::NAMES, B::NAMES, C::NAMES].concat()
-    }
-
-    fn read(uri: &Uri) -> ApiResult<(A, B, C)> {
-        Ok((read(uri)?, read(uri)?, read(uri)?))
-    }
-}
-
+/// A group of parameters. A handler can take several.
 pub struct Query<T>(pub T);
 
 /// The extractor for routes without parameters.
-pub struct NoParameters;
+pub type NoParameters = Query<IgnoredAny>;
 
-impl<T: ParameterSet, S: Send + Sync> FromRequestParts<S> for Query<T> {
+impl<T: DeserializeOwned> FromRequestParts<Shared> for Query<T> {
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> ApiResult<Query<T>> {
-        check_names(&parts.uri, &T::names())?;
-        T::read(&parts.uri).map(Query)
+    async fn from_request_parts(parts: &mut Parts, scope: &Shared) -> ApiResult<Query<T>> {
+        let method = if parts.method == Method::HEAD { &Method::GET } else { &parts.method };
+        check_names(&parts.uri, scope.parameters.get(method).map_or(&[], Vec::as_slice))?;
+        read(&parts.uri).map(Query)
     }
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for NoParameters {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> ApiResult<NoParameters> {
-        check_names(&parts.uri, &[]).map(|()| NoParameters)
-    }
-}
-
-/// A misspelt condition must not be silently ignored.
-pub fn check_names(uri: &Uri, known: &[&str]) -> ApiResult<()> {
+fn check_names(uri: &Uri, known: &[String]) -> ApiResult<()> {
     let given: Vec<(String, String)> = read(uri)?;
     let names = given.iter().map(|(name, _)| name.as_str());
-    let unknown: Vec<&str> =
-        names.filter(|name| *name != redirect::PARAMETER && !known.contains(name)).collect();
+    let unknown: Vec<&str> = names
+        .filter(|name| *name != redirect::PARAMETER && !known.iter().any(|known| known == name))
+        .collect();
     if unknown.is_empty() {
         return Ok(());
     }
@@ -83,7 +37,7 @@ pub fn check_names(uri: &Uri, known: &[&str]) -> ApiResult<()> {
     Err(ApiError::bad_request(format!("this route has no parameter {}", unknown.join(", "))).hint(hint))
 }
 
-pub fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {
+fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {
     axum::extract::Query::try_from_uri(uri).map(|axum::extract::Query(read)| read).map_err(|rejection| {
         let said = rejection.body_text();
         let why = said.strip_prefix("Failed to deserialize query string: ").unwrap_or(&said);
@@ -95,31 +49,12 @@ pub fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use axum::http::Request;
-    use serde::Deserialize;
 
-    #[derive(Debug, Deserialize)]
-    struct Page {
-        limit: Option<u32>,
-    }
-
-    impl Parameters for Page {
-        const NAMES: &'static [&'static str] = &["limit"];
-    }
-
-    async fn limit(query: &str) -> ApiResult<Option<u32>> {
-        let request = Request::get(format!("/kv{query}")).body(()).expect("a request");
-        let (mut parts, ()) = request.into_parts();
-        Query::<Page>::from_request_parts(&mut parts, &()).await.map(|Query(page)| page.limit)
-    }
-
-    #[tokio::test]
-    async fn unknown_parameters_are_named() {
-        assert_eq!(limit("").await, Ok(None));
-        assert_eq!(limit("?limit=2&redirect=1").await, Ok(Some(2)));
-        assert!(limit("?limit=two").await.is_err());
-        let refused = limit("?limt=2&limit=2&%C3%BC").await.unwrap_err();
+    #[test]
+    fn unknown_parameters_are_named() {
+        let check = |uri: &str| check_names(&uri.parse().unwrap(), &["limit".to_owned()]);
+        assert_eq!((check("/kv"), check("/kv?limit=2&redirect=1")), (Ok(()), Ok(())));
         let expected = ApiError::bad_request("this route has no parameter limt, ü").hint("it has limit");
-        assert_eq!(refused, expected);
+        assert_eq!(check("/kv?limt=2&limit=2&%C3%BC"), Err(expected));
     }
 }

@@ -5,7 +5,7 @@ use super::ask::Hiding;
 use super::documents::attachment;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
-use super::query::{self, Query};
+use super::query::Query;
 use crate::api::WordList;
 use crate::driver::NodeHandle;
 use crate::service::{StoredTable, result_of};
@@ -45,10 +45,6 @@ pub struct Parameters {
     format: Format,
 }
 
-impl query::Parameters for Parameters {
-    const NAMES: &'static [&'static str] = &["prefix", "min", "order", "limit", "cursor", "format"];
-}
-
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 enum Format {
@@ -70,7 +66,8 @@ pub async fn words(
     access: Access,
     sender: Sender,
     Id(job): Id<JobId>,
-    Query((hiding, parameters)): Query<(Hiding, Parameters)>,
+    Query(hiding): Query<Hiding>,
+    Query(parameters): Query<Parameters>,
 ) -> ApiResult<Response> {
     let Parameters { prefix, min, order, limit, cursor, format } = parameters;
     let after = cursor.map(|cursor| cursor.parse()).transpose()?;

@@ -8,7 +8,7 @@ use super::access::{Access, path_text};
 use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
-use super::query::{NoParameters, Parameters, Query};
+use super::query::{NoParameters, Query};
 use crate::api::{KeyChanged, KeyList, KeyRow, Ttl, url_part};
 use crate::service::{KeyConflict, KeyPage, KeyPut};
 use axum::Json;
@@ -55,10 +55,6 @@ pub struct ReadParameters {
     #[param(inline)]
     #[serde(default)]
     consistency: Consistency,
-}
-
-impl Parameters for ReadParameters {
-    const NAMES: &'static [&'static str] = &["consistency"];
 }
 
 /// Read a key
@@ -121,10 +117,6 @@ pub struct PutParameters {
     /// Time to live: seconds, or a number with `ms`, `s`, `m`, `h` or `d`. By default the key never expires
     #[param(value_type = Option<String>, pattern = "^0*[1-9][0-9]{0,8}(ms|s|m|h|d)?$")]
     ttl: Option<Ttl>,
-}
-
-impl Parameters for PutParameters {
-    const NAMES: &'static [&'static str] = &["ttl"];
 }
 
 /// Set a key
@@ -240,11 +232,6 @@ pub struct ListParameters {
     watch: bool,
     /// Watch for changes after this version. `Last-Event-ID` takes precedence
     after: Option<Version>,
-}
-
-impl Parameters for ListParameters {
-    const NAMES: &'static [&'static str] =
-        &["prefix", "limit", "cursor", "values", "consistency", "watch", "after"];
 }
 
 /// List keys, or watch them
