@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "b5d2a3d0a1d4d70d8729cf36ffa0bcc8af4c7a8e579e3b44190b4a7690c2e933";
+pub const DIGEST: &str = "36bd72d01fed53961639392658758a54b880808d3d53d0bb4abbb14546cf983c";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

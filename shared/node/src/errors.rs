@@ -188,7 +188,7 @@ pub(super) fn no_job(id: JobId) -> RequestError {
 pub(super) fn too_many_waiting() -> RequestError {
     failure(
         ErrorCode::Busy,
-        format!("{} requests wait on this node already", limits::REQUESTS_WAITING_MAX),
+        format!("{} requests are already waiting on this node", limits::REQUESTS_WAITING_MAX),
         "try again in a moment, or ask another node",
     )
 }
@@ -196,7 +196,7 @@ pub(super) fn too_many_waiting() -> RequestError {
 pub(super) fn too_much_waiting() -> RequestError {
     failure(
         ErrorCode::Busy,
-        format!("{} bytes of values wait on this node already", limits::REQUESTS_BYTES_MAX),
+        format!("{} bytes of values are already waiting on this node", limits::REQUESTS_BYTES_MAX),
         "try again in a moment, or ask another node",
     )
 }

@@ -21,7 +21,7 @@ pub enum CountError {
     },
     /// A word is too long to be part of an n-gram.
     #[error(
-        "the text has a word of more than {max} bytes, which is too long for counts of words in a row; leave it out"
+        "the text has a word of more than {max} bytes, which is too long for a count of phrases; leave it out"
     )]
     LongWord {
         /// The limit in bytes.

@@ -155,7 +155,7 @@ impl Trouble {
                 "It keeps trying, and nothing is lost. Check that the relay is running and reachable.".to_owned()
             }
             Trouble::StatesDiffer { members: [one, other], .. } => format!(
-                "Please report it: it is a defect of wordraft, or a computer's memory is damaged. Do not trust results of {one} or {other} until you know which of them is wrong; that one comes back right if it joins with an empty data directory."
+                "Please report it: it is a defect of wordraft, or a computer's memory is damaged. Do not trust results of {one} or {other} until you know which of them is wrong; to repair it, restart it with an empty data directory."
             ),
             Trouble::DiskStalled { .. } => {
                 "It continues as soon as the disk responds; meanwhile, another member leads, if there is one. Check whether the disk is full, failing or overloaded.".to_owned()
@@ -271,7 +271,7 @@ impl fmt::Display for Trouble {
             }
             Trouble::TurnedAway { lasting } => write!(
                 f,
-                "The leader has not taken a change for {}: it holds as many unconfirmed ones as it may.",
+                "The leader has not taken a change for {}: it has reached its limit of unconfirmed changes.",
                 long(*lasting)
             ),
             Trouble::TextsLost { texts } => {

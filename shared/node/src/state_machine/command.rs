@@ -260,15 +260,15 @@ pub enum Rejection {
     NoDocument(DocumentId),
     #[error("there is no job {0}")]
     NoJob(JobId),
-    #[error("this was asked for before, with other contents")]
+    #[error("this key was already used for a different request")]
     OtherRequest,
-    #[error("job {job} still counts document {document}: cancel the job first")]
+    #[error("job {job} is still counting document {document}: cancel the job first")]
     DocumentInUse { document: DocumentId, job: JobId },
-    #[error("the cluster holds {documents_max} documents, its limit: delete some first")]
+    #[error("the cluster has reached its limit of {documents_max} documents: delete some first")]
     TooManyDocuments { documents_max: u32 },
-    #[error("the cluster counts {jobs_max} jobs at a time, its limit")]
+    #[error("the cluster has reached its limit of {jobs_max} running jobs")]
     TooManyJobs { jobs_max: u32 },
-    #[error("the cluster's state (documents, jobs and keys) has reached {bytes_max} bytes, its limit")]
+    #[error("the cluster's state (documents, jobs and keys) has reached its limit of {bytes_max} bytes")]
     StateFull { bytes_max: u64 },
     #[error("{0}")]
     Invalid(String),
@@ -280,19 +280,19 @@ pub enum Rejection {
     NoKey,
     #[error("{}", conflict(*current))]
     KeyConflict { current: Option<Version> },
-    #[error("the cluster holds {keys_max} keys, its limit")]
+    #[error("the cluster has reached its limit of {keys_max} keys")]
     TooManyKeys { keys_max: u32 },
     #[error("a value has at most {bytes_max} bytes")]
     ValueTooLarge { bytes_max: u32 },
     /// The session has expired, was evicted, or belongs to another member.
-    #[error("the session is not there any more")]
+    #[error("the session has expired")]
     NoSession,
     /// The client has abandoned this call, or the call is too far ahead of the oldest open one.
-    #[error("the call does not belong to those that its session waits for")]
+    #[error("the session does not expect this request")]
     OutOfSequence,
-    #[error("what the key holds is no number")]
+    #[error("the key's value is not a number")]
     NotANumber,
-    #[error("job {0} still runs")]
+    #[error("job {0} is still running")]
     JobRunning(JobId),
     #[error("this link is for contributing: it changes and deletes only what it has added")]
     NotPermitted,

@@ -306,7 +306,7 @@ fn a_leader_that_takes_no_more_says_so() {
     let turned_away = wait_for(&mut cluster, leader, TroubleCode::TurnedAway);
     assert_eq!(
         turned_away.to_string(),
-        "The leader has not taken a change for a second: it holds as many unconfirmed ones as it may."
+        "The leader has not taken a change for a second: it has reached its limit of unconfirmed changes."
     );
     wait_until_well(&mut cluster);
 }

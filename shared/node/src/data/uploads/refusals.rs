@@ -17,7 +17,7 @@ pub(super) fn too_many_uploads() -> RequestError {
     let max = limits::UPLOADS_MAX;
     refusal(
         ErrorCode::Busy,
-        format!("this node takes in {max} texts at a time"),
+        format!("this node accepts at most {max} texts at a time"),
         "try again in a moment, or use another node",
     )
 }
@@ -25,7 +25,7 @@ pub(super) fn too_many_uploads() -> RequestError {
 pub(super) fn busy() -> RequestError {
     refusal(
         ErrorCode::Busy,
-        "too many chunks wait for their holders on this node",
+        "too many chunks are waiting to be stored on this node",
         "try again in a moment, or use another node",
     )
 }
@@ -42,7 +42,7 @@ pub(super) fn no_upload(upload: UploadId) -> RequestError {
     refusal(
         ErrorCode::NotFound,
         format!("there is no upload {upload} on this node"),
-        "an upload ends when nobody feeds it for two minutes, or with its node: start again",
+        "an upload ends after two minutes without data, or when its node stops: start again",
     )
 }
 
@@ -78,7 +78,7 @@ pub(super) fn chunk_missing(position: u32) -> RequestError {
 }
 
 pub(super) fn chunk_lost(position: usize) -> RequestError {
-    let message = format!("all members that held chunk {position} are gone");
+    let message = format!("all members that held chunk {position} are offline");
     refusal(ErrorCode::NotReady, message, "wait for them to come back, or send the text again")
 }
 
@@ -90,8 +90,8 @@ pub(super) fn wrong_hash(position: u32) -> RequestError {
 pub(super) fn full() -> RequestError {
     refusal(
         ErrorCode::StorageFull,
-        "too few members that are online have room for the text, or can write it",
-        "delete documents, make room on their disks, or add a machine; `wordraft status` shows who is full",
+        "too few members have disk space for the text, or can write it",
+        "delete documents, free disk space, or add a machine; `wordraft status` shows which members are full",
     )
 }
 
@@ -99,7 +99,7 @@ pub(super) fn no_holders(has_leader: bool) -> RequestError {
     refusal(
         if has_leader { ErrorCode::Timeout } else { ErrorCode::NoQuorum },
         "too few members answered to store a chunk durably",
-        "send the chunk again when the cluster is whole",
+        "send the chunk again when more members are online",
     )
 }
 
