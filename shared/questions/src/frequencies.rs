@@ -28,7 +28,7 @@ pub struct Frequencies {
     #[cfg_attr(feature = "describe", param(value_type = String, example = "sea,ship*"))]
     #[serde(serialize_with = "join", deserialize_with = "single")]
     pub words: Vec<String>,
-    /// Read the words from this file, one per line
+    /// Read the words from this file, one per line, without a header
     #[cfg_attr(feature = "describe", arg(long = "words", value_name = "FILE"))]
     #[serde(skip)]
     pub list: Option<PathBuf>,
@@ -104,7 +104,11 @@ impl Question for Frequencies {
     const QUOTES_TEXTS: bool = false;
 
     fn read_files<E>(&mut self, read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
-        self.words.extend(self.list.take().as_deref().map(read).transpose()?);
+        let list = self.list.take().as_deref().map(read).transpose()?.unwrap_or_default();
+        // Exports can begin with comments, or with Excel's declaration of the separator.
+        let lines =
+            list.split(['\r', '\n']).filter(|line| !line.starts_with("# ") && !line.starts_with("sep="));
+        self.words.extend(lines.map(String::from));
         Ok(())
     }
 

@@ -65,6 +65,8 @@ impl Mode {
     }
 
     /// Describes the rules in one line, to help users compare results with those of other tools.
+    ///
+    /// The text is hashed into the keys of tasks, on which members of different versions must agree: do not reword it.
     pub fn recipe(self) -> &'static str {
         match self {
             Mode::Unicode => "words by UAX #29 of Unicode 17, lower-cased",

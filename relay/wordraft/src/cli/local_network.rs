@@ -15,7 +15,7 @@ pub struct Search {
     /// Find the relay in the local network, if no link is given
     #[arg(long, global = true)]
     mdns: bool,
-    /// With --mdns: choose the relay with this room
+    /// With --mdns: choose the relay that hosts this room
     #[arg(long, global = true, value_name = "ROOM")]
     room: Option<RoomName>,
     /// File with the room's secret, if the link does not contain it

@@ -307,14 +307,14 @@ async fn what_is_nowhere_is_told_as_that() {
 #[tokio::test]
 async fn wrong_questions_are_told_what_is_wrong() {
     for (question, code, said) in [
-        (&["find", "-"][..], 2, "there is no word"),
+        (&["find", "-"][..], 2, "contains no word"),
         (&["find", "sea", "--local"], 2, "<FILE>"),
-        (&["find", "sea", "--width", "51"], 2, "0..=50"),
-        (&["find", "sea", "--limit", "0"], 2, "1..=1000000"),
+        (&["find", "sea", "--width", "51"], 2, "between 0 and 50"),
+        (&["find", "sea", "--limit", "0"], 2, "1..=1048575"),
         (&["collocates", "sea", "--documents", "a", "b.txt"], 2, "--documents"),
         (&["find", "sea", "group=news"], 5, "--documents"),
         (&["dispersion", "sea"], 3, "no relay answers"),
-        (&["variety", "--window", "0"], 2, "1..=100000"),
+        (&["variety", "--window", "0"], 2, "between 1 and 100000"),
         (&["dispersion", "sea", "--by", "year", "--local", "a.txt"], 2, "--by"),
     ] {
         let relay = ["--relay", "http://127.0.0.1:1/r/lobby"];
@@ -337,7 +337,9 @@ async fn given_words_are_tabulated_alike_from_files_and_stored_texts() {
     std::fs::rename(texts.path().join("d.txt"), texts.path().join("=d.txt")).unwrap();
     let [list, table] = ["words.txt", "table.csv"].map(|name| folder.path().join(name).display().to_string());
     // As Excel saves "Unicode text".
-    let words = "\u{feff}deep sea\r\ns*\r\n\r\n".encode_utf16().flat_map(u16::to_le_bytes);
+    let words = "\u{feff}sep=;\r\n# Exported today\r\ndeep sea\r\ns*\r\n\r\n"
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes);
     std::fs::write(&list, words.collect::<Vec<_>>()).unwrap();
     let relay = TestRelay::start(1).await;
     let question = ["frequencies", "whale", "--words", &list, "--files", texts.path().to_str().unwrap()];
