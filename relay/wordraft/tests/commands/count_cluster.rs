@@ -66,3 +66,13 @@ async fn members_verify_a_count_and_it_says_so() {
     assert_eq!(nobody.code, Some(5), "{}", nobody.stderr);
     assert!(nobody.stderr.contains("not in quarantine"), "{}", nobody.stderr);
 }
+
+/// The nodes of one relay all have the name of its host.
+#[tokio::test]
+async fn workers_have_the_same_names_as_in_the_status() {
+    let relay = TestRelay::start(3).await;
+    let view = relay.cluster().see_voters(3).await;
+    let report = count(&relay, "words", "--json", b"one two").await.json();
+    let name = &report["workers"][0]["name"];
+    assert!(testkit::cluster::members(&view).iter().any(|member| member["name"] == *name), "{name}: {view}");
+}

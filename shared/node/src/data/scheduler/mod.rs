@@ -416,9 +416,13 @@ fn start(run: &mut Run, context: &Context<'_>, task: u32, node: NodeId) -> Attem
 
 fn share_of(context: &Context<'_>, node: NodeId) -> WorkerShare {
     let profile = if node == context.me { Some(context.profile) } else { context.peers.get(&node) };
+    let name = profile.map(|profile| profile.name.clone()).unwrap_or_default();
+    let mut members = context.peers.iter().chain([(&context.me, context.profile)]);
+    let is_shared =
+        !name.is_empty() && members.any(|(other, profile)| *other != node && profile.name == name);
     WorkerShare {
         node,
-        name: profile.map(|profile| profile.name.clone()).unwrap_or_default(),
+        name: crate::naming::distinct(node, name, is_shared),
         kind: profile.map_or(Kind::Server, |profile| profile.kind),
         bytes: 0,
         tasks: 0,
