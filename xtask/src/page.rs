@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::SystemTime;
 use wasm_build::{BUILD_MODULES, DEBIAN_PACKAGES, PAGE_VARIABLE, WASM_TARGET, WasmTarget};
 
 /// Finds a toolchain that compiles to Wasm, or installs one.
@@ -50,14 +51,27 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
         builder.join().expect("it does not panic")
     });
     builder.context("the page's code could not be built")?;
-    let built = emptied(workspace, "page-files")?;
-    let modules = workspace.target().join(WASM_TARGET).join(profile);
-    let mut builder = workspace.command(workspace.target().join("debug/page"));
-    check(builder.arg(modules).arg(&built)).context("the page's files could not be assembled")?;
+    let (modules, tool) =
+        (workspace.target().join(WASM_TARGET).join(profile), workspace.target().join("debug/page"));
+    let name = format!("{profile}-files");
+    let built = workspace.target().join(&name);
+    // The tool writes index.html last, so an interrupted run does not count.
+    let inputs = [&modules, &tool, &workspace.root().join("web-peer"), &workspace.root().join("index.html")];
+    if inputs.iter().any(|input| modified(input) >= modified(&built.join("index.html"))) {
+        check(workspace.command(tool).arg(modules).arg(emptied(workspace, &name)?))
+            .context("the page's files could not be assembled")?;
+    }
     let dist = workspace.root().join("dist");
     mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
     step.done();
     Ok(target)
+}
+
+/// The time of the last change to a file, or to the files directly in a folder.
+fn modified(path: &Path) -> Option<SystemTime> {
+    let entries = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let files = entries.chain([path.to_owned()]).filter(|file| file.is_file());
+    files.filter_map(|file| file.metadata().ok()?.modified().ok()).max()
 }
 
 /// Checks that trunk, which serves the page during development, produces the same file names as [`build`].
