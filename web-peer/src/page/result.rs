@@ -55,7 +55,7 @@ pub fn ResultView(props: &Props) -> Html {
                 { total("unique", "Different", &count(summary.totals.unique)) }
                 if let Some(characters) = characters {
                     { total("characters", "Characters", &count(characters.with_spaces)) }
-                    { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
+                    { total("without-spaces", "Characters, no spaces", &count(characters.without_spaces)) }
                 }
                 { total("lines", "Lines", &count(summary.totals.lines)) }
                 { total("bytes", "Size", &bytes(summary.totals.bytes)) }

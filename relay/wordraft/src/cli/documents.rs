@@ -216,7 +216,7 @@ async fn describe(
     let described = fields::describe(client, texts.collect()).await?;
     match output.is_json() {
         true => output.json(&described),
-        false => output.line(format_args!("{} it now", fields::texts_have(described.described))),
+        false => output.line(fields::summary(described.described)),
     }
 }
 

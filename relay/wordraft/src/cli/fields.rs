@@ -71,12 +71,12 @@ pub async fn take_table(client: &Client, path: &Path, output: &mut Output) -> Re
     let Described { described } = describe(client, texts).await?;
     match output.is_json() {
         true => output.json(&json!({ "described": described })),
-        false => output.line(format!("{} what {} says", texts_have(described), path.display())),
+        false => output.line(summary(described)),
     }
 }
 
-pub fn texts_have(number: usize) -> String {
-    if number == 1 { "1 text has".to_owned() } else { format!("{number} texts have") }
+pub fn summary(texts: usize) -> String {
+    format!("fields set for {}", super::size::counted(texts as u64, "text"))
 }
 
 fn read_table(path: &Path) -> Result<Vec<DescribedText>, Failure> {

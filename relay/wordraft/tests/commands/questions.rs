@@ -87,12 +87,7 @@ async fn texts_are_described_and_chosen_by_what_is_said_about_them() {
     let add = ["documents", "add", "--by-folder", "--field", "language=English", &novels, &news];
     assert_eq!(ask(&add).await.code, Some(0));
     let told = ask(&["documents", "describe", "--table", table.to_str().unwrap()]).await;
-    assert_eq!(
-        String::from_utf8_lossy(&told.stdout),
-        format!("2 texts have what {} says\n", table.display()),
-        "{}",
-        told.stderr
-    );
+    assert_eq!(String::from_utf8_lossy(&told.stdout), "fields set for 2 texts\n", "{}", told.stderr);
     let by_hand = ["documents", "describe", "group=news", "--field", "author=a reporter"];
     assert_eq!(ask(&by_hand).await.code, Some(0));
 
@@ -161,7 +156,7 @@ async fn stored_texts_are_described_read_counted_and_deleted_by_their_names_and_
     let done = |said: &str| (Some(0), format!("{said}\n"));
     assert_eq!(
         ask(&["documents", "describe", "emma.txt", "--field", "year=1815"]).await,
-        done("1 text has it now")
+        done("fields set for 1 text")
     );
     let (_, copies) = ask(&["documents", "ls", "year=1815", "--json"]).await;
     assert_eq!(copies.matches("emma.txt").count(), 3, "all copies have it: {copies}");
