@@ -70,6 +70,8 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
 /// The time of the last change to a file, or to the files directly in a folder.
 fn modified(path: &Path) -> Option<SystemTime> {
     let entries = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    // Cargo rewrites its dependency files on every run.
+    let entries = entries.filter(|file| file.extension().is_some_and(|extension| extension != "d"));
     let files = entries.chain([path.to_owned()]).filter(|file| file.is_file());
     files.filter_map(|file| file.metadata().ok()?.modified().ok()).max()
 }
