@@ -7,7 +7,7 @@ use super::chosen::{AllFields, Stored};
 use super::conditions::{no_field, value_of};
 use super::sides::is_count_of;
 use super::table::{self, BLOCKS_AHEAD, StoredTable, result_of};
-use crate::driver::NodeHandle;
+use crate::driver::{NodeHandle, cores};
 use base::ids::{Hash, JobId};
 use base::limits;
 use bytes::Bytes;
@@ -233,7 +233,7 @@ impl Corpus for StoredCorpus {
             Ok(results)
         };
         // One thread more than cores: one of them is usually waiting for a block.
-        let threads = 0..=std::thread::available_parallelism().map_or(1, usize::from);
+        let threads = 0..=cores();
         let results = in_parallel(threads, &|_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
         let mut results: Vec<_> = results.into_iter().flatten().collect();
         results.sort_unstable_by_key(|(text, _)| *text);

@@ -1,14 +1,13 @@
 //! Reads the word list of a finished job from the cluster, a few blocks at a time: it may be larger than memory.
 
 use super::{Blocking, ServiceResult};
-use crate::driver::NodeHandle;
+use crate::driver::{NodeHandle, cores};
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState, TablePart};
 use questions::word_list::{Selected, Selection};
 use std::ops::ControlFlow;
-use std::thread::available_parallelism;
 use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
 
 /// The number of blocks to read ahead.
@@ -128,7 +127,7 @@ pub fn result_of(job: &Job) -> ServiceResult<&JobResult> {
 pub fn slices(results: [&JobResult; 2]) -> Vec<WordRange> {
     let ranges = results.map(|result| &result.ranges);
     let larger = if ranges[0].len() > ranges[1].len() { ranges[0] } else { ranges[1] };
-    let slices = available_parallelism().map_or(1, usize::from).min(larger.len());
+    let slices = cores().min(larger.len());
     WordRange::cut_at((1..slices).map(|slice| larger[slice * larger.len() / slices].from.clone()))
 }
 

@@ -103,7 +103,7 @@ fn count(
     refused: &mut Vec<RefusedFile>,
 ) -> Result<(String, Table), Failure> {
     let Arguments { mode, threads, reading, .. } = arguments;
-    let threads = threads.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
+    let threads = local::threads(*threads);
     let inputs = input::all(vec![path.to_owned()]).map_err(|failure| match failure.kind() {
         Kind::NotFound => failure.hint("check the path, or use --stored for stored texts"),
         _ => failure,

@@ -114,8 +114,7 @@ impl Corpus for Files<'_> {
         end: impl Fn(S) -> Result<T, Error> + Sync,
     ) -> Result<Vec<(Text, T)>, Failure> {
         let (CorpusArguments { threads, reading, .. }, inputs) = (self.arguments, self.arguments.inputs()?);
-        let threads =
-            threads.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
+        let threads = local::threads(*threads);
         let progress = &progress::bytes("searching", inputs.iter().map(Input::bytes).sum());
         let results = local::for_each(&inputs, threads, |input, threads| {
             let search = |pieces: &Pieces| {

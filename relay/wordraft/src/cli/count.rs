@@ -103,7 +103,7 @@ impl CountOptions {
     }
 
     pub fn threads(&self) -> NonZeroUsize {
-        self.threads.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
+        local::threads(self.threads)
     }
 
     /// Returns the number of entries in a report.

@@ -177,6 +177,11 @@ impl SharedCount<'_> {
     }
 }
 
+/// The value of `--threads`, or one thread per core.
+pub fn threads(option: Option<NonZeroUsize>) -> NonZeroUsize {
+    option.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
