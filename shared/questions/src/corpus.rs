@@ -1,4 +1,4 @@
-//! What questions read: the texts of a [`Corpus`], and finished [`Count`]s of them.
+//! The input of questions: the texts of a [`Corpus`], and finished [`Count`]s of them.
 //!
 //! The calls block, and the corpus supplies the threads. Questions can therefore borrow freely, and need no async runtime.
 

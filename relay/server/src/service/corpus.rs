@@ -260,15 +260,16 @@ impl Corpus for StoredCorpus {
     }
 
     fn cached_size(&self, text: usize) -> Option<u64> {
-        SIZES.lock().get(&self.size_key(text)).copied()
+        let key = self.size_key(text);
+        SIZES.lock().get(&key).copied()
     }
 
     fn cache_size(&self, text: usize, words: u64) {
-        let mut sizes = SIZES.lock();
+        let (key, mut sizes) = (self.size_key(text), SIZES.lock());
         if sizes.len() >= limits::SIZES_KNOWN_MAX {
             sizes.clear();
         }
-        sizes.insert(self.size_key(text), words);
+        sizes.insert(key, words);
     }
 }
 
