@@ -146,7 +146,10 @@ async fn ask<Q: Question>(
     let work = async move {
         // A count can take long, so wait for it before taking a thread.
         if Q::NEEDS_COUNT && texts.job.is_none() && !texts.documents.is_empty() {
-            texts.job = Some(access.node.count_together(&texts.documents, mode, access.may_count()).await?);
+            let job = access.node.count_together(&texts.documents, mode, access.may_count()).await?;
+            // A cluster that does not know the mode yet counts in another.
+            options.hidden = hiding.read(job.options.mode)?;
+            texts.job = Some(job);
         }
         texts.job.iter().try_for_each(|job| access.check_table(job))?;
         let ask = move |cluster| question.ask(&StoredCorpus::new(cluster, texts), &options);
