@@ -175,12 +175,12 @@ pub fn Concordance(props: &Props) -> Html {
             if lines.is_waiting {
                 <p class="quiet">{ "Searching …" }</p>
             }
-            if let Some(list) = lines.list.as_ref().filter(|_| !shown.is_empty()) {
+            if let Some(list) = lines.list.clone().filter(|_| !shown.is_empty()) {
                 <p class="choices left">
                     if lines.cursor().is_some() {
                         <button onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
                     }
-                    <button onclick={export(&format!("concordance of {phrase}"), list.sheet())}>{ "These as CSV" }</button>
+                    <button onclick={move |click| export(&format!("concordance of {}", list.phrase), list.sheet()).emit(click)}>{ "These as CSV" }</button>
                 </p>
             }
         </div>
