@@ -180,7 +180,7 @@ fn Documents(props: &DocumentsProps) -> Html {
                         <th scope="col" class="number">{ "Different" }</th>
                         if has_characters {
                             <th scope="col" class="number">{ "Characters" }</th>
-                            <th scope="col" class="number">{ "Without spaces" }</th>
+                            <th scope="col" class="number">{ "No spaces" }</th>
                         }
                         <th scope="col" class="number">{ "Lines" }</th>
                         <th scope="col" class="number">{ "Size" }</th>
