@@ -242,7 +242,10 @@ impl Job for FindBoundaries<'_> {
         batch.doubtful.clear();
         batch.cut_lines.clear();
         match mode {
-            Mode::Unicode | Mode::Words | Mode::WordsWith(_) => segments(simd, text, batch),
+            Mode::Unicode | Mode::Words | Mode::WordsWith(_) => match batch.kinds.in_runs {
+                true => segments::<S, true>(simd, text, batch),
+                false => segments::<S, false>(simd, text, batch),
+            },
             Mode::Whitespace | Mode::Ascii => spaces(simd, mode, text, batch),
         }
     }

@@ -13,11 +13,16 @@ use super::kinds::{CLASSES, Class, Kind, Kinds};
 use super::simd::{Block, ByteSet, LANES, Simd};
 use crate::unspaced::{breaks_between, is_plain_ideograph};
 
+/// `IN_RUNS` is a constant so that the loop of the mode `unicode` needs no registers for hyphens and characters.
 #[inline(always)]
-pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), NeedsScalar> {
+pub fn segments<S: Simd, const IN_RUNS: bool>(
+    simd: S,
+    text: &[u8],
+    batch: &mut Batch,
+) -> Result<(), NeedsScalar> {
     let mut open = 0;
     let mut others = NonAscii::new(text);
-    let (mut before, in_runs) = (Last::default(), batch.kinds.in_runs);
+    let mut before = Last::default();
     let (mut hyphen_before, mut scanner) = (0, Scanner::default());
     for at in blocks(text) {
         let block = block(simd, text, at);
@@ -28,7 +33,7 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
             _ => others.first_of_next(&mut batch.kinds, at)?,
         };
         let high = block.high();
-        if in_runs {
+        if IN_RUNS {
             // CR and `-` differ only in the case bit, so this also matches CRLF. `for_each_pair` checks each candidate.
             let others = if high == 0 { 0 } else { block.is(0xad) | block.is(0x90) };
             let hyphens = block.folded().is(b'-') | others;
@@ -47,7 +52,7 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
                 last: classes.last(),
             }
         } else {
-            others.find(&mut batch.kinds, classes, before, after, LeadBytes::of(block, in_runs), high, at)?
+            others.find(&mut batch.kinds, classes, before, after, LeadBytes::of(block, IN_RUNS), high, at)?
         };
         let BlockMasks { runs, forced, odd, last } = found;
         let left = runs << 1 | open;
@@ -59,7 +64,7 @@ pub fn segments<S: Simd>(simd: S, text: &[u8], batch: &mut Batch) -> Result<(), 
         open = runs >> 63;
         before = last;
     }
-    if in_runs {
+    if IN_RUNS {
         (batch.by_space, batch.characters) = scanner.finish(text);
     }
     Ok(())
