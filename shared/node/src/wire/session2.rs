@@ -69,26 +69,7 @@ pub enum Presence {
 
 impl From<session::Profile> for Profile {
     fn from(profile: session::Profile) -> Profile {
-        let session::Profile {
-            name,
-            kind,
-            http,
-            threads,
-            hidden,
-            domain,
-            durable: _,
-            returned: _,
-            observer: _,
-            votes: _,
-            program: _,
-            level: _,
-            voters: _,
-            reserves: _,
-            host: _,
-            eligibility: _,
-            permission: _,
-            address: _,
-        } = profile;
+        let session::Profile { name, kind, http, threads, hidden, domain, .. } = profile;
         Profile { name, kind, http, threads, hidden, domain }
     }
 }

@@ -79,71 +79,37 @@ pub enum Presence {
 
 impl From<session::Profile> for Profile {
     fn from(profile: session::Profile) -> Profile {
-        let session::Profile {
-            name,
-            kind,
-            http,
-            threads,
-            hidden,
-            domain,
-            durable,
-            returned,
-            observer,
-            votes,
-            program,
-            level,
-            voters: _,
-            reserves: _,
-            host: _,
-            eligibility: _,
-            permission: _,
-            address: _,
-        } = profile;
         Profile {
-            name,
-            kind,
-            http,
-            threads,
-            hidden,
-            domain,
-            durable,
-            returned,
-            observer,
-            votes,
-            program,
-            level,
+            name: profile.name,
+            kind: profile.kind,
+            http: profile.http,
+            threads: profile.threads,
+            hidden: profile.hidden,
+            domain: profile.domain,
+            durable: profile.durable,
+            returned: profile.returned,
+            observer: profile.observer,
+            votes: profile.votes,
+            program: profile.program,
+            level: profile.level,
         }
     }
 }
 
 impl From<Profile> for session::Profile {
     fn from(profile: Profile) -> session::Profile {
-        let Profile {
-            name,
-            kind,
-            http,
-            threads,
-            hidden,
-            domain,
-            durable,
-            returned,
-            observer,
-            votes,
-            program,
-            level,
-        } = profile;
         session::Profile {
-            http,
-            threads,
-            hidden,
-            domain,
-            durable,
-            returned,
-            observer,
-            votes,
-            program,
-            level,
-            ..session::Profile::new(name, kind)
+            http: profile.http,
+            threads: profile.threads,
+            hidden: profile.hidden,
+            domain: profile.domain,
+            durable: profile.durable,
+            returned: profile.returned,
+            observer: profile.observer,
+            votes: profile.votes,
+            program: profile.program,
+            level: profile.level,
+            ..session::Profile::new(profile.name, profile.kind)
         }
     }
 }
