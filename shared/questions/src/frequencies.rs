@@ -260,6 +260,7 @@ impl Matcher {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Text;
     use crate::dispersion::Dispersion;
     use crate::testing::Strings;
 
@@ -298,6 +299,41 @@ mod tests {
                 assert_eq!((hits, per_million), expected, "{word} in {mode}");
             }
         }
+    }
+
+    /// A shared corpus of empty texts.
+    struct Listed(Vec<Text>);
+
+    impl Corpus for Listed {
+        type Error = Error;
+        type Count = words::Table;
+        const LIMITS_MEMORY: bool = true;
+
+        fn mode(&self) -> Mode {
+            Mode::Words
+        }
+
+        fn texts(&self) -> Option<&[Text]> {
+            Some(&self.0)
+        }
+
+        fn scan<S, T>(
+            &self,
+            _: &Scan,
+            _: impl Fn(Option<usize>) -> S,
+            _: impl Fn(&S, &Segment) -> Result<(), Error>,
+            _: impl Fn(S) -> Result<T, Error>,
+        ) -> Result<Vec<(Text, T)>, Error> {
+            Ok(Vec::new())
+        }
+    }
+
+    #[test]
+    fn a_shared_corpus_limits_the_number_of_cells() {
+        let words = question(&(0..1000).map(|number| format!("w{number},")).collect::<String>());
+        let ask = |texts| words.ask(&Listed(vec![Text::default(); texts]), &Options::default());
+        assert!(ask(limits::FREQUENCY_CELLS_MAX / 1000).is_ok());
+        assert_eq!(ask(limits::FREQUENCY_CELLS_MAX / 1000 + 1).unwrap_err().kind, ErrorKind::TooLarge);
     }
 
     #[test]
