@@ -552,6 +552,9 @@ pub const RECORD_BYTES_MAX: usize = SOCKET_MESSAGE_BYTES_MAX + 4096;
 /// Recorded data waiting to be written. If the disk falls further behind, the recording stops and the node continues.
 pub const RECORDING_QUEUE_BYTES_MAX: usize = 64 << 20;
 
+#[doc(hidden)] // A released name that nothing uses.
+pub const DAMAGED_BLOCKS_KNOWN_MAX: usize = 4096;
+
 #[doc(hidden)] // The released names.
 pub use self::{
     CLOSE_TIME_MAX as FAREWELL_TIME_MAX, DELAYED_KIBIBYTES_MAX as LATE_KIBIBYTES_MAX,

@@ -5,6 +5,8 @@ pub mod stream;
 pub mod trouble;
 mod view;
 
+#[doc(hidden)] // The released name.
+pub use crate::naming as node_name;
 pub use happening::{Happening, What};
 pub use trouble::{Trouble, TroubleCode};
 pub use view::{

@@ -92,7 +92,7 @@ impl MemoryDisk {
     /// Simulates a process exit. The page cache survives.
     pub fn end_process(&self) {
         self.platter().boot += 1;
-        self.syncs().failure = None;
+        self.sync_state().failure = None;
     }
 
     /// Refuses to grow beyond this from now on.
@@ -107,12 +107,12 @@ impl MemoryDisk {
 
     /// Stalls the disk after `syncs` more successful syncs.
     pub fn fail_syncs_after(&self, syncs: u64) {
-        self.syncs().failure = Some((syncs, Failure::Stall));
+        self.sync_state().failure = Some((syncs, Failure::Stall));
     }
 
     /// Fails one sync after `syncs` successful ones. Its writes are partly or wholly lost unless repeated.
     pub fn fail_one_sync_after(&self, syncs: u64, rng: Rng) {
-        self.syncs().failure = Some((syncs, Failure::Once(Box::new(rng))));
+        self.sync_state().failure = Some((syncs, Failure::Once(Box::new(rng))));
     }
 
     /// Flips a bit, as a dying disk does.
@@ -136,21 +136,21 @@ impl MemoryDisk {
     }
 
     /// The number of successful syncs across all files of the disk.
-    pub fn syncs_done(&self) -> u64 {
-        self.syncs().done
+    pub fn syncs(&self) -> u64 {
+        self.sync_state().done
     }
 
     fn platter(&self) -> MutexGuard<'_, Platter> {
         lock(&self.platter)
     }
 
-    fn syncs(&self) -> MutexGuard<'_, Syncs> {
+    fn sync_state(&self) -> MutexGuard<'_, Syncs> {
         lock(&self.syncs)
     }
 
     fn sync(&self) -> Result<(), io::Error> {
         let mut platter = self.platter();
-        let unsynced = match self.syncs().next() {
+        let unsynced = match self.sync_state().next() {
             Ok(()) => std::mem::take(&mut platter.unsynced),
             Err(Failure::Stall) => return Err(io::Error::other("the disk does not answer")),
             Err(Failure::Once(mut rng)) => {

@@ -24,6 +24,16 @@ pub enum Permission {
     Contribute,
 }
 
+#[doc(hidden)] // The released name.
+pub type Right = Permission;
+
+#[doc(hidden)] // The released names.
+#[expect(non_upper_case_globals, reason = "they were variants")]
+impl Permission {
+    pub const Watch: Permission = Permission::View;
+    pub const TakePart: Permission = Permission::Manage;
+}
+
 const TAG_BYTES: usize = 12;
 
 /// The length of the checksum after the tag, which distinguishes an invitation from a user-chosen secret.
@@ -90,6 +100,11 @@ impl Invitation {
     }
 
     pub fn permission(&self) -> Permission {
+        self.permission
+    }
+
+    #[doc(hidden)] // The released name.
+    pub fn right(&self) -> Permission {
         self.permission
     }
 
@@ -169,6 +184,11 @@ impl Credential {
 }
 
 impl RoomToken {
+    #[doc(hidden)] // The released name.
+    pub fn right_of(&self, shown: &Credential, room: &RoomName, now: Time) -> Result<Permission, Denial> {
+        self.permission_of(shown, room, now)
+    }
+
     /// Verifies a credential for this token's room at time `now`, and returns its permission.
     pub fn permission_of(
         &self,

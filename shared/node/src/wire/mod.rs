@@ -19,6 +19,9 @@ pub mod session;
 mod session2;
 mod session3;
 
+#[doc(hidden)] // The released paths.
+pub use base::codec::{DecodeError, decode, decode_in_place, encode, encoded_bytes};
+
 /// Version of the frames between a node and its relay.
 pub const SESSION_VERSION: u8 = 4;
 

@@ -111,7 +111,7 @@ fn a_block_that_is_there_is_not_written_again() {
     let store = disks.store();
     let (name, bytes) = block(1, 100_000);
     store.put(name, &bytes).unwrap();
-    let syncs = || (disks.index.syncs_done(), disks.data.syncs_done());
+    let syncs = || (disks.index.syncs(), disks.data.syncs());
     let before = syncs();
     store.put(name, &bytes).unwrap();
     assert_eq!(syncs(), before);

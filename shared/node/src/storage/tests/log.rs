@@ -180,11 +180,11 @@ fn a_crash_in_the_middle_of_a_write_takes_back_all_of_it() {
 fn several_writes_share_one_sync() {
     let disk = MemoryDisk::new();
     let (mut log, _, _) = open_log(&disk);
-    let before = disk.syncs_done();
+    let before = disk.syncs();
     let operations: Vec<PersistOp> =
         (1..=50).flat_map(|index| [append(&[entry(index, 1, "x")]), vote(index, 1)]).collect();
     log.apply(&operations).unwrap();
-    assert_eq!(disk.syncs_done() - before, 1);
+    assert_eq!(disk.syncs() - before, 1);
 }
 
 #[test]
