@@ -35,9 +35,9 @@ impl fmt::Debug for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Action::ElectionTimeout(index) => write!(f, "n{}: election timeout", index + 1),
-            Action::Notice(index) => write!(f, "n{}: told that its leader is gone", index + 1),
+            Action::Notice(index) => write!(f, "n{}: notified that its leader disconnected", index + 1),
             Action::Heartbeat(index) => write!(f, "n{}: heartbeat", index + 1),
-            Action::Silence(index) => write!(f, "n{}: leads and hears nobody", index + 1),
+            Action::Silence(index) => write!(f, "n{}: leads, but hears from no follower", index + 1),
             Action::Propose(index) => write!(f, "n{}: command", index + 1),
             Action::Change(index) => write!(f, "n{}: change of membership", index + 1),
             Action::Read(index) => write!(f, "n{}: read", index + 1),

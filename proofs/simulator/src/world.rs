@@ -132,7 +132,7 @@ impl fmt::Display for Verdict {
         )?;
         write!(
             f,
-            ", {} liars named, {} frames ignored, {} histories UNDECIDED, {} with news that nobody watched",
+            ", {} liars named, {} frames ignored, {} histories UNDECIDED, {} with changes that no client watched",
             self.liars_named, self.frames_ignored, self.undecided, self.gaps
         )
     }

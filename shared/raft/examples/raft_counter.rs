@@ -49,7 +49,7 @@ fn main() {
     assert!(lost.is_some_and(|proposed| proposed.is_ok()));
     cluster.in_flight.clear();
     cluster.members.get_mut(&leader).expect("it is one of three").raft = None;
-    cluster.say(leader, "takes one more, and stops before anybody hears of it: that one is not acknowledged");
+    cluster.say(leader, "accepts one more command, but stops before replicating it: it is not acknowledged");
 
     let next = cluster.wait_for_leader();
     (0..2).for_each(|_| cluster.increment(next));

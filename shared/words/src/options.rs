@@ -21,12 +21,12 @@ const CHOICES: [Choice; 4] = [
     Choice {
         option: WordOptions::ELISION,
         name: "elision",
-        recipe: "what French, Italian and Catalan elide is left out (l'école is école)",
+        recipe: "French, Italian and Catalan elisions are removed (l'école counts as école)",
     },
     Choice {
         option: WordOptions::TURKISH,
         name: "turkish",
-        recipe: "Turkish: I is ı, İ is i, and names have no endings (İstanbul'da is istanbul)",
+        recipe: "Turkish casing (I/ı, İ/i), and suffixes of names are removed (İstanbul'da counts as istanbul)",
     },
     Choice { option: WordOptions::NO_ACCENTS, name: "no-accents", recipe: "without accents and vowel marks" },
     Choice { option: WordOptions::NO_NUMBERS, name: "no-numbers", recipe: "without numbers" },
@@ -247,6 +247,14 @@ mod tests {
             "In 1815, 3,4 ½ km² 19th b2b Ⅷ ٣",
             &[("19th", 1), ("b2b", 1), ("in", 1), ("km", 1), ("ⅷ", 1)],
         );
+    }
+
+    #[test]
+    fn the_rules_keep_their_released_id() {
+        let id = Mode::WordsWith(crate::WordOptions::ALL).rules_id();
+        let released = "34d35e72d09c858018d7e3c160b33b9804aa4a37ccf73e9f217eefc9094ef70d";
+        assert_eq!(base::ids::Hash::of(id.as_bytes()).to_string(), released);
+        assert_eq!(Mode::Unicode.rules_id(), "");
     }
 
     #[test]

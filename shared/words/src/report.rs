@@ -100,7 +100,7 @@ impl CountReport {
     pub fn of_ngrams(self, words: Option<u8>) -> CountReport {
         let recipe = match words {
             None => self.recipe,
-            Some(words) => format!("{words} words in a row; {}", self.mode.ngram_recipe()),
+            Some(words) => format!("{words}-grams; {}", self.mode.ngram_recipe()),
         };
         CountReport { sequence: words, recipe, ..self }
     }

@@ -329,7 +329,7 @@ pub fn unsaid(field: &str) -> String {
 /// Describes the hidden words.
 pub fn hidden<'a>(lists: impl IntoIterator<Item = &'a String>, own: usize) -> String {
     let lists = lists.into_iter().map(|list| format!("{} stop words", capitalised(list)));
-    let own = (own > 0).then(|| format!("{} of your own", plural(own as u64, "word", "words")));
+    let own = (own > 0).then(|| format!("{} from your list", plural(own as u64, "word", "words")));
     let hidden: Vec<String> = lists.chain(own).collect();
     format!(
         "Hidden: {}, and phrases that begin or end with them. Totals still include them.",

@@ -135,7 +135,7 @@ impl World {
     /// A founder crashed before it notified the relay, and another cluster took the room. As an operator would, this
     /// wipes its disk and adds it as a new member.
     pub(super) fn start_over(&mut self, node: NodeId) {
-        self.note(node, || "belongs to a cluster that never came to be, and starts over".to_owned());
+        self.note(node, || "belongs to a cluster that was never founded, and starts over".to_owned());
         let Some(kind) = self.members.get(&node).map(|member| member.profile.kind) else { return };
         self.kill(node);
         self.members.remove(&node);

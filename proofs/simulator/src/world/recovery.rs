@@ -116,7 +116,7 @@ impl World {
         }
         let rotten = self.members.values().find_map(|member| Some((member.id, member.disk.rotten()?)));
         if let Some((node, name)) = rotten {
-            return Ok(Some(format!("somebody who sees that {name:?} is damaged on {node}")));
+            return Ok(Some(format!("a member that notices that {name:?} is damaged on {node}")));
         }
         let in_danger = self.in_danger(&top.raft.membership, process.node.state());
         if in_danger.is_none() {

@@ -187,7 +187,7 @@ impl Runner {
                 Err(end) => break end,
             }
             if self.clock.was_suspended(due) {
-                tracing::info!(target: LOG, node = %me, "this machine or process stood still for a while");
+                tracing::info!(target: LOG, node = %me, "this machine or process was paused for a while");
                 self.step(Input::Woke, &mut ready);
                 if let Err(end) = self.carry_out(&mut ready) {
                     break end;

@@ -45,7 +45,7 @@ async fn a_tabs_recording_gives_the_same_bytes_natively() {
     let path = file.to_str().unwrap();
     let told = wordraft(&["replay", path], b"").await.output();
     assert!(told.contains("the same bytes out") && told.contains("the node was killed"), "{told}");
-    for line in ["enters cluster", "== leader in term", "UploadChunk", "FinishJob"] {
+    for line in ["joins cluster", "== leader in term", "UploadChunk", "FinishJob"] {
         assert!(told.contains(line), "no \"{line}\" in\n{told}");
     }
 

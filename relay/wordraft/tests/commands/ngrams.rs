@@ -45,7 +45,7 @@ async fn rare_phrases_are_left_out_and_totals_stay() {
         assert_eq!((&report["top"], &report["sequence"]), (&top, &2.into()), "{report}");
         let shown = wordraft(&[&options, place].concat(), text).await;
         let shown = String::from_utf8(shown.stdout).unwrap();
-        assert!(shown.contains("phrases") && shown.contains("2 words in a row"), "{shown}");
+        assert!(shown.contains("phrases") && shown.contains("2-grams"), "{shown}");
         let csv = wordraft(&[&options, place, &["--csv"]].concat(), text).await;
         assert_eq!(String::from_utf8(csv.stdout).unwrap(), "word,count\nsea the,2\nthe sea,2\n");
     }

@@ -26,7 +26,7 @@ async fn a_killed_nodes_recording_gives_the_same_bytes_again() {
 
     let told = replay(&file, &[]).await.output();
     assert!(told.contains("the same bytes out") && told.contains("the node was killed"), "{told}");
-    for line in ["Quiet Heron (", "enters cluster", "== follower in term", "AddText", "FinishJob"] {
+    for line in ["Quiet Heron (", "joins cluster", "== follower in term", "AddText", "FinishJob"] {
         assert!(told.contains(line), "no \"{line}\" in\n{told}");
     }
     assert_private(&file);
@@ -68,7 +68,7 @@ async fn assert_parts(file: &Path) {
     assert!(some.contains("the recording continues"), "{some}");
 
     let members = replay(file, &["--only", "members"]).await.output();
-    assert!(members.contains("enters cluster") && !members.contains("AddText"), "{members}");
+    assert!(members.contains("joins cluster") && !members.contains("AddText"), "{members}");
 }
 
 async fn assert_damage_is_noticed(file: &Path, copy: &Path) {

@@ -88,6 +88,6 @@ async fn a_member_comes_back_when_its_line_or_its_process_stood_still() {
     let begun = Instant::now();
     cluster.see("that it is back", is_online).await;
     assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
-    node.process().logged("a word about it", |line| line.contains("stood still").then_some(())).await;
+    node.process().logged("a word about it", |line| line.contains("was paused").then_some(())).await;
     assert_eq!(term(&cluster).await, before, "it has disturbed the others");
 }

@@ -342,7 +342,7 @@ impl NoMajority {
 /// "Amber Otter is", "Amber Otter and Quiet Heron are".
 fn list(names: &[String], one: &str, several: &str) -> String {
     match names {
-        [] => format!("Nobody {one}"),
+        [] => format!("No member {one}"),
         [name] => format!("{name} {one}"),
         [first @ .., last] => format!("{} and {last} {several}", first.join(", ")),
     }

@@ -34,7 +34,7 @@ pub(crate) struct Cut {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum CutError {
-    #[error("document {0} is gone")]
+    #[error("document {0} was deleted")]
     NoDocument(DocumentId),
     #[error("the job {0} has more than {max} tasks: count its documents in several jobs", max = limits::JOB_TASKS_MAX)]
     TooMany(JobId),

@@ -114,7 +114,7 @@ impl Transcriber {
 
     fn list(&self, nodes: impl IntoIterator<Item = NodeId>) -> String {
         let names: Vec<String> = nodes.into_iter().map(|node| self.name(node)).collect();
-        if names.is_empty() { "nobody".to_owned() } else { names.join(", ") }
+        if names.is_empty() { "none".to_owned() } else { names.join(", ") }
     }
 
     /// Describes an input.
@@ -140,8 +140,8 @@ impl Transcriber {
             return None;
         }
         let leads =
-            leader.map_or_else(|| "nobody leads".to_owned(), |leader| format!("{} leads", self.name(leader)));
-        let text = format!("== {} in term {term}, {leads}, committed to {commit}", role_name(role));
+            leader.map_or_else(|| "no leader".to_owned(), |leader| format!("{} leads", self.name(leader)));
+        let text = format!("== {} in term {term}, {leads}, commit index {commit}", role_name(role));
         let only_commit = before.is_some_and(|before| RaftState { commit, ..before } == now);
         Some(TranscriptLine { topic: Topic::Raft, is_routine: only_commit, text })
     }
@@ -163,12 +163,12 @@ impl Transcriber {
             Input::Connected(welcome) => {
                 welcome.present.iter().for_each(|peer| self.meet(peer.node, &peer.profile));
                 let present = self.list(welcome.present.iter().map(|peer| peer.node));
-                let role = if welcome.founder { "founds" } else { "enters" };
+                let role = if welcome.founder { "founds" } else { "joins" };
                 notable(Topic::Members, format!("{role} cluster {}; present: {present}", welcome.cluster))
             }
-            Input::Founded => notable(Topic::Members, "the room is this cluster's"),
+            Input::Founded => notable(Topic::Members, "the room belongs to this cluster"),
             Input::Reserved => notable(Topic::Members, "the room is reserved for this cluster"),
-            Input::Disconnected => notable(Topic::Members, "the connection to the relay is gone"),
+            Input::Disconnected => notable(Topic::Members, "disconnected from the relay"),
             Input::Presence(presence) => self.presence(presence),
             Input::Frames(frames) => {
                 let described = frames.iter().map(|(from, frame)| {
@@ -181,7 +181,7 @@ impl Transcriber {
                     requests.iter().map(|(id, request)| request_text(*id, request)).collect();
                 notable(Topic::Requests, texts.join("; "))
             }
-            Input::Abandoned { id } => notable(Topic::Requests, format!("request {} is given up", id.0)),
+            Input::Abandoned { id } => notable(Topic::Requests, format!("request {} is abandoned", id.0)),
             Input::Persisted(sequence) => routine(Topic::Raft, format!("write {} is durable", sequence.0)),
             Input::Block { result, .. } => {
                 let outcome = match result {
@@ -189,18 +189,20 @@ impl Transcriber {
                     Ok(BlockOutcome::Data { bytes, total }) => format!("{} of {total} bytes", bytes.len()),
                     Err(error) => error.to_string(),
                 };
-                notable(Topic::Blocks, format!("the store: {outcome}"))
+                notable(Topic::Blocks, format!("block store: {outcome}"))
             }
-            Input::Computed { result, .. } => notable(Topic::Tasks, format!("the pool: {}", short(result))),
+            Input::Computed { result, .. } => {
+                notable(Topic::Tasks, format!("task result: {}", short(result)))
+            }
             Input::Profile(profile) => notable(Topic::Members, format!("own profile: {}", short(profile))),
-            Input::Leaving(true) => notable(Topic::Members, "may be gone any moment"),
-            Input::Leaving(false) => notable(Topic::Members, "stays after all"),
-            Input::Deadline => routine(Topic::Time, "the deadline has come"),
-            Input::Woke => notable(Topic::Time, "stood still until now"),
+            Input::Leaving(true) => notable(Topic::Members, "prepares to leave"),
+            Input::Leaving(false) => notable(Topic::Members, "is no longer leaving"),
+            Input::Deadline => routine(Topic::Time, "timer expired"),
+            Input::Woke => notable(Topic::Time, "resumes after a pause"),
             Input::Disk { free } => routine(Topic::Blocks, format!("{free} bytes are free on the disk")),
             Input::Succeeded { cluster, by } => {
                 let text =
-                    format!("cluster {cluster} takes the place of the former one, by {}", self.name(*by));
+                    format!("cluster {cluster}, founded by {}, replaces the previous one", self.name(*by));
                 notable(Topic::Members, text)
             }
         }
@@ -210,14 +212,14 @@ impl Transcriber {
         let text = match presence {
             Presence::Joined(Peer { node, profile }) => {
                 self.meet(*node, profile);
-                format!("{} has come", self.name(*node))
+                format!("{} connected", self.name(*node))
             }
             Presence::Changed(Peer { node, profile }) => {
                 let before = self.name(*node);
                 self.meet(*node, profile);
                 format!("{before} is now {}", short(profile))
             }
-            Presence::Left(node) => format!("{} has gone", self.name(*node)),
+            Presence::Left(node) => format!("{} disconnected", self.name(*node)),
         };
         notable(Topic::Members, text)
     }
@@ -227,7 +229,9 @@ impl Transcriber {
             Err(error) => notable(Topic::Members, format!("a frame of {} bytes: {error}", frame.bytes())),
             Ok(PeerMessage::Raft(message)) => raft_message(&message),
             Ok(PeerMessage::Proposal(proposal)) => notable(Topic::Requests, short(&proposal)),
-            Ok(PeerMessage::Block(BlockMessage::Heard { .. })) => routine(Topic::Blocks, "holdings heard"),
+            Ok(PeerMessage::Block(BlockMessage::Heard { .. })) => {
+                routine(Topic::Blocks, "acknowledges the list of blocks")
+            }
             Ok(PeerMessage::Block(message)) => {
                 let bulk =
                     if frame.bulk.is_empty() { "" } else { &format!(" and {} bytes", frame.bulk.len()) };
@@ -237,13 +241,13 @@ impl Transcriber {
             Ok(PeerMessage::Gossip(message)) => {
                 let text = match message {
                     Gossip::Status(_) => "its status",
-                    Gossip::Statuses(_) => "everybody's status",
+                    Gossip::Statuses(_) => "the status of all members",
                     Gossip::Progress(_) => "progress of jobs",
                     Gossip::Machine(_) => "its clock and disk",
                     Gossip::Machines(_) => "all clocks and disks",
                     Gossip::Ask(_) => "asks how this node sees the cluster",
                     Gossip::Answer(..) => "how it sees the cluster",
-                    Gossip::LostEntries(_) => "who has lost log entries",
+                    Gossip::LostEntries(_) => "members that have lost log entries",
                 };
                 routine(Topic::Gossip, text)
             }
@@ -273,14 +277,13 @@ impl Transcriber {
         described.extend(
             to_relay
                 .iter()
-                .map(|notice| notable(Topic::Members, format!("tells the relay: {}", short(notice)))),
+                .map(|notice| notable(Topic::Members, format!("notifies the relay: {}", short(notice)))),
         );
         described.extend(blocks.iter().map(block_operation));
-        described.extend(
-            compute.iter().map(|task| notable(Topic::Tasks, format!("has the pool do {}", short(task)))),
-        );
+        described
+            .extend(compute.iter().map(|task| notable(Topic::Tasks, format!("starts task {}", short(task)))));
         let called_off = call_off.iter();
-        described.extend(called_off.map(|task| notable(Topic::Tasks, format!("calls off task {}", task.0))));
+        described.extend(called_off.map(|task| notable(Topic::Tasks, format!("cancels task {}", task.0))));
         described.extend(replies.iter().map(|(id, result)| {
             notable(Topic::Requests, format!("answers request {}: {}", id.0, short(result)))
         }));
@@ -289,7 +292,7 @@ impl Transcriber {
             deadline
                 .iter()
                 .filter(|deadline| deadline.reason != DeadlineReason::Gossip)
-                .map(|deadline| routine(Topic::Time, format!("wants to be woken for {:?}", deadline.reason))),
+                .map(|deadline| routine(Topic::Time, format!("sets a timer for {:?}", deadline.reason))),
         );
         described
     }
@@ -303,10 +306,10 @@ impl Transcriber {
             },
             PersistOp::Raft(StorageOp::Append(entries)) => entry_list(entries),
             PersistOp::Raft(StorageOp::Snapshot(snapshot)) => {
-                format!("the leader's snapshot to {}", snapshot.meta.last)
+                format!("the leader's snapshot up to {}", snapshot.meta.last)
             }
             PersistOp::Raft(StorageOp::CompactTo { snapshot, .. }) => {
-                format!("a snapshot to {}", snapshot.meta.last)
+                format!("a snapshot up to {}", snapshot.meta.last)
             }
         }
     }
@@ -344,21 +347,23 @@ fn raft_message(message: &raft::Message) -> TranscriptLine {
             return routine(Topic::Raft, format!("heartbeat of term {term}, commit {commit}"));
         }
         Message::HeartbeatResponse { term, .. } => {
-            return routine(Topic::Raft, format!("heartbeat heard, term {term}"));
+            return routine(Topic::Raft, format!("heartbeat response, term {term}"));
         }
-        Message::PreVote { term, last, .. } => format!("would you vote for me in term {term}? log to {last}"),
-        Message::Vote { term, last, .. } => format!("vote for me in term {term}! log to {last}"),
+        Message::PreVote { term, last, .. } => {
+            format!("requests a pre-vote for term {term}, last entry {last}")
+        }
+        Message::Vote { term, last, .. } => format!("requests a vote in term {term}, last entry {last}"),
         Message::VoteResponse { term, granted, .. } => {
-            format!("{} in term {term}", if *granted { "votes" } else { "does not vote" })
+            format!("{} in term {term}", if *granted { "grants its vote" } else { "refuses its vote" })
         }
         Message::Append { term, previous, entries, commit, .. } => {
             format!("append in term {term} after {previous}: {}; commit {commit}", entry_list(entries))
         }
         Message::AppendResponse { outcome: AppendOutcome::Accepted { matched }, .. } => {
-            format!("holds all to {matched}")
+            format!("log matches up to {matched}")
         }
         Message::AppendResponse { outcome: AppendOutcome::Rejected { previous, hint }, .. } => {
-            format!("does not hold {previous}; try {hint}")
+            format!("log does not match at {previous}; retry from {hint}")
         }
         other => short(other),
     };
@@ -375,7 +380,7 @@ fn entry_list(entries: &[Entry]) -> String {
 
 fn entry(entry: &Entry) -> String {
     let says = match &entry.payload {
-        Payload::Noop => "the leader's first".to_owned(),
+        Payload::Noop => "no-op".to_owned(),
         Payload::Membership(membership) => short(membership),
         Payload::Command(bytes) => match Stamped::decode(bytes) {
             Ok(stamped) => short(&stamped.command),
@@ -391,7 +396,7 @@ fn block_operation(operation: &BlockOp) -> TranscriptLine {
             format!("stores {name:?}, {} bytes", bytes.len())
         }
         BlockOp::Get { name, offset, .. } => {
-            format!("reads {name:?} from {offset} on")
+            format!("reads {name:?} from offset {offset}")
         }
         BlockOp::Delete { names } => format!("deletes {} blocks", names.len()),
     };
@@ -402,8 +407,8 @@ fn event(event: &Event) -> TranscriptLine {
     match event {
         Event::Cluster(_) => routine(Topic::Gossip, "shows the cluster"),
         Event::Progress(_) => routine(Topic::Gossip, "shows progress"),
-        Event::Happened(happening) => notable(Topic::Members, format!("tells: {}", short(&happening.what))),
-        other => notable(Topic::Requests, format!("tells: {}", short(other))),
+        Event::Happened(happening) => notable(Topic::Members, format!("reports: {}", short(&happening.what))),
+        other => notable(Topic::Requests, format!("reports: {}", short(other))),
     }
 }
 

@@ -240,7 +240,7 @@ fn two_that_disagree_wait_for_a_third_and_give_up_without_one() {
     let id = verify(&mut cluster, nodes[0], document.id, 2);
     cluster.run_for(Duration::from_secs(45));
     match job(&cluster, nodes[0], id).unwrap().state {
-        JobState::Failed { reason, .. } => assert!(reason.contains("do not agree"), "{reason}"),
+        JobState::Failed { reason, .. } => assert!(reason.contains("disagree"), "{reason}"),
         other => panic!("{other:?}"),
     }
     assert_eq!(quarantined(&cluster, nodes[0]), [].into(), "nobody knows who lies");

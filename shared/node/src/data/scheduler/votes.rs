@@ -307,7 +307,7 @@ impl Scheduler {
         let votes = &mut run.states[task as usize].votes;
         let is_believed = context.config.broken(Mutation::FirstOpinionIsBelieved);
         if votes.is_deadlocked(verify, others, context.now) {
-            let reason = "the members do not agree about a part of the text, and nobody is left to decide it";
+            let reason = "the members disagree about a part of the text, and no other member is available to recount it";
             return self.end(context, id, Command::FailJob { id, reason: reason.to_owned() });
         }
         let agreed = votes.settle(verify, others.answering, is_believed);
