@@ -266,4 +266,7 @@ pub struct StopWordList {
     pub name: String,
     /// The number of words in the list.
     pub words: u64,
+    /// How many of the given words are in the list. Only if words were given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub matches: Option<u64>,
 }

@@ -5,7 +5,7 @@ use super::description::Described;
 use super::error::{ApiError, ApiResult};
 use super::jobs::check_top;
 use super::keep_alive;
-use super::query::{NoParameters, Query};
+use super::query::Query;
 use crate::api::{StopWordList, StopWordLists};
 use crate::service::{Blocking, CorpusError, StoredCorpus, StoredCount, stop_list, stop_lists};
 use axum::Json;
@@ -16,6 +16,7 @@ use questions::keywords::{Compare, Compared};
 use questions::{Hidden, Options, Paging, Question, Registry, check_range};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
+use std::collections::BTreeSet;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
 use utoipa::openapi::{Content, ObjectBuilder, Ref, ResponseBuilder, Type};
 use utoipa::{IntoParams, PartialSchema as _, ToSchema};
@@ -215,13 +216,26 @@ pub async fn compare(
     .await
 }
 
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct Sample {
+    /// Lower-case words, separated by spaces. For a text's most frequent words, the list with most matches names its language
+    #[param(example = "the of sea")]
+    words: Option<String>,
+}
+
 /// List the languages that have stop words
 #[utoipa::path(
-    get, path = "/stop-words", tag = "questions", operation_id = "list_stop_words",
+    get, path = "/stop-words", tag = "questions", operation_id = "list_stop_words", params(Sample),
     responses((status = 200, body = StopWordLists)),
 )]
-pub async fn stop_words(_: Access, _: NoParameters) -> Json<StopWordLists> {
-    let list = |(name, words): (&str, usize)| StopWordList { name: name.to_owned(), words: words as u64 };
+pub async fn stop_words(_: Access, Query(sample): Query<Sample>) -> Json<StopWordLists> {
+    let given: Option<BTreeSet<&str>> = sample.words.as_ref().map(|words| words.split_whitespace().collect());
+    let list = |(name, words): (&str, usize)| {
+        let list = stop_list(name).unwrap_or_default().lines();
+        let matches = given.as_ref().map(|given| list.filter(|word| given.contains(word)).count() as u64);
+        StopWordList { name: name.to_owned(), words: words as u64, matches }
+    };
     Json(StopWordLists { languages: stop_lists().map(list).collect() })
 }
 

@@ -1,4 +1,4 @@
-//! The page's files: embedded in release builds (see `build.rs`), and otherwise read from `dist/`.
+//! The page's files: embedded in release builds (see `build/main.rs`), and otherwise read from `dist/`.
 
 use axum::body::Bytes;
 

@@ -22,6 +22,7 @@ mod idempotency;
 mod jobs;
 pub(crate) mod keep_alive;
 mod kv;
+mod manual;
 mod metrics;
 pub mod origin;
 mod packed;

@@ -2,11 +2,12 @@
 
 use super::error::ApiError;
 use super::files::{File, file};
-use super::{docs, packed};
+use super::{docs, manual, packed};
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::{BASE64, HEXLOWER};
+use node::wire::host::split_view;
 use sha2::{Digest as _, Sha256};
 use std::sync::LazyLock;
 
@@ -20,16 +21,28 @@ If `cargo xtask run` is building it, it will appear shortly. Otherwise:    cargo
 The API is already available under /api/v1/rooms/lobby/, and so is the command line.
 ";
 
+const NO_SUCH_ROOM: &str = "\
+This address is not a room. Check the link that you were given.
+
+The name of a room has only lower-case letters, digits and hyphens, as in /r/class-7b.
+";
+
 const NOT_BUILT_REFRESH_SECONDS: HeaderValue = HeaderValue::from_static("5");
 
 /// The fallback route: serves static files, and the page itself for links to rooms.
 pub async fn serve(request: Request) -> Response {
     let path = request.uri().path().trim_start_matches('/').to_owned();
     let of_docs = path.strip_prefix("api/docs/").and_then(|name| docs::file(name, request.headers()));
+    let of_docs = of_docs.or_else(|| manual::file(&path));
     let is_page = path.is_empty() || is_room_link(&path);
     let name = if is_page { INDEX } else { &path };
     let found = file(name);
     if !(is_page || of_docs.is_some() || found.is_some()) {
+        // People mistype links to rooms, and a browser would show them JSON.
+        let accepted = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
+        if path.starts_with("r/") && accepted.is_some_and(|types| types.contains("text/html")) {
+            return (StatusCode::NOT_FOUND, NO_SUCH_ROOM).into_response();
+        }
         return ApiError::not_found(format!("there is nothing at /{path}"))
             .hint("the page is at /, the API under /api/v1/rooms/ROOM/")
             .into_response();
@@ -47,8 +60,7 @@ pub async fn serve(request: Request) -> Response {
 }
 
 fn is_room_link(path: &str) -> bool {
-    path.strip_prefix("r/")
-        .is_some_and(|room| room.trim_end_matches('/').parse::<base::ids::RoomName>().is_ok())
+    path.strip_prefix("r/").is_some_and(|rest| split_view(rest).0.parse::<base::ids::RoomName>().is_ok())
 }
 
 async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response {
@@ -198,6 +210,7 @@ mod tests {
     #[test]
     fn links_to_rooms_lead_to_the_page() {
         assert!(is_room_link("r/lobby") && is_room_link("r/attic/"));
+        assert!(is_room_link("r/lobby/keys") && !is_room_link("r/lobby/attic"));
         assert!(!is_room_link("r/") && !is_room_link("r/UP") && !is_room_link("x/lobby"));
     }
 }

@@ -110,7 +110,7 @@ impl FromStr for Link {
             "" => RoomName::default(),
             path => {
                 let name = path.strip_prefix("r/").ok_or_else(|| wrong("the path is not /r/ROOM"))?;
-                name.parse().map_err(|error| wrong(&format!("{error}")))?
+                node::wire::host::split_view(name).0.parse().map_err(|error| wrong(&format!("{error}")))?
             }
         };
         Ok(Link { origin: format!("{scheme}://{authority}"), room, fragment: Fragment::parse(fragment) })

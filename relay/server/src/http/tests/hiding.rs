@@ -78,6 +78,10 @@ async fn answers_have_the_same_figures_without_hidden_words() {
 #[tokio::test]
 async fn languages_without_a_list_are_refused_and_the_others_listed() {
     let server = Server::start().await;
+    let matched: StopWordLists =
+        serde_json::from_value(server.json("stop-words?words=und+der+die+meer").await).unwrap();
+    let best = matched.languages.iter().max_by_key(|list| list.matches).unwrap();
+    assert_eq!((best.name.as_str(), best.matches), ("german", Some(3)));
     let lists: StopWordLists = serde_json::from_value(server.json("stop-words").await).unwrap();
     assert!(lists.languages.iter().any(|list| list.name == "english" && list.words > 100), "{lists:?}");
     let job = server.count(&[TEXT], "words").await;

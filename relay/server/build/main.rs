@@ -1,4 +1,6 @@
-//! Embeds the stop word lists and, in release builds, the page.
+//! Embeds the stop word lists, the manual and, in release builds, the page.
+
+mod manual;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -36,7 +38,7 @@ const LANGUAGES: [(&str, &str); 27] = [
 ];
 
 fn main() -> io::Result<()> {
-    println!("cargo::rerun-if-changed=build.rs");
+    println!("cargo::rerun-if-changed=build");
     println!("cargo::rustc-check-cfg=cfg(embedded_page)");
     let out = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets it"));
     if wasm_build::embeds_page()
@@ -44,6 +46,7 @@ fn main() -> io::Result<()> {
     {
         wasm_build::fail(&error);
     }
+    manual::write(&out)?;
     write_stop_words(&out)
 }
 

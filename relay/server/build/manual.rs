@@ -1,0 +1,104 @@
+//! Renders the project's documents as HTML, so that every server can show its own manual without the internet.
+
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
+use std::io;
+use std::path::Path;
+
+const FRAME: &str = include_str!("manual.html");
+
+/// The folders with documents, relative to the repository.
+const FOLDERS: [&str; 3] = ["", "docs/", "docs/decisions/"];
+
+/// Writes a Rust expression: each file's path below `/manual/`, with its content.
+pub fn write(out: &Path) -> io::Result<()> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    println!("cargo::rerun-if-changed={}", root.join("docs").display());
+    let mut paths = Vec::new();
+    for folder in FOLDERS {
+        for entry in std::fs::read_dir(root.join(folder))? {
+            let path = format!("{folder}{}", entry?.file_name().to_string_lossy());
+            if path.ends_with(".md")
+                || !folder.is_empty() && (path.ends_with(".svg") || path.ends_with(".yaml"))
+            {
+                println!("cargo::rerun-if-changed={}", root.join(&path).display());
+                paths.push(path);
+            }
+        }
+    }
+    paths.sort();
+    let mut files = Vec::new();
+    for path in &paths {
+        let text = std::fs::read_to_string(root.join(path))?;
+        files.push((address(path), if path.ends_with(".md") { render(path, &text, &paths) } else { text }));
+    }
+    std::fs::write(out.join("manual.rs"), format!("{files:?}"))
+}
+
+/// `docs/keys.md` is at `keys`, and the README is the first page.
+fn address(path: &str) -> &str {
+    if path == "README.md" { "" } else { path.trim_start_matches("docs/").trim_end_matches(".md") }
+}
+
+/// Where a link in the document `from` leads. `None` if its target, such as a source file, is not in the manual.
+fn resolve(from: &str, link: &str, paths: &[String]) -> Option<String> {
+    if link.contains("://") || link.starts_with('#') {
+        return Some(link.to_owned());
+    }
+    let (file, anchor) = link.split_at(link.find('#').unwrap_or(link.len()));
+    let mut parts: Vec<&str> = from.split('/').collect();
+    parts.pop();
+    for part in file.split('/') {
+        match part {
+            ".." => _ = parts.pop(),
+            "" => parts.push("README.md"),
+            part => parts.push(part),
+        }
+    }
+    let path = parts.join("/");
+    paths.contains(&path).then(|| format!("/manual/{}{anchor}", address(&path)))
+}
+
+/// The anchor that GitHub gives a heading, since the documents link to those.
+fn anchor(heading: &str) -> String {
+    let kept = heading.chars().filter(|letter| letter.is_alphanumeric() || " -_".contains(*letter));
+    kept.collect::<String>().to_lowercase().replace(' ', "-")
+}
+
+fn render(path: &str, text: &str, paths: &[String]) -> String {
+    let events: Vec<Event<'_>> = Parser::new_ext(text, Options::ENABLE_TABLES).collect();
+    let heading = |start: usize| -> String {
+        let inside =
+            events[start..].iter().take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_))));
+        inside
+            .filter_map(
+                |event| if let Event::Text(text) | Event::Code(text) = event { Some(&**text) } else { None },
+            )
+            .collect()
+    };
+    let mut is_linked = true;
+    let events = events.iter().cloned().enumerate().filter_map(|(at, mut event)| {
+        match &mut event {
+            Event::Start(Tag::Heading { id, .. }) => *id = Some(anchor(&heading(at)).into()),
+            Event::Start(Tag::Link { dest_url, .. }) => {
+                let target = resolve(path, dest_url, paths);
+                is_linked = target.is_some();
+                *dest_url = target?.into();
+            }
+            Event::Start(Tag::Image { dest_url, .. }) => {
+                *dest_url = resolve(path, dest_url, paths).unwrap_or_default().into()
+            }
+            Event::End(TagEnd::Link) if !is_linked => return None,
+            _ => {}
+        }
+        Some(event)
+    });
+    let (mut title, mut body) = (String::new(), String::new());
+    html::push_html(&mut title, [Event::Text(heading(0).into())].into_iter());
+    html::push_html(&mut body, events);
+    // Wide tables and code scroll, which the keyboard must reach. An empty header cell heads nothing.
+    let body = body
+        .replace("<table>", "<table tabindex=\"0\">")
+        .replace("<pre>", "<pre tabindex=\"0\">")
+        .replace("<th></th>", "<td></td>");
+    FRAME.replace("{title}", &title).replace("{body}", &body)
+}

@@ -1,0 +1,48 @@
+//! Serves the manual under `/manual/`. The build script renders it from the project's documents.
+
+use axum::http::header;
+use axum::response::{IntoResponse as _, Response};
+
+const FILES: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/manual.rs"));
+
+/// `path` has no leading slash.
+pub fn file(path: &str) -> Option<Response> {
+    let name = if path == "manual" { "" } else { path.strip_prefix("manual/")? };
+    let (_, content) = FILES.iter().find(|(known, _)| *known == name)?;
+    let content_type = match name.rsplit_once('.') {
+        Some((_, "svg")) => "image/svg+xml",
+        Some((_, "yaml")) => "text/plain; charset=utf-8",
+        _ => "text/html; charset=utf-8",
+    };
+    Some(([(header::CONTENT_TYPE, content_type)], *content).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_link_leads_to_a_page_and_a_heading() {
+        let (mut links, mut broken) = (0, Vec::new());
+        for (page, html) in FILES {
+            let targets = html.split("href=\"").skip(1).filter_map(|rest| Some(rest.split_once('"')?.0));
+            for target in targets.filter(|target| !target.contains(':')) {
+                let (name, anchor) = target.split_once('#').unwrap_or((target, ""));
+                let name = if name.is_empty() { page } else { name.trim_start_matches("/manual/") };
+                let found = FILES.iter().find(|(known, _)| *known == name);
+                links += 1;
+                if !found
+                    .is_some_and(|(_, html)| anchor.is_empty() || html.contains(&format!("id=\"{anchor}\"")))
+                {
+                    broken.push(format!("{page}: {target}"));
+                }
+            }
+        }
+        assert!(links > 200 && broken.is_empty(), "{links} links, broken: {broken:#?}");
+        assert!(
+            file("manual").is_some()
+                && file("manual/keys").is_some()
+                && file("manual/../Cargo.toml").is_none()
+        );
+    }
+}
