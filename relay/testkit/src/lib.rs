@@ -42,6 +42,6 @@ fn target() -> PathBuf {
     build.parent().expect("a build directory lies in target").to_owned()
 }
 
-fn screenshots() -> PathBuf {
+pub fn screenshots() -> PathBuf {
     target().join("screenshots")
 }

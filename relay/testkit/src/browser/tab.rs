@@ -70,15 +70,62 @@ impl Tab {
         node.as_str().expect("an id is a text").to_owned()
     }
 
+    /// Clicks *Leave* in the menu.
+    pub async fn leave(&self) {
+        self.click("#menu summary").await;
+        self.click("#stop").await;
+    }
+
+    /// Clicks a control that saves a file, and returns the file's bytes.
+    pub async fn download(&self, selector: &str) -> Vec<u8> {
+        self.run(
+            "window.saved = null;
+             HTMLAnchorElement.prototype.click = function () { window.saved = window.blobs[this.href]; };
+             window.made ??= URL.createObjectURL;
+             URL.createObjectURL = (blob) => { const url = made.call(URL, blob); (window.blobs ??= {})[url] = blob; return url; };",
+        )
+        .await;
+        self.click(selector).await;
+        self.until("window.saved", PATIENCE).await;
+        let read = "return new Promise((done) => {
+            const reader = new FileReader();
+            reader.onload = () => done(reader.result.split(',')[1]);
+            reader.readAsDataURL(window.saved);
+        })";
+        let encoded = self.run(read).await;
+        data_encoding::BASE64
+            .decode(encoded.as_str().expect("a text").as_bytes())
+            .expect("browsers write valid Base64")
+    }
+
     /// The visible text of the first match of `selector`.
     pub async fn text(&self, selector: &str) -> String {
         let element = self.element(selector).await;
         element.text().await.unwrap_or_else(|error| panic!("{selector} has no text: {error}"))
     }
 
+    /// WebDriver clicks at the position where it last saw the element, which may have moved since, as members join or answers
+    /// arrive. A click that lands elsewhere is therefore stopped before the page sees it, and repeated.
     pub async fn click(&self, selector: &str) {
-        let element = self.element(selector).await;
-        element.click().await.unwrap_or_else(|error| panic!("{selector} cannot be clicked: {error}"));
+        const GUARD: &str = "const wanted = arguments[0];
+            window.clickGuard?.abort();
+            Object.assign(window, { clickGuard: new AbortController(), clickMissed: false });
+            addEventListener('click', (click) => {
+                window.clickGuard.abort();
+                window.clickMissed = click.isTrusted && !wanted.contains(click.target);
+                if (window.clickMissed) { click.preventDefault(); click.stopImmediatePropagation(); }
+            }, { capture: true, signal: window.clickGuard.signal });";
+        until(&format!("a click on {selector}"), PATIENCE, async || {
+            let element = self.element(selector).await;
+            self.try_run(GUARD, vec![json!(element)]).await.map_err(|error| error.to_string())?;
+            element.click().await.map_err(|error| error.to_string())?;
+            // The click may have closed the page.
+            match self.try_run("window.clickGuard?.abort(); return window.clickMissed", Vec::new()).await {
+                Ok(Value::Bool(true)) => Err("the element moved".to_owned()),
+                _ => Ok(()),
+            }
+        })
+        .await;
     }
 
     pub async fn type_into(&self, selector: &str, text: &str) {

@@ -169,3 +169,17 @@ fn processes_with(argument: &str) -> Vec<String> {
     let commands = entries.filter_map(|entry| std::fs::read_to_string(entry.path().join("cmdline")).ok());
     commands.filter(|command| command.contains(argument)).collect()
 }
+
+#[tokio::test]
+async fn a_click_reaches_a_button_that_moves_and_nothing_else() {
+    let browser = Browser::start().await;
+    let tab = browser.open(&serve().await).await;
+    tab.run(
+        "window.clicked = [];
+         document.addEventListener('click', (click) => clicked.push(click.target.tagName));
+         addEventListener('mousedown', () => document.querySelector('#dropped').style.height = '200px', { once: true });",
+    )
+    .await;
+    tab.click("button").await;
+    assert_eq!(tab.run("return clicked").await, json!(["BUTTON"]));
+}
