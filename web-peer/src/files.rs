@@ -6,7 +6,7 @@ use js_sys::{Array, Uint8Array};
 use node::state_machine::{Job, JobState, Origin};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
-use tables::Format;
+use tables::{Cell, Format, Sheet};
 use texts::{Encoding, Evidence, Kind, Metadata, Note, Options, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
@@ -22,6 +22,33 @@ pub enum ToFiles {
     },
     /// Exports a finished job's table, attached as CSV. Answered by [`FromFiles::Table`].
     Write { form: Format, job: Box<Job>, texts: TextsOfJob },
+    /// Writes a workbook. Answered by [`FromFiles::Table`].
+    WriteSheet(OwnedSheet),
+}
+
+/// A [`Sheet`] that can be kept for a later click, and sent to this worker.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OwnedSheet {
+    name: String,
+    head: Vec<String>,
+    rows: Vec<Vec<Cell>>,
+}
+
+impl From<Sheet<'_>> for OwnedSheet {
+    fn from(Sheet { name, head, rows }: Sheet<'_>) -> OwnedSheet {
+        OwnedSheet { name: name.to_owned(), head: head.into_iter().map(str::to_owned).collect(), rows }
+    }
+}
+
+impl OwnedSheet {
+    /// Moves the rows into a sheet without a name.
+    pub fn take(&mut self) -> Sheet<'_> {
+        Sheet {
+            name: "",
+            rows: std::mem::take(&mut self.rows),
+            head: self.head.iter().map(String::as_str).collect(),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -88,11 +115,9 @@ pub fn run() {
                 read(&target, &name, encoding.as_deref(), blob)
             }
             Ok((ToFiles::Write { form, job, texts }, Attachment::Blob(table))) => {
-                match write(form, &job, texts, table) {
-                    Ok(file) => post_with(&target, &FromFiles::Table, Attachment::Blob(file)),
-                    Err(_) => post(&target, &FromFiles::Crashed),
-                }
+                post_table(&target, write(form, &job, texts, table))
             }
+            Ok((ToFiles::WriteSheet(sheet), _)) => post_table(&target, write_sheet(sheet)),
             _ => post(&target, &FromFiles::Crashed),
         };
     });
@@ -108,6 +133,20 @@ fn read(target: &JsValue, name: &str, encoding: Option<&str>, blob: Blob) -> Res
         let _torn_down = sink.refused(name, why);
     }
     post(target, &FromFiles::Done)
+}
+
+fn post_table(target: &JsValue, file: io::Result<Blob>) -> Result<(), JsValue> {
+    match file {
+        Ok(file) => post_with(target, &FromFiles::Table, Attachment::Blob(file)),
+        Err(_) => post(target, &FromFiles::Crashed),
+    }
+}
+
+fn write_sheet(mut sheet: OwnedSheet) -> io::Result<Blob> {
+    // The page ends this worker after one file.
+    let (name, mut file) = (sheet.name.clone().leak(), Vec::new());
+    Sheet { name, ..sheet.take() }.write_workbook(&mut file)?;
+    blob_of(&Array::of1(&Uint8Array::from(file.as_slice())))
 }
 
 fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<Blob> {

@@ -16,7 +16,7 @@ pub struct Sheet<'a> {
 }
 
 /// A value in a [`Sheet`].
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 pub enum Cell {
     /// Text, even if it looks like a number or formula.
     Text(String),

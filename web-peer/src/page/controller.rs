@@ -1,24 +1,22 @@
 //! Turns user actions into requests to the node, and its notifications into model actions.
 
 use super::deletion::Timers;
+use super::export::save;
 use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
 use super::place::{self, RoomAddress};
-use super::{link, script, storage, table, watcher};
+use super::{ask, link, script, storage, table, watcher};
 use crate::bridge::{Client, ClientError, Connection, Notice, Start};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
 use futures_util::future::{join3, select};
-use gloo_timers::callback::Timeout;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{Reply, Request, RequestError};
-use node::state_machine::{Job, JobKind, JobOptions, MemberPolicy, TextFields};
+use node::state_machine::{Job, JobKind, JobOptions, MemberPolicy, TextFields, check_fields};
 use std::cell::{Cell, RefCell, RefMut};
 use std::pin::pin;
 use std::rc::Rc;
 use tables::Format;
-use wasm_bindgen::prelude::*;
-use web_sys::{Blob, HtmlAnchorElement, Url, window};
 use words::Mode;
 use yew::UseReducerDispatcher;
 use yew::platform::spawn_local;
@@ -35,8 +33,8 @@ const LEAVE_TIMEOUT_MS: u32 = 3000;
 /// Between attempts to load lists that the node could not give yet.
 const LOADING_PAUSE_MS: u32 = 500;
 
-/// How long the object URL of a download stays valid.
-const SAVING_TIME_MAX_MS: u32 = 60_000;
+/// How long actions are collected for one render.
+const BATCH_MS: u32 = 50;
 
 /// Clones are the same controller.
 #[derive(Clone)]
@@ -45,6 +43,8 @@ pub struct Controller(Rc<Inner>);
 struct Inner {
     client: RefCell<Option<Client>>,
     dispatch: UseReducerDispatcher<Model>,
+    queued: RefCell<Vec<Action>>,
+    is_flush_due: Cell<bool>,
     next_key: Cell<u32>,
     watch: RefCell<Option<Watch>>,
     /// The key of the [`Controller::load`] call in progress.
@@ -63,6 +63,8 @@ impl Controller {
         Controller(Rc::new(Inner {
             client: RefCell::default(),
             dispatch,
+            queued: RefCell::default(),
+            is_flush_due: Cell::default(),
             next_key: Cell::new(0),
             watch: RefCell::default(),
             loading: Cell::default(),
@@ -86,7 +88,7 @@ impl Controller {
                 *self.0.client.borrow_mut() = Some(client.clone());
                 *self.0.watch.borrow_mut() = Some(lifecycle::watch(client));
             }
-            Err(message) => self.0.dispatch.dispatch(Notice::Failed(message).into()),
+            Err(message) => self.dispatch(Notice::Failed(message).into()),
         }
     }
 
@@ -140,13 +142,11 @@ impl Controller {
     pub fn erase(&self) {
         let controller = self.clone();
         spawn_local(async move {
-            let message = "Another tab of this site is still open. Close it, then try again.".to_owned();
-            controller.dispatch(match storage::erase().await {
-                Ok(()) => Action::Erased,
-                Err(_) => {
-                    Action::Problem(Problem { key: controller.next_key(), message, details: Vec::new() })
-                }
-            });
+            match storage::erase().await {
+                Ok(()) => controller.dispatch(Action::Erased),
+                Err(_) => controller
+                    .report("Another tab of this site is still open. Close it, then try again.".to_owned()),
+            }
         });
     }
 
@@ -195,6 +195,7 @@ impl Controller {
     }
 
     pub fn count_again(&self, document: DocumentId, mode: Mode) {
+        self.open(None);
         let controller = self.clone();
         spawn_local(async move {
             let _selected_already = controller.submit(vec![document], mode).await;
@@ -220,13 +221,25 @@ impl Controller {
         }
     }
 
-    /// Sets the same fields on all these texts. An empty value removes a field.
-    pub async fn describe(&self, documents: Vec<DocumentId>, said: TextFields) -> Result<(), String> {
-        for some in documents.chunks(DESCRIBED_AT_ONCE) {
-            let texts = some.iter().map(|id| (*id, said.clone())).collect();
-            self.change(Request::SetFields { texts }).await?;
+    /// Sets fields of texts. An empty value removes a field.
+    pub async fn describe(&self, texts: Vec<(DocumentId, TextFields)>) -> Result<(), String> {
+        texts.iter().try_for_each(|(_, fields)| check_fields(fields))?;
+        for some in texts.chunks(DESCRIBED_AT_ONCE) {
+            self.change(Request::SetFields { texts: some.iter().cloned().collect() }).await?;
         }
         Ok(())
+    }
+
+    /// Like [`Controller::describe`], but shows a failure as a problem.
+    pub async fn set_fields(&self, texts: Vec<(DocumentId, TextFields)>) {
+        if let Err(message) = self.describe(texts).await {
+            self.report(message);
+        }
+    }
+
+    /// Shows the answer to a question, or the selected count.
+    pub fn open(&self, question: Option<ask::Question>) {
+        self.dispatch(Action::Open(question));
     }
 
     pub fn cancel(&self, job: JobId) {
@@ -247,11 +260,11 @@ impl Controller {
     }
 
     pub fn select(&self, job: JobId) {
-        self.0.dispatch.dispatch(Action::Select(job));
+        self.dispatch(Action::Select(job));
     }
 
     pub fn dismiss(&self, problem: u32) {
-        self.0.dispatch.dispatch(Action::ProblemRead { key: problem });
+        self.dispatch(Action::ProblemRead { key: problem });
     }
 
     pub fn download_recording(&self) {
@@ -288,16 +301,46 @@ impl Controller {
     }
 
     pub(super) fn complain(&self, error: &RequestError) {
-        let (key, message) = (self.next_key(), describe(error));
-        self.dispatch(Action::Problem(Problem { key, message, details: Vec::new() }));
+        self.report(describe(error));
+    }
+
+    pub(super) fn report(&self, message: String) {
+        self.dispatch(Action::Problem(Problem { key: self.next_key(), message, details: Vec::new() }));
     }
 
     pub(super) fn deletions(&self) -> RefMut<'_, Timers> {
         self.0.deletions.borrow_mut()
     }
 
+    /// Applies actions in order. Those that the user has not just caused wait briefly, because they come in bursts.
     pub(super) fn dispatch(&self, action: Action) {
-        self.0.dispatch.dispatch(action);
+        let is_background = matches!(
+            action,
+            Action::Notice(_)
+                | Action::ReadingStarted { .. }
+                | Action::FilesRead(_)
+                | Action::UploadStarted { .. }
+                | Action::UploadProgress { .. }
+                | Action::UploadEnded { .. }
+        );
+        self.0.queued.borrow_mut().push(action);
+        if !is_background {
+            self.flush();
+        } else if !self.0.is_flush_due.replace(true) {
+            let controller = self.clone();
+            spawn_local(async move {
+                TimeoutFuture::new(BATCH_MS).await;
+                controller.0.is_flush_due.set(false);
+                controller.flush();
+            });
+        }
+    }
+
+    fn flush(&self) {
+        let actions = self.0.queued.take();
+        if !actions.is_empty() {
+            self.0.dispatch.dispatch(Action::Batch(actions));
+        }
     }
 
     pub(super) fn next_key(&self) -> u32 {
@@ -317,19 +360,4 @@ pub(super) fn describe(error: &RequestError) -> String {
         RequestError { message, hint, .. } if message.ends_with('.') => format!("{message} {hint}"),
         RequestError { message, hint, .. } => format!("{message}: {hint}"),
     }
-}
-
-/// Makes the browser save a file under `name`.
-pub(super) fn save(name: &str, file: &Blob) {
-    let saved = Url::create_object_url_with_blob(file).and_then(|url| {
-        let document = window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;
-        let link: HtmlAnchorElement = document.create_element("a")?.unchecked_into();
-        link.set_href(&url);
-        link.set_download(name);
-        link.click();
-        // Safari reads the file only after the user confirms.
-        Timeout::new(SAVING_TIME_MAX_MS, move || drop(Url::revoke_object_url(&url))).forget();
-        Ok(())
-    });
-    debug_assert!(saved.is_ok(), "a blob of our own can be offered");
 }

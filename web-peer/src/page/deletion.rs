@@ -58,6 +58,8 @@ impl Controller {
 pub struct Props {
     pub document: Rc<Document>,
     pub deletion: Deletion,
+    /// The width of the table.
+    pub columns: usize,
 }
 
 /// Replaces the text's row while its deletion is pending.
@@ -75,16 +77,16 @@ pub fn Deleting(props: &Props) -> Html {
         }
     });
     html! {
-        <li>
+        <tbody><tr><td class="about" colspan={props.columns.to_string()}>
             <span class="deleting" role="status">
                 { "Deleting " }<bdi>{ props.document.name.clone() }</bdi>{ " for everyone" }
             </span>
             if props.deletion == Deletion::Waiting {
                 <span class="actions">
-                    <button ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
+                    <button class="link" ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
                         aria-label={format!("Undo: keep {}", props.document.name)}>{ "Undo" }</button>
                 </span>
             }
-        </li>
+        </td></tr></tbody>
     }
 }

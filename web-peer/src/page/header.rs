@@ -1,11 +1,18 @@
-//! The page header: the tab's name, its connection, and a summary of the cluster.
+//! The header of all views: the room, the views, who is here, *Invite*, and the menu.
 
 use super::controller::Controller;
-use super::link::LinkForm;
+use super::export::save;
+use super::invite::Invite;
 use super::model::Model;
-use super::place::RoomAddress;
-use super::{format, place, text};
+use super::navigation::{View, ViewLink};
+use super::place::{self, RoomAddress};
+use super::popover::Popover;
+use super::text;
 use crate::bridge::Connection;
+use node::wire::invitation::Permission;
+use wasm_bindgen::{JsCast as _, JsValue};
+use wasm_bindgen_futures::JsFuture;
+use yew::platform::spawn_local;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -15,78 +22,78 @@ pub struct Props {
 
 #[component]
 pub fn Header(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
     let model = &props.model;
-    let stop = {
-        let controller = controller.clone();
-        move |_: MouseEvent| controller.stop()
-    };
-    let watches = place::only_watches();
-    let name = model.me.as_ref().map_or("…", |me| me.name.as_str());
+    let room = RoomAddress::here().map(|place| place.room.to_string()).unwrap_or_default();
     let state = match model.connection {
         _ if model.end.is_some() => "bad",
         Some(Connection::Connected) => "good",
         Some(Connection::Refused { .. }) => "bad",
         _ => "waiting",
     };
+    let watches = place::only_watches();
+    let views = View::ALL.into_iter().filter(|view| !watches || *view != View::Keys);
     html! {
-        <header>
-            <div class="bar">
-                <h1>{ "word" }<span>{ "raft" }</span></h1>
-                <p class="me">
-                    if watches {
-                        { "View only " }
-                    } else {
-                        { "You are " }<strong id="my-name">{ name.to_owned() }</strong>
-                    }
-                    <span id="connection" class={classes!("pill", state)}>
-                        { text::connection(model) }
-                    </span>
-                </p>
-                <Theme />
-                if watches {
-                    <button onclick={move |_: MouseEvent| controller.forget()} title="Remove the link from this browser.">{ "Leave" }</button>
-                } else if model.end.is_none() {
-                    <button id="stop" onclick={stop} title="The others continue. You can then delete what is stored here.">
-                        { "Leave" }
-                    </button>
-                }
-            </div>
-            if model.end.is_none() {
-                <Sentence model={props.model.clone()} />
+        <header class="top">
+            <h1 class="brand">{ "word" }<span>{ "raft" }</span></h1>
+            <p class="room"><span class="unseen">{ "Room " }</span>{ room }</p>
+            <nav class="views" aria-label="Views">
+                { for views.map(|view| html! {
+                    <ViewLink to={view} id={format!("to-{}", view.title().to_lowercase())}>{ view.title() }</ViewLink>
+                }) }
+            </nav>
+            <p id="connection" class={state}>{ text::connection(model) }</p>
+            if watches {
+                <p class="view-only">{ "View only" }</p>
+            } else {
+                <Popover id="invite" label="Invite"><Invite connected={state == "good"} /></Popover>
             }
+            <Popover id="menu" label="⋯" name="Menu" is_menu=true><Menu model={model.clone()} /></Popover>
         </header>
     }
 }
 
-/// One sentence each on the status of this tab and of the cluster.
 #[component]
-fn Sentence(props: &Props) -> Html {
-    let Model { cluster, connection, .. } = &*props.model;
-    let Ok(place) = RoomAddress::here() else { return Html::default() };
-    let title = match place.pass() {
-        None => "This room is protected",
-        Some(_) if place.has_ended() => "This link has expired",
-        Some(_) => "The relay refused your connection",
+fn Menu(props: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    let model = &props.model;
+    let leave = match place::only_watches() {
+        true => Callback::from(move |_| controller.forget()),
+        false => Callback::from(move |_| controller.stop()),
     };
-    let is_refused = matches!(connection, Some(Connection::Refused { .. }));
+    let outside =
+        |path: &'static str, label: &'static str| html! { <a href={path} target="_blank">{ label }</a> };
     html! {
-        <div aria-live="polite">
-            <p id="standing">{ text::standing(&props.model, &place) }</p>
-            if let Some(view) = cluster.as_ref().filter(|view| view.quorum.voters > 0 && !is_refused) {
-                <p class="sentence" id="cluster-sentence">{ format::sentence(text::cluster(&props.model, view)) }</p>
+        <div class="menu">
+            if let Some(me) = &model.me {
+                <p>{ "You are " }<strong id="my-name">{ me.name.clone() }</strong></p>
             }
-            if let Some(Connection::Refused { reason, outdated }) = connection {
-                <div class="trouble" id="refused">
-                    <p><strong>{ title }</strong></p>
-                    <p>{ reason.clone() }</p>
-                    if !outdated {
-                        <LinkForm />
-                    }
-                </div>
+            <Theme />
+            if let Some(new_room) = new_room.as_ref().clone() {
+                <a href={new_room} target="_blank">
+                    { "New room" }<small>{ "Only browsers: for elections, counts and keys, but no questions" }</small>
+                </a>
             }
+            { outside("/manual/page", "Manual") }
+            { outside("/api/docs", "API") }
+            if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
+                { outside("/metrics", "Metrics") }
+            } else if place::permission() == Permission::Manage {
+                // A link cannot send the room's secret.
+                <button onclick={|_| spawn_local(async { _ = save_metrics().await })}>{ "Download metrics" }</button>
+            }
+            if model.end.is_none() {
+                <button id="stop" onclick={leave}>{ "Leave" }<small>{ "The others continue without this tab" }</small></button>
+            }
+            <p class="quiet">{ concat!("wordraft ", env!("CARGO_PKG_VERSION")) }</p>
         </div>
     }
+}
+
+async fn save_metrics() -> Result<(), JsValue> {
+    let response = RoomAddress::here()?.fetch_path("/metrics", None).await?;
+    save("metrics.txt", &JsFuture::from(response.blob()?).await?.unchecked_into());
+    Ok(())
 }
 
 #[component]
@@ -104,12 +111,12 @@ fn Theme() -> Html {
         html! { <option {value} selected={*theme == value}>{ label }</option> }
     };
     html! {
-        <label class="theme">
-            <span class="unseen">{ "Colours" }</span>
+        <label>
+            { "Theme" }
             <select onchange={choose}>
-                { option("auto", "Theme: automatic") }
-                { option("light", "Light") }
-                { option("dark", "Dark") }
+                { option("auto", "automatic") }
+                { option("light", "light") }
+                { option("dark", "dark") }
             </select>
         </label>
     }

@@ -1,8 +1,12 @@
 //! Hides stop words and the user's own list of words from tables. Totals still include them.
 
-use super::answer::use_answer;
+use super::answer::{parameters, use_answer, use_latest};
+use super::ask::hidden_of_address;
 use super::format::plural;
+use super::model::Model;
+use super::popover::Popover;
 use super::{place, storage, text};
+use node::state_machine::{JobKind, JobState};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -12,6 +16,10 @@ use yew::prelude::*;
 
 /// In local storage.
 const KEY: &str = "wordraft hidden words";
+
+/// A language is recognised if this many of the most frequent words are its stop words.
+const MATCHES_MIN: u64 = 12;
+const SAMPLED: usize = 50;
 
 thread_local! {
     static REMEMBERED: RefCell<Option<String>> = const { RefCell::new(None) };
@@ -35,6 +43,10 @@ pub struct Hidden {
 impl Hidden {
     pub fn is_empty(&self) -> bool {
         self.lists.is_empty() && self.own_words().is_empty()
+    }
+
+    pub fn description(&self) -> Option<String> {
+        (!self.is_empty()).then(|| text::hidden(&self.lists, self.own_words().len()))
     }
 
     fn own_words(&self) -> Vec<&str> {
@@ -68,13 +80,46 @@ impl Hidden {
 
 #[derive(PartialEq, Properties)]
 pub struct ProviderProps {
+    pub model: UseReducerHandle<Model>,
     pub children: Html,
 }
 
-/// All tables below it hide the same words.
+/// The language of the largest count: the one with the most stop words among its most frequent words.
+#[hook]
+fn use_language(model: &Model) -> Option<String> {
+    let results = model.jobs.values().filter_map(|job| match &job.state {
+        JobState::Done(result) if job.kind == JobKind::Words => Some(&result.summary),
+        _ => None,
+    });
+    let top = results.max_by_key(|summary| summary.totals.total).into_iter().flat_map(|summary| &summary.top);
+    let words: Vec<&str> = top.take(SAMPLED).filter_map(|word| str::from_utf8(&word.prefix).ok()).collect();
+    let path = format!("stop-words?{}", parameters(&[("words", &words.join(" "))]));
+    let (_, answer) =
+        use_latest::<Lists>(if words.len() < MATCHES_MIN as usize { String::new() } else { path })?;
+    let best = answer.as_ref().as_ref().ok()?.languages.iter().max_by_key(|list| list.matches)?;
+    (best.matches >= MATCHES_MIN).then(|| best.name.clone())
+}
+
+/// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' language.
 #[component]
 pub fn Provider(props: &ProviderProps) -> Html {
-    let hidden = use_state(Hidden::remembered);
+    // A link to an answer names the lists that its sender hid.
+    let linked = use_memo((), |()| hidden_of_address());
+    let hidden = use_state(|| match &*linked {
+        Some(lists) if !lists.is_empty() => {
+            Hidden { lists: lists.split(',').map(str::to_owned).collect(), ..Hidden::remembered() }
+        }
+        _ => Hidden::remembered(),
+    });
+    let language = use_language(&props.model);
+    use_effect_with(language, {
+        let hidden = hidden.setter();
+        move |language| {
+            if linked.is_none() && REMEMBERED.with_borrow(Option::is_none) {
+                hidden.set(Hidden { lists: language.iter().cloned().collect(), own: String::new() });
+            }
+        }
+    });
     html! {
         <ContextProvider<UseStateHandle<Hidden>> context={hidden}>{ props.children.clone() }</ContextProvider<UseStateHandle<Hidden>>>
     }
@@ -94,6 +139,8 @@ struct Lists {
 struct List {
     name: String,
     words: u64,
+    #[serde(default)]
+    matches: u64,
 }
 
 /// The form that selects the words to hide.
@@ -122,7 +169,7 @@ pub fn Hiding() -> Html {
             change(Hidden { own, ..(*hidden).clone() });
         }
     };
-    let list = |List { name, words }: &List| {
+    let list = |List { name, words, .. }: &List| {
         html! {
             <label key={name.clone()}>
                 <input type="checkbox" checked={hidden.lists.contains(name)} onchange={toggle(name)} />
@@ -133,22 +180,21 @@ pub fn Hiding() -> Html {
     };
     html! {
         <div class="hiding">
-            <details>
-                <summary>{ "Hide common words" }</summary>
+            <Popover label="Hide words">
                 if let Some(Ok(Lists { languages })) = lists.as_deref() {
-                    <fieldset class="texts">
-                        <legend class="unseen">{ "Stop words of a language" }</legend>
+                    <fieldset class="ticks">
+                        <legend>{ "Common words (stop words). Phrases are hidden if they begin or end with one." }</legend>
                         { for languages.iter().map(list) }
                     </fieldset>
                 }
                 <label>
-                    { "Your own" }
+                    { "Other words " }
                     <input type="search" autocomplete="off" spellcheck="false" placeholder="chapter, said" value={hidden.own.clone()} onchange={write} />
                 </label>
-            </details>
-            if !hidden.is_empty() {
+            </Popover>
+            if let Some(description) = hidden.description() {
                 <p class="quiet" role="status">
-                    { text::hidden(&hidden.lists, hidden.own_words().len()) }
+                    { description }
                     { " " }
                     <button class="link" onclick={move |_: MouseEvent| change(Hidden::default())}>{ "Show all words" }</button>
                 </p>

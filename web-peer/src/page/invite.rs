@@ -1,4 +1,4 @@
-//! The invitation card: links, their QR codes, and the command for servers.
+//! The panel behind *Invite*: links, their QR codes, and the command for servers.
 
 use super::copyable::Copyable;
 use super::place::{Address, LinksOfRelay, RoomAddress};
@@ -34,11 +34,13 @@ pub fn Invite(props: &Props) -> Html {
     let server = links.manage.as_ref().map(command);
     let for_phones = !address.is_of_this_machine();
     html! {
-        <section class="card" aria-labelledby="invite-title">
-            <h2 id="invite-title">{ "Invite people" }</h2>
-            if !for_phones {
-                <p>{ "Only this machine reaches the relay. Start it with " }<code>{ "--listen 0.0.0.0:3000" }</code>
-                   { " to let others in." }</p>
+        <>
+            <h2>{ "Invite people" }</h2>
+            if !for_phones && server.is_some() {
+                <p>
+                    { "These links work only on this computer. To invite others, start the relay with " }
+                    <code>{ format!("--listen 0.0.0.0:{}", address.port().unwrap_or(3000)) }</code>{ "." }
+                </p>
             }
             <Addresses addresses={addresses.clone()} {chosen} />
             if let Some(contribute) = links.contribute {
@@ -62,7 +64,7 @@ pub fn Invite(props: &Props) -> Html {
                     <Copyable text={server} what="command" />
                 </details>
             }
-        </section>
+        </>
     }
 }
 

@@ -114,6 +114,22 @@ pub fn on_history(call: impl FnMut() + 'static) {
     }
 }
 
+/// Listens to an event until it is dropped.
+pub struct Listener(EventTarget, &'static str, Closure<dyn FnMut()>);
+
+impl Listener {
+    pub fn new(target: EventTarget, event: &'static str, call: impl FnMut() + 'static) -> Listener {
+        let listener = listen(&target, &[event], call);
+        Listener(target, event, listener)
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        let _torn_down = self.0.remove_event_listener_with_callback(self.1, self.2.as_ref().unchecked_ref());
+    }
+}
+
 fn watch_battery(tab: Rc<Tab>, promise: js_sys::Promise) {
     spawn_local(async move {
         let Ok(battery) = JsFuture::from(promise).await else { return };

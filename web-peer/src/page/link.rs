@@ -1,6 +1,7 @@
 //! The secret or invitation in the link that opened this page. The page removes it from the address bar, where others could read it, and
 //! stores it for when the tab is reloaded.
 
+use super::navigation::View;
 use super::place::{RoomAddress, reload, session};
 use super::storage;
 use base::ids::{Hash, RoomName};
@@ -108,8 +109,7 @@ pub async fn enter(text: &str) -> Result<(), String> {
             ));
         }
         Some(url) => {
-            let room =
-                url.pathname().strip_prefix("/r/").and_then(|room| room.trim_end_matches('/').parse().ok());
+            let room = url.pathname().strip_prefix("/r/").and_then(|path| View::split(path).0.parse().ok());
             (room.unwrap_or_default(), Fragment::parse(url.hash().trim_start_matches('#')).pass)
         }
         None => (here.room.clone(), Pass::parse(text)),
@@ -155,7 +155,7 @@ pub fn LinkForm() -> Html {
     html! {
         <form id="link-form" onsubmit={submit}>
             <label for="room-link">{ "Paste the room’s link, or type its secret" }</label>
-            <p class="choices left">
+            <p class="choices">
                 // Not a password field: the browser would offer to save it.
                 <input ref={field} id="room-link" type="search" required=true autocomplete="off" autocapitalize="off" spellcheck="false" />
                 <button class="primary">{ "Join" }</button>

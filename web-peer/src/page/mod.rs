@@ -6,38 +6,38 @@
 mod answer;
 mod ask;
 mod chart;
+mod cloud;
 mod cluster;
 mod controller;
 mod copyable;
 mod deletion;
-mod describe;
-mod documents;
 mod dropped;
 mod encoding;
+mod export;
 mod fields;
+mod folder;
 mod format;
 mod header;
 mod hiding;
-mod intake;
 mod invite;
-mod job;
+mod keys;
 mod lifecycle;
 mod link;
 mod lists;
-mod map;
 mod model;
+mod navigation;
 mod notices;
 mod place;
 mod plot;
+mod popover;
 mod reading;
-mod result;
 mod rules;
 mod script;
 mod storage;
 mod table;
 mod text;
+mod texts;
 mod ticks;
-mod timeline;
 mod top;
 mod upload;
 mod watcher;
@@ -46,6 +46,8 @@ use crate::bridge::{Connection, Notice};
 use controller::Controller;
 use futures_util::future::join;
 use model::{End, Model};
+use navigation::View;
+use place::RoomAddress;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -59,7 +61,7 @@ pub fn run() {
 
 #[component]
 fn App() -> Html {
-    let model = use_reducer(Model::default);
+    let model = use_reducer(|| Model { asked: ask::Question::of_address(), ..Model::default() });
     let controller = use_memo((), |()| Controller::new(model.dispatcher()));
     use_effect_with(controller.clone(), |controller| controller.start());
 
@@ -71,61 +73,56 @@ fn App() -> Html {
         }
     });
 
-    let page = if place::only_watches() {
-        // Without the controls: the relay would refuse what they ask for.
-        html! {
-            <main class="columns watching">
-                <div class="column">
-                    <job::Jobs model={model.clone()} />
-                    <documents::Documents model={model.clone()} />
-                </div>
-                <div class="column">
-                    <cluster::Cluster model={model.clone()} />
-                    <timeline::Timeline model={model.clone()} />
-                </div>
-                <ask::Ask model={model.clone()} {connected} />
-            </main>
+    let view = navigation::use_view_of_address();
+    let refusal = match &model.connection {
+        Some(Connection::Refused { reason, outdated }) if model.end.is_none() => {
+            Some(refusal(reason, *outdated))
         }
-    } else {
-        html! {
-            <main>
-                <Ended end={model.end.clone()} />
-                // After the node stops, its last state stays visible but inert.
-                <div class={classes!("columns", model.end.is_some().then_some("past"))} inert={model.end.is_some()}>
-                    if model.end != Some(End::Erased) {
-                        <div class="column">
-                            <intake::Intake model={model.clone()} />
-                            <job::Jobs model={model.clone()} />
-                        </div>
-                    }
-                    // Wait for the cluster card, so that the layout does not shift.
-                    if model.cluster.is_some() {
-                        <div class="column">
-                            <cluster::Cluster model={model.clone()} />
-                            <timeline::Timeline model={model.clone()} />
-                        </div>
-                        <ask::Ask model={model.clone()} {connected} />
-                        <div class="column">
-                            <documents::Documents model={model.clone()} />
-                        </div>
-                        <div class="column">
-                            <invite::Invite {connected} />
-                        </div>
-                    }
-                </div>
-            </main>
-        }
+        _ => None,
+    };
+    // All views stay in the document, so that each keeps its input, answers and uploads.
+    let is_usable = model.end.is_none() && refusal.is_none();
+    let section = |of: View, content: Html| {
+        html! { <section id={of.title().to_lowercase()} class="view" aria-label={of.title()} hidden={*view != of || !is_usable}>{ content }</section> }
     };
     html! {
         <ContextProvider<Controller> context={(*controller).clone()}>
-            <rules::Provider>
-                <hiding::Provider>
-                    <header::Header model={model.clone()} />
-                    { page }
-                    <notices::Notices model={model.clone()} />
-                </hiding::Provider>
-            </rules::Provider>
+            <ContextProvider<UseStateHandle<View>> context={view.clone()}>
+                <rules::Provider>
+                    <hiding::Provider model={model.clone()}>
+                        <header::Header model={model.clone()} />
+                        <main>
+                            <Ended end={model.end.clone()} />
+                            { refusal }
+                            { section(View::Texts, html! { <texts::Texts model={model.clone()} {connected} /> }) }
+                            { section(View::Cluster, html! { <cluster::Cluster model={model.clone()} /> }) }
+                            { section(View::Keys, html! { <keys::Keys is_open={*view == View::Keys && is_usable} /> }) }
+                            <cluster::Announcer model={model.clone()} />
+                        </main>
+                        <notices::Notices model={model.clone()} />
+                    </hiding::Provider>
+                </rules::Provider>
+            </ContextProvider<UseStateHandle<View>>>
         </ContextProvider<Controller>>
+    }
+}
+
+/// Explains why the relay refused this page, and asks for another link.
+fn refusal(reason: &str, is_outdated: bool) -> Html {
+    let title = match RoomAddress::here() {
+        _ if is_outdated => "This page is out of date",
+        Ok(place) if place.pass().is_none() => "This room is protected",
+        Ok(place) if place.has_ended() => "This link has expired",
+        _ => "The relay refused your connection",
+    };
+    html! {
+        <section class="notice" id="refused" role="alert">
+            <h2>{ title }</h2>
+            <p>{ reason }</p>
+            if !is_outdated {
+                <link::LinkForm />
+            }
+        </section>
     }
 }
 
@@ -148,7 +145,7 @@ fn Ended(props: &EndedProps) -> Html {
         ),
         End::Erased => {
             let text = "Nothing is stored here any more. If you came by a link, the browser’s history still has it: delete it there, too.";
-            return html! { <section class="card notice" role="alert"><h2>{ "Deleted." }</h2><p>{ text }</p></section> };
+            return html! { <section class="notice" role="alert"><h2>{ "Deleted." }</h2><p>{ text }</p></section> };
         }
         End::Failed(message) => ("This tab's node cannot continue.", message.clone()),
     };
@@ -158,10 +155,10 @@ fn Ended(props: &EndedProps) -> Html {
     };
     let erase = move |_: MouseEvent| controller.erase();
     html! {
-        <section class="card notice" role="alert">
+        <section class="notice" role="alert">
             <h2>{ title }</h2>
             <p>{ explanation }</p>
-            <p class="choices left">
+            <p class="choices">
                 <button class="primary" onclick={restart}>{ "Join again" }</button>
                 <button id="erase" onclick={erase}>{ "Delete what is stored here" }</button>
             </p>

@@ -1,6 +1,8 @@
 //! The page's state. Everything shown is derived from it, and only [`Action`]s change it.
 
+use super::ask;
 use super::fields::AllFields;
+use super::folder::Folder;
 use super::lists::{Changed, merge};
 use super::reading::BroughtFile;
 use crate::bridge::{Connection, Notice, SelfView, StorageView, UploadProgress};
@@ -9,6 +11,7 @@ use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView};
 use node::state_machine::{Document, Job, JobKind, JobState};
 use node::wire::peer::JobProgress;
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -41,7 +44,16 @@ pub struct Model {
     pub progress: BTreeMap<JobId, Rc<JobProgress>>,
     /// The newest first.
     pub happenings: VecDeque<Happening>,
+    /// The number of events so far, including those that were dropped.
+    pub happened: usize,
     pub uploads: Vec<Upload>,
+    /// Of the files that are being added: how many have been read, and how many there are.
+    pub files: [usize; 2],
+    /// The question whose answer is on show. Without one, the page shows a count.
+    pub asked: Option<ask::Question>,
+    /// Increases when a question is repeated, which fetches it again: the texts may have changed.
+    pub repeats: u32,
+    pub corpus: Corpus,
     /// Errors, shown until dismissed.
     pub problems: Vec<Problem>,
     /// Open prompts for the user.
@@ -52,6 +64,17 @@ pub struct Model {
     /// The user selected the job or added its texts, so other users' counts do not replace it.
     pub is_chosen: bool,
     pub end: Option<End>,
+}
+
+/// Caches [`Model::texts`] until a text or field changes.
+#[derive(Clone, Debug, Default)]
+pub struct Corpus(OnceCell<Vec<Rc<Document>>>);
+
+/// It is derived from other fields, which are compared.
+impl PartialEq for Corpus {
+    fn eq(&self, _: &Corpus) -> bool {
+        true
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,6 +128,8 @@ pub enum End {
 
 pub enum Action {
     Notice(Notice),
+    /// Several actions, with one copy of the model and one render.
+    Batch(Vec<Action>),
     /// This browser's data was deleted, so the page is cleared too.
     Erased,
     /// The lists below are requested.
@@ -147,6 +172,11 @@ pub enum Action {
         document: DocumentId,
         notes: Vec<String>,
     },
+    /// The user added this many files.
+    FilesAdded(usize),
+    /// This many of them have been read, or given up.
+    FilesRead(usize),
+    Open(Option<ask::Question>),
     Select(JobId),
     Deleting {
         document: DocumentId,
@@ -186,6 +216,10 @@ impl Model {
 
     /// Returns the corpus for questions, sorted by name and without duplicates: the permanent texts, if there are any.
     pub fn texts(&self) -> Vec<Rc<Document>> {
+        self.corpus.0.get_or_init(|| self.distinct_texts()).clone()
+    }
+
+    fn distinct_texts(&self) -> Vec<Rc<Document>> {
         let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
@@ -243,9 +277,11 @@ impl Model {
 
     pub fn title_of(&self, job: &Job) -> String {
         let name = job.documents.first().map(|id| self.document_name(*id)).unwrap_or_default();
-        let texts = match job.documents.len() {
-            0 | 1 => name,
-            count => format!("{name} and {} more", count - 1),
+        let folder = Folder::of(job.documents.iter().filter_map(|id| self.documents.get(id)));
+        let texts = match (job.documents.len(), folder.name()) {
+            (0 | 1, _) => name,
+            (count, Some(folder)) => format!("{folder}, {count} texts"),
+            (count, None) => format!("{name} and {} more", count - 1),
         };
         job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
     }
@@ -270,6 +306,9 @@ impl Model {
         if let Some(changed) = &mut self.changed {
             changed.note(&event);
         }
+        if matches!(event, Event::DocumentAdded(_) | Event::DocumentRemoved(_) | Event::Fields(_)) {
+            self.corpus = Corpus::default();
+        }
         match event {
             Event::Cluster(view) => self.cluster = Some(Rc::new(*view)),
             Event::Progress(progress) => {
@@ -287,6 +326,7 @@ impl Model {
                 self.fields.remove(&id);
             }
             Event::Happened(happening) => {
+                self.happened += 1;
                 self.happenings.push_front(happening);
                 self.happenings.truncate(HAPPENINGS_MAX);
             }
@@ -332,6 +372,7 @@ impl Reducible for Model {
         let mut model = Rc::unwrap_or_clone(self);
         match action {
             Action::Notice(notice) => model.notice(notice),
+            Action::Batch(actions) => return actions.into_iter().fold(Rc::new(model), Model::reduce),
             Action::Erased => model = Model { end: Some(End::Erased), ..Model::default() },
             Action::Loading => model.changed = Some(Changed::default()),
             Action::Loaded { documents, jobs, fields } => {
@@ -342,7 +383,7 @@ impl Reducible for Model {
                 let jobs = jobs.into_iter().map(|job| (job.id, Rc::new(job)));
                 merge(&mut model.jobs, jobs, &changed.jobs);
                 model.common = model.jobs.values().filter(|job| job.is_common()).map(|job| job.id).collect();
-                model.is_loaded = true;
+                (model.is_loaded, model.corpus) = (true, Corpus::default());
             }
             Action::ReadingStarted { key, name } => {
                 model.uploads.push(Upload { key, name, progress: None });
@@ -364,6 +405,15 @@ impl Reducible for Model {
             Action::ReadAgain { files } => model.questions.retain(|question| question.files != files),
             Action::Noted { document, notes } => {
                 model.notes.insert(document, notes);
+            }
+            Action::FilesAdded(files) => model.files[1] += files,
+            Action::FilesRead(files) => {
+                let [read, all] = model.files;
+                model.files = if read + files < all { [read + files, all] } else { [0, 0] };
+            }
+            Action::Open(question) => {
+                model.repeats += u32::from(question == model.asked || question.is_none());
+                model.asked = question;
             }
             Action::Select(job) => (model.selected, model.is_chosen) = (Some(job), true),
             Action::Deleting { document, deletion } => {

@@ -1,6 +1,7 @@
 //! Problems and warnings, shown at the bottom of the window so that they do not shift the layout.
 
-use super::model::Model;
+use super::controller::Controller;
+use super::model::{Model, Problem};
 use super::place::RoomAddress;
 use super::{format, text};
 use crate::bridge::Connection;
@@ -20,17 +21,19 @@ pub struct Props {
 
 #[component]
 pub fn Notices(props: &Props) -> Html {
-    let Model { cluster, connection, end, .. } = &*props.model;
+    let Model { cluster, connection, end, problems, .. } = &*props.model;
     let is_refused = matches!(connection, Some(Connection::Refused { .. }));
     // The header says when this page is disconnected.
     let is_cut_off = |view: &&Rc<ClusterView>| view.trouble_code == Some(TroubleCode::NotConnected);
     let view = cluster.as_ref().filter(|view| end.is_none() && !is_refused && !is_cut_off(view));
     let trouble = view.filter(|view| view.trouble.is_some());
     let warning = view.and_then(|view| view.warning.clone());
-    let (is_troubled, is_warned) = (use_lasting(trouble.is_some()), use_lasting(warning.is_some()));
+    let (is_troubled, is_warned) =
+        (use_lasting(trouble.is_some(), SHOWN_AFTER_MS), use_lasting(warning.is_some(), SHOWN_AFTER_MS));
     let read = use_state(|| None::<String>);
     html! {
         <aside class="notices" aria-label="Notices" aria-live="polite">
+            { for problems.iter().map(|problem| html! { <ProblemNote key={problem.key} problem={problem.clone()} /> }) }
             if let Some(view) = trouble.filter(|_| is_troubled) {
                 <Trouble view={view.clone()} />
             } else if let Some(warning) = warning.filter(|warning| is_warned && read.as_ref() != Some(warning)) {
@@ -40,6 +43,28 @@ pub fn Notices(props: &Props) -> Html {
                 </div>
             }
         </aside>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ProblemProps {
+    problem: Problem,
+}
+
+#[component]
+fn ProblemNote(props: &ProblemProps) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let key = props.problem.key;
+    html! {
+        <div class="trouble problem" role="alert">
+            <div>
+                <p>{ props.problem.message.clone() }</p>
+                if !props.problem.details.is_empty() {
+                    <ul>{ for props.problem.details.iter().map(|detail| html! { <li>{ detail.clone() }</li> }) }</ul>
+                }
+            </div>
+            <button onclick={move |_: MouseEvent| controller.dismiss(key)}>{ "Close" }</button>
+        </div>
     }
 }
 
@@ -77,16 +102,16 @@ fn Trouble(props: &TroubleProps) -> Html {
     }
 }
 
-/// Whether a condition has held for [`SHOWN_AFTER_MS`].
+/// Whether a condition has held for this long.
 #[hook]
-fn use_lasting(is_so: bool) -> bool {
+pub fn use_lasting(is_so: bool, milliseconds: u32) -> bool {
     let lasts = use_state_eq(|| false);
     use_effect_with(is_so, {
         let lasts = lasts.clone();
         move |is_so| {
             let timer = is_so.then(|| {
                 let lasts = lasts.clone();
-                Timeout::new(SHOWN_AFTER_MS, move || lasts.set(true))
+                Timeout::new(milliseconds, move || lasts.set(true))
             });
             move || {
                 drop(timer);

@@ -1,6 +1,7 @@
 //! The page's location (relay, room and credentials), and its settings in web storage.
 
 use super::link;
+use super::navigation::View;
 use crate::bridge::FormerSlot;
 use base::ids::{NodeId, RoomName};
 use js_sys::{Array, Reflect};
@@ -45,7 +46,7 @@ impl RoomAddress {
         let location = window().ok_or("there is no window")?.location();
         let text = |part: Result<String, _>| part.map_err(|_| "the address cannot be read".to_owned());
         let path = text(location.pathname())?;
-        let room = match path.strip_prefix("/r/").map(|room| room.trim_end_matches('/')) {
+        let room = match path.strip_prefix("/r/").map(|path| View::split(path).0) {
             Some(room) => room.parse().map_err(|error| format!("{error}"))?,
             None => RoomName::default(),
         };
@@ -121,26 +122,35 @@ impl RoomAddress {
         addresses
     }
 
-    /// Fetches a path of the room's API. The token is sent in a header, because URLs get logged.
+    /// Fetches a path of the room's API.
     pub async fn fetch(&self, path: &str, stop: Option<&AbortSignal>) -> Result<Response, JsValue> {
+        self.fetch_path(&format!("/api/v1/rooms/{}/{path}", self.room), stop).await
+    }
+
+    /// Fetches a path of the relay. The token is sent in a header, because URLs get logged.
+    pub async fn fetch_path(&self, path: &str, stop: Option<&AbortSignal>) -> Result<Response, JsValue> {
         let (headers, request) = (Headers::new()?, RequestInit::new());
         if let Some(token) = self.token() {
             headers.set("authorization", &format!("Bearer {}", token.to_text()))?;
         }
         request.set_headers(&headers);
         request.set_signal(stop);
-        let url = format!("{}/api/v1/rooms/{}/{path}", self.origin, self.room);
+        let url = format!("{}{path}", self.origin);
         let window = window().ok_or("there is no window")?;
         JsFuture::from(window.fetch_with_str_and_init(&url, &request)).await?.dyn_into()
     }
 
     pub async fn links_of_relay(&self) -> Result<LinksOfRelay, JsValue> {
         let response = self.fetch("links", None).await?;
+        if response.status() == 404 {
+            return Ok(LinksOfRelay { is_other_room: true, ..LinksOfRelay::default() });
+        }
         let answer = JsFuture::from(response.json()?).await?;
         let links: Array = Reflect::get(&answer, &"links".into())?.dyn_into()?;
         Ok(LinksOfRelay {
             links: links.iter().filter_map(|link| link.as_string()).collect(),
             public: Reflect::get(&answer, &"public".into())?.is_truthy(),
+            is_other_room: false,
         })
     }
 }
@@ -150,6 +160,8 @@ pub struct LinksOfRelay {
     links: Vec<String>,
     /// The relay has a public URL, which is the only one to share.
     public: bool,
+    /// The relay's API is for another room, so it answers no questions here.
+    pub is_other_room: bool,
 }
 
 /// The URL of a room's page, with its pinned certificate authority.
@@ -186,6 +198,10 @@ impl Address {
     /// With the port, if it has one.
     fn host(&self) -> &str {
         self.origin().split_once("://").map_or("", |(_, host)| host)
+    }
+
+    pub fn port(&self) -> Option<u16> {
+        self.host().rsplit_once(':')?.1.parse().ok()
     }
 
     pub fn is_of_this_machine(&self) -> bool {

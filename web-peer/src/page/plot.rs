@@ -1,5 +1,6 @@
 //! Scatter, line and stem plots in SVG. Each comes with a table of the same figures.
 
+use super::export;
 use super::format::{count, rate};
 use yew::prelude::*;
 
@@ -56,15 +57,15 @@ pub struct Props {
 }
 
 /// Maps values to positions on an axis, from 0 to 1.
-struct Range {
+pub struct Range {
     scale: Scale,
     from: f64,
     to: f64,
-    ticks: Vec<f64>,
+    pub ticks: Vec<f64>,
 }
 
 impl Range {
-    fn over(scale: Scale, values: impl Iterator<Item = f64> + Clone) -> Range {
+    pub fn over(scale: Scale, values: impl Iterator<Item = f64> + Clone) -> Range {
         let (least, most) =
             values.fold((f64::MAX, f64::MIN), |(least, most), value| (least.min(value), most.max(value)));
         match scale {
@@ -85,7 +86,7 @@ impl Range {
         }
     }
 
-    fn share(&self, value: f64) -> f64 {
+    pub fn share(&self, value: f64) -> f64 {
         let value = if self.scale == Scale::Logarithmic { value.max(1.0).log10() } else { value };
         if self.to > self.from { (value - self.from) / (self.to - self.from) } else { 0.5 }
     }
@@ -99,7 +100,7 @@ fn step(least: f64) -> f64 {
 }
 
 /// Years have no commas.
-fn label(scale: Scale, value: f64) -> String {
+pub fn label(scale: Scale, value: f64) -> String {
     match value {
         1e6.. => format!("{} M", value / 1e6),
         1e3.. if scale != (Scale::Even { from_zero: false }) => count(value.round() as u64),
@@ -114,7 +115,7 @@ pub fn Plot(props: &Props) -> Html {
         Range::over(x.scale, points.iter().map(|(x, _)| *x)),
         Range::over(y.scale, points.iter().map(|(_, y)| *y)),
     );
-    let x_scale = x.scale;
+    let (x_scale, chart) = (x.scale, use_node_ref());
     let left = |x: f64| LEFT + across.share(x) * (WIDTH - LEFT - RIGHT);
     let top = |y: f64| HEIGHT - BOTTOM - up.share(y) * (HEIGHT - TOP - BOTTOM);
     let path = |points: &[(f64, f64)]| {
@@ -139,7 +140,8 @@ pub fn Plot(props: &Props) -> Html {
         }
     });
     html! {
-        <svg class="plot" viewBox={format!("0 0 {WIDTH} {HEIGHT}")} role="img" aria-label={title.clone()}>
+        <>
+        <svg class="plot" ref={chart.clone()} viewBox={format!("0 0 {WIDTH} {HEIGHT}")} role="img" aria-label={title.clone()}>
             { for rows }
             { for columns }
             <text class="axis start" x="4" y="12">{ y.label.clone() }</text>
@@ -158,5 +160,7 @@ pub fn Plot(props: &Props) -> Html {
                 </circle>
             }) }
         </svg>
+        <p class="saves">{ export::picture(title, &chart, title, "") }</p>
+        </>
     }
 }

@@ -28,6 +28,14 @@ pub struct BroughtFile {
     pub encoding: Option<String>,
 }
 
+impl BroughtFile {
+    /// A text that the page has in memory.
+    pub fn of(name: &str, text: &[u8]) -> BroughtFile {
+        let blob = super::export::blob_of(text).ok_or_else(|| "the browser has no memory for it".to_owned());
+        BroughtFile { name: name.to_owned(), blob, encoding: None }
+    }
+}
+
 pub type ReadText = (TextOfFile, Blob);
 
 /// Reads files sequentially. Dropping it terminates the worker.

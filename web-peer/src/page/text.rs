@@ -7,42 +7,33 @@ use super::model::Model;
 use super::place::{self, RoomAddress};
 use crate::bridge::{Connection, StoragePlace, StorageView};
 use node::api::trouble::NOTHING_SURVIVES;
-use node::api::{ClusterView, IncompleteView, MemberView, RoleView};
-use node::state_machine::{DeletedResult, Deletion, Job, JobState, TextFields};
+use node::api::{ClusterView, IncompleteView, MemberView, QuorumView};
+use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::fragment::Pass;
 use node::wire::peer::{JobProgress, Stage};
 use node::{NoVote, VotingStatus};
 use questions::dispersion::SpreadList;
 use words::Mode;
 
+/// "12 here", or what is wrong with the connection.
 pub fn connection(model: &Model) -> String {
+    let here = model.cluster.iter().flat_map(|view| &view.members).filter(|member| member.online).count();
     match &model.connection {
         _ if model.end.is_some() => "stopped".to_owned(),
-        None => "starting".to_owned(),
-        Some(Connection::Connecting) => "connecting".to_owned(),
-        Some(Connection::Connected) => "connected".to_owned(),
-        Some(Connection::Waiting { .. }) => "not connected".to_owned(),
+        Some(Connection::Connected) if here > 0 => format!("{here} here"),
+        None | Some(Connection::Connecting | Connection::Connected) => "connecting".to_owned(),
+        Some(Connection::Waiting { .. }) => "offline".to_owned(),
         Some(Connection::Refused { .. }) => "refused".to_owned(),
     }
 }
 
-/// "5 voters, leader Quiet Heron, can lose 2".
-pub fn cluster(model: &Model, view: &ClusterView) -> String {
-    let voters = plural(u64::from(view.quorum.voters), "voter", "voters");
-    let learners = view.members.iter().filter(|member| member.role == RoleView::Learner).count() as u64;
-    let learners = if learners == 0 {
-        String::new()
-    } else {
-        format!(" and {}", plural(learners, "learner", "learners"))
-    };
-    match model.leader() {
-        Some(leader) if model.is_me(leader.node) => {
-            format!("{voters}{learners}, this tab leads, can lose {}", view.quorum.can_lose)
-        }
-        Some(leader) => {
-            format!("{voters}{learners}, leader {}, can lose {}", leader.name, view.quorum.can_lose)
-        }
-        None => format!("{voters}{learners}, no leader at the moment"),
+/// How many voters may fail.
+pub fn tolerance(QuorumView { voters, online, can_lose, .. }: QuorumView) -> String {
+    let all = if online < voters { "voters that are online" } else { "voting members" };
+    match (voters, can_lose) {
+        (1, _) => "With a single voter, the cluster pauses while it is offline.".to_owned(),
+        (_, 0) => "If one more voter fails, the cluster pauses.".to_owned(),
+        _ => format!("Any {can_lose} of the {online} {all} may fail, and everything still works."),
     }
 }
 
@@ -57,13 +48,13 @@ pub fn not_admitted(view: &ClusterView) -> &'static str {
 pub const UNTIL_ADMITTED: &str =
     "You’ll join as soon as they are back. If they won’t come back, start a new room.";
 
-/// Below where texts are added.
-pub fn readers(view: Option<&ClusterView>) -> &'static str {
+pub const READERS: &str = "Everyone with this link can read your texts.";
+
+/// How long added texts stay.
+pub fn lifetime(view: Option<&ClusterView>) -> &'static str {
     match view.and_then(|view| view.warning.as_deref()) {
-        Some(NOTHING_SURVIVES) => {
-            "Everyone with this link can read your text. It’s lost when everyone has closed this page."
-        }
-        _ => "Everyone with this link can read your text. It stays until someone deletes it.",
+        Some(NOTHING_SURVIVES) => "They’re lost when everyone has closed this page.",
+        _ => "They stay until someone deletes them.",
     }
 }
 
@@ -243,13 +234,7 @@ pub fn asked_texts(chosen: &Chosen<'_>, some: usize, all: usize) -> String {
     }
 }
 
-/// `author: Jane Austen, year: 1815`.
-pub fn fields(fields: &TextFields) -> String {
-    let fields: Vec<String> = fields.iter().map(|(name, value)| format!("{name}: {value}")).collect();
-    fields.join(", ")
-}
-
-pub const WILDCARDS: &str = "sea* also finds seas and seaside; went|gone finds both words.";
+pub const WILDCARDS: &str = "Type a word or phrase into the search field. sea* also finds seas and seaside, and went|gone finds both words.";
 
 pub const COLLOCATES: &str = "Words within five words of it. logDice measures how exclusively two words occur together: 14 means always, \
     and each point more means twice as often. Click = for the formulas.";
@@ -262,11 +247,6 @@ pub const FORMULAS: &str = "Click = for the formulas.";
 
 /// Above keywords with weak evidence.
 pub const UNSURE: &str = "Weaker evidence, below 15.13";
-
-/// Describes word rules other than the default.
-pub fn rules(mode_of_page: Mode) -> Option<String> {
-    (mode_of_page != Mode::Words).then(|| format!("Word rules: {}.", recipe(mode_of_page)))
-}
 
 /// Shown if the count used other word rules.
 pub fn other_rules(counted: Mode) -> String {
@@ -328,13 +308,10 @@ pub fn unsaid(field: &str) -> String {
 
 /// Describes the hidden words.
 pub fn hidden<'a>(lists: impl IntoIterator<Item = &'a String>, own: usize) -> String {
-    let lists = lists.into_iter().map(|list| format!("{} stop words", capitalised(list)));
+    let lists = lists.into_iter().map(|list| format!("common {} words", capitalised(list)));
     let own = (own > 0).then(|| format!("{} from your list", plural(own as u64, "word", "words")));
     let hidden: Vec<String> = lists.chain(own).collect();
-    format!(
-        "Hidden: {}, and phrases that begin or end with them. Totals still include them.",
-        hidden.join(", ")
-    )
+    format!("Hidden: {}. Totals still include them.", hidden.join(", "))
 }
 
 pub fn capitalised(name: &str) -> String {

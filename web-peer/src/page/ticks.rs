@@ -50,7 +50,7 @@ pub fn Ticks(props: &Props) -> Html {
     html! {
         <>
             if texts.len() > SHORT {
-                <div class="choices left">
+                <div class="choices">
                     <label class="pair">
                         { "Names with" }
                         <input type="search" autocomplete="off" spellcheck="false" value={(*wanted).clone()} oninput={search} />
@@ -58,7 +58,7 @@ pub fn Ticks(props: &Props) -> Html {
                     <button type="button" onclick={all}>{ format!("Tick all {}", shown.len()) }</button>
                 </div>
             }
-            <fieldset class="texts">
+            <fieldset class="ticks">
                 <legend class="unseen">{ legend.clone() }</legend>
                 { for shown.iter().map(|text| html! {
                     <label key={text.id.to_string()}>

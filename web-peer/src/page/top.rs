@@ -46,14 +46,17 @@ pub struct Top {
 #[hook]
 pub fn use_top(job: JobId, result: &JobResult, wanted: WordRequest<'_>) -> Option<Result<Top, String>> {
     let WordRequest { prefix, hidden, limit } = wanted;
-    let is_known = prefix.is_empty() && hidden.is_empty() && limit <= SHOWN;
+    let is_known = prefix.is_empty()
+        && hidden.is_empty()
+        && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
+    let shown = limit as usize;
     let [stop_words, without] = hidden.parameters();
     let limit = limit.to_string();
     let given = [("prefix", prefix), ("stop_words", &stop_words), ("without", &without), ("limit", &limit)];
     let path = if is_known { String::new() } else { format!("jobs/{job}/words?{}", parameters(&given)) };
     let latest = use_latest::<WordList>(path.clone());
     if is_known {
-        let top = result.summary.top.iter().take(SHOWN as usize);
+        let top = result.summary.top.iter().take(shown);
         let bars = top.map(|word| Bar { label: text_of(word), value: word.count }).collect::<Vec<Bar>>();
         let has_more = result.summary.totals.unique > bars.len() as u64;
         return Some(Ok(Top { bars, has_more }));

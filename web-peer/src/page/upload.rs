@@ -11,12 +11,20 @@ use base::limits;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::state_machine::Retention;
+use node::state_machine::{Retention, TextFields};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use words::Mode;
+use words::sample::{Sample, SampleOptions};
 use yew::platform::spawn_local;
 
 const UPLOADS_AT_ONCE: usize = 4;
+
+/// Small uploads mostly wait for round trips and syncs, which concurrent uploads share.
+const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
+const SMALL_FILE_BYTES: f64 = 100e3;
+
+const SAMPLE_BYTES: u64 = 5_000_000;
 
 /// Retry for five minutes, as uploads do, to outlast a restart of the relay.
 const ATTEMPTS_MAX: u32 = 600;
@@ -33,15 +41,37 @@ enum Taken {
 impl Controller {
     /// Stores the texts of files, and counts them together.
     pub fn count(&self, files: Vec<BroughtFile>, mode: Mode) {
-        let Some(client) = self.client() else { return };
-        place::ask_to_keep_storage();
         let controller = self.clone();
-        spawn_local(async move {
-            match controller.take(&client, &files).await {
-                Ok(taken) => controller.count_taken(files, taken, mode).await,
-                Err(error) => controller.complain(&error),
-            }
+        spawn_local(async move { controller.count_with_fields(files, Vec::new(), mode).await });
+    }
+
+    /// Like [`Controller::count`], and gives the texts of each file its `fields`.
+    pub async fn count_with_fields(&self, files: Vec<BroughtFile>, fields: Vec<TextFields>, mode: Mode) {
+        let Some(client) = self.client().filter(|_| !files.is_empty()) else { return };
+        place::ask_to_keep_storage();
+        self.open(None);
+        self.dispatch(Action::FilesAdded(files.len()));
+        let read = Cell::new(0);
+        let taken = self.take(&client, &files, &read).await;
+        self.dispatch(Action::FilesRead(files.len() - read.get()));
+        let taken = match taken {
+            Ok(taken) => taken,
+            Err(error) => return self.complain(&error),
+        };
+        let described = taken.iter().filter_map(|text| match text {
+            Taken::Stored { document, file, .. } => Some((*document, fields.get(*file)?.clone())),
+            Taken::Refused { .. } => None,
         });
+        self.set_fields(described.collect()).await;
+        self.count_taken(files, taken, mode).await;
+    }
+
+    /// Counts generated words, as a speed test.
+    pub fn count_sample(&self, mode: Mode) {
+        let mut text = Vec::new();
+        Sample::new(SampleOptions { bytes: SAMPLE_BYTES, ..SampleOptions::default() })
+            .fill(&mut text, SAMPLE_BYTES as usize);
+        self.count(vec![BroughtFile::of("speed test.txt", &text)], mode);
     }
 
     /// Reads the files again, the uncertain ones in `encoding`. Discards the earlier texts and job.
@@ -62,13 +92,23 @@ impl Controller {
         });
     }
 
-    /// Reads and uploads all texts, in the order of their files.
-    async fn take(&self, client: &Client, files: &[BroughtFile]) -> Result<Vec<Taken>, RequestError> {
+    /// Reads and uploads all texts, in the order of their files. `done` counts the files that have been read.
+    async fn take(
+        &self,
+        client: &Client,
+        files: &[BroughtFile],
+        done: &Cell<usize>,
+    ) -> Result<Vec<Taken>, RequestError> {
+        let is_small =
+            |file: &BroughtFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
+        let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
         let read = stream::unfold((Reading::default(), 0), |(mut reading, at)| async move {
             let (file, key) = (files.get(at)?, self.next_key());
             self.dispatch(Action::ReadingStarted { key, name: file.name.clone() });
             let texts = reading.read(file).await;
             self.dispatch(Action::UploadEnded { key });
+            done.set(at + 1);
+            self.dispatch(Action::FilesRead(1));
             let texts = texts.into_iter().map(move |text| (at, text));
             Some((stream::iter(texts), (reading, at + 1)))
         });
@@ -78,7 +118,7 @@ impl Controller {
                 Err(why) => Ok(Taken::Refused { why, file }),
             }
         });
-        stored.buffered(UPLOADS_AT_ONCE).try_collect().await
+        stored.buffered(at_once).try_collect().await
     }
 
     async fn store(

@@ -6,6 +6,8 @@ use anyhow::{Context, bail};
 pub enum Entry<'a> {
     /// A file that the page refers to; `rest` are its other attributes.
     Asset { rel: &'static str, path: &'a str, rest: String },
+    /// A file that the application fetches by its name.
+    Copy { path: &'a str },
     /// The module that the page starts with.
     Application { binary: &'a str },
     /// A module that the application starts in a worker.
@@ -27,6 +29,7 @@ pub fn parse(line: &str) -> anyhow::Result<Option<Entry<'_>>> {
     let entry = match (needed("rel")?, value("data-type")) {
         ("css", _) => Entry::Asset { rel: "stylesheet", path: needed("href")?, rest: rest() },
         ("icon", _) => Entry::Asset { rel: "icon", path: needed("href")?, rest: rest() },
+        ("copy-file", _) => Entry::Copy { path: needed("href")? },
         ("rust", Some("main")) => Entry::Application { binary: needed("data-bin")? },
         ("rust", Some("worker")) => Entry::Worker { binary: needed("data-bin")? },
         _ => bail!("only trunk knows how to build\n  {}", line.trim()),

@@ -35,6 +35,11 @@ fn build_line(line: &str, modules: &Path, out: &Path) -> anyhow::Result<String> 
             let name = store(Path::new(path), out)?;
             vec![format!("<link rel=\"{rel}\" href=\"/{name}\"{rest} />")]
         }
+        Entry::Copy { path } => {
+            let path = Path::new(path);
+            std::fs::write(out.join(path.file_name().unwrap_or_default()), read(path)?)?;
+            Vec::new()
+        }
         Entry::Application { binary } => {
             let module = modules.join(format!("{binary}.wasm"));
             let name = format!("{binary}-{}", hash(&read(&module)?));

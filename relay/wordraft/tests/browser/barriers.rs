@@ -33,15 +33,24 @@ async fn nothing_on_any_page_keeps_people_out() {
     tab.choose_files("#file", &[&one, &other]).await;
     tab.until("document.querySelector('#total-words')?.textContent == '10'", PATIENCE).await;
     tab.type_into("#find", "ro").await;
-    tab.until("document.querySelector('#search table')", PATIENCE).await;
-    tab.run("document.querySelectorAll('details').forEach((details) => details.open = true)").await;
+    tab.until("document.querySelectorAll('#most-frequent tbody tr').length == 1", PATIENCE).await;
+    tab.run("document.querySelectorAll('details:not(.popover)').forEach((details) => details.open = true)")
+        .await;
     tab.has_no_barriers("counted").await;
+    for panel in ["invite", "menu"] {
+        tab.click(&format!("#{panel} > summary")).await;
+        tab.has_no_barriers(panel).await;
+        // U+E00C is the Escape key.
+        tab.type_into(&format!("#{panel} > summary"), "\u{e00c}").await;
+        tab.until("!document.querySelector('.popover[open]')", PATIENCE).await;
+    }
 
-    let watch = tab.run("return document.querySelectorAll('.copyable code')[1].textContent").await;
+    let watch = tab.run("return document.querySelectorAll('#invite .copyable code')[1].textContent").await;
     let (_, watch) = watch.as_str().unwrap().split_once('#').unwrap();
     let watching = browser.open(&page(&format!("r/lobby?here#{watch}"))).await;
     watching.until("document.querySelector('#total-words')?.textContent == '10'", PATIENCE).await;
     watching.has_no_barriers("watching").await;
+    tab.click("#documents .name").await;
     tab.click("#documents .actions button:last-child").await;
     tab.element(".deleting").await;
     assert_eq!(tab.barriers().await, [""; 0]);
@@ -53,6 +62,9 @@ async fn nothing_on_any_page_keeps_people_out() {
     let docs = browser.open(&page("api/docs")).await;
     docs.until("document.querySelector('.opblock')", PATIENCE).await;
     docs.has_no_barriers("docs").await;
+
+    let manual = browser.open(&page("manual/questions")).await;
+    manual.has_no_barriers("manual").await;
 
     let said = browser.console().await;
     assert!(said.is_empty(), "{said:?}");

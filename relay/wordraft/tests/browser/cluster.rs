@@ -7,7 +7,7 @@ use testkit::browser::{Scheme, Screen};
 use testkit::cluster::{PATIENCE, members};
 use testkit::{Browser, Cluster, Tab, TestNode, TestRelay, Text, until};
 
-const THREE_VOTERS: &str = "document.querySelector('#cluster-sentence').textContent.startsWith('3 voters')";
+const THREE_VOTERS: &str = "document.querySelector('#cluster-sentence')?.dataset.voters == 3";
 
 /// A tab that has become a member, and its node's id and name.
 struct Member {
@@ -23,7 +23,8 @@ impl Member {
 
     async fn of(tab: Tab) -> Member {
         let node = tab.joined().await;
-        let name = tab.text("#my-name").await;
+        let name = tab.run("return document.querySelector('#my-name').textContent").await;
+        let name = name.as_str().expect("a name is a text").to_owned();
         Member { tab, node, name }
     }
 
@@ -60,17 +61,9 @@ impl Member {
 
     /// The complete table as a person gets it, by the button under the result.
     async fn downloaded_csv(&self) -> String {
-        self.tab
-            .run(
-                "const made = URL.createObjectURL;
-                 URL.createObjectURL = (blob) => { window.saved = blob; return made.call(URL, blob); };
-                 document.querySelector('#download-csv').click();",
-            )
-            .await;
-        self.tab.until("window.saved", PATIENCE).await;
-        let file = self.tab.run("return window.saved.text()").await;
+        let file = String::from_utf8(self.tab.download("#download-csv").await).expect("CSV files are UTF-8");
         // What it has for spreadsheets aside: a mark, other line ends, and how often in a million.
-        let rows = file.as_str().expect("a text").trim_start_matches('\u{feff}').lines();
+        let rows = file.trim_start_matches('\u{feff}').lines();
         let but_last = |row: &str| row.rsplit_once(',').expect("three columns").0.to_owned() + "\n";
         rows.map(but_last).collect()
     }
@@ -140,8 +133,14 @@ async fn tabs_and_servers_count_a_text_together() {
     let csv = text.csv();
     let (word, count) = csv.lines().nth(1).and_then(|line| line.split_once(',')).expect("a word");
     tabs[1].tab.type_into("#find", word).await;
-    tabs[1].tab.until("document.querySelector('#search tbody tr')", PATIENCE).await;
-    let first = "const row = document.querySelector('#search tbody tr'); return [row.cells[0].textContent, row.cells[1].textContent]";
+    tabs[1]
+        .tab
+        .until(
+            &format!("document.querySelector('#most-frequent tbody th')?.textContent == '{word}'"),
+            PATIENCE,
+        )
+        .await;
+    let first = "const row = document.querySelector('#most-frequent tbody tr'); return [row.cells[0].textContent, row.cells[1].textContent]";
     assert_eq!(tabs[1].tab.run(first).await, serde_json::json!([word, thousands(count.parse().unwrap())]));
 
     let several = [Text::generate(300_000, 2), Text::generate(200_000, 3), Text::generate(1000, 4)];
@@ -150,10 +149,12 @@ async fn tabs_and_servers_count_a_text_together() {
     let column = "return Array.from(document.querySelectorAll('#per-document td:nth-child(2)'), (td) => td.textContent)";
     let expected = several.each_ref().map(|text| thousands(text.total));
     assert_eq!(tabs[1].tab.run(column).await, serde_json::json!(expected));
+    tabs[1].tab.set_screen(Screen::Desktop).await;
+    tabs[1].tab.click("#per-document summary").await;
     tabs[1].tab.run("document.querySelector('#per-document').scrollIntoView({ block: 'center' })").await;
     tabs[1].tab.screenshot("several-texts").await;
 
-    tabs[2].tab.click("#stop").await;
+    tabs[2].tab.leave().await;
     tabs[2].tab.until("document.querySelector('.notice')", PATIENCE).await;
     tabs[2].tab.screenshot("stopped").await;
     cluster
@@ -206,7 +207,7 @@ async fn tabs_alone_survive_their_leader_and_find_everything_again() {
     }
     for tab in members_in(&browser, &relay, 3).await {
         tab.assert_shows(&job, &text).await;
-        tab.tab.element("#documents li").await;
+        tab.tab.element("#documents .name").await;
         assert!(tab.downloaded_csv().await == text.csv(), "the table after all tabs were closed");
     }
     assert_no_errors(&browser).await;
@@ -234,7 +235,7 @@ async fn a_leading_tab_that_is_about_to_go_hands_over() {
         tab.tab.run(is_back).await;
     }
     cluster.make_leader(&tab.node).await;
-    tab.tab.click("#stop").await;
+    tab.tab.leave().await;
     cluster.see("a server to lead", |view| leader_kind(view) == Some("server")).await;
     tab.tab.until("document.querySelector('.notice')", PATIENCE).await;
 
@@ -278,14 +279,16 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
     let (trouble, remedy) = (left.tab.text("#trouble strong").await, left.tab.text("#remedy").await);
     assert!(trouble.starts_with("Only 1 of 3 voters is online, and 2 are needed."), "{trouble}");
     assert!(gone.iter().all(|name| remedy.contains(name)), "{remedy}");
-    take_pictures(&left.tab, "majority-lost").await;
+    left.tab.click("#to-cluster").await;
+    assert_eq!(left.tab.text(".lead h2").await, "Waiting for 1 more member");
+    left.tab.has_no_barriers("majority-lost").await;
     // A new tab takes up what a closed one left, so it is that voter again.
     let returned = Member::join(&browser, &relay).await;
     left.tab.until("!document.querySelector('#trouble')", PATIENCE).await;
 
     returned.tab.close().await;
     left.tab.click("#new-room").await;
-    left.tab.until("!location.pathname.endsWith('/lobby')", PATIENCE).await;
+    left.tab.until("!location.pathname.includes('/lobby')", PATIENCE).await;
     left.tab.joined().await;
 }
 

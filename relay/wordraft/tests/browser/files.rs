@@ -7,7 +7,8 @@ use testkit::{Browser, Tab, TestRelay, until, wordraft};
 
 /// Each text with what the page says of it.
 const TEXTS: &str =
-    "return [...document.querySelectorAll('#documents li')].map((line) => line.innerText).sort().join('\\n')";
+    "return [...document.querySelectorAll('#documents tbody')]
+        .map((text) => text.querySelector('.name').textContent + '\\n' + text.querySelector('.about').textContent).join('\\n')";
 
 async fn counted(tab: &Tab, words: u64) {
     let total = format!("document.querySelector('#total-words')?.textContent === '{words}'");

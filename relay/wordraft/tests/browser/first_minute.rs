@@ -80,6 +80,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let (tab, other) = (browser.open(&relay.link()).await, browser.open(&relay.link()).await);
     see_texts(&tab, &["diary", "essay"]).await;
 
+    tab.click(".name[title=essay]").await;
     tab.click("[aria-label='Delete essay']").await;
     see_texts(&tab, &["diary"]).await;
     assert_eq!(tab.text(".deleting").await, "Deleting essay for everyone");
@@ -88,11 +89,13 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     see_texts(&tab, &["diary", "essay"]).await;
 
     // A page that is closed or reloaded meanwhile deletes nothing.
+    tab.click(".name[title=essay]").await;
     tab.click("[aria-label='Delete essay']").await;
     see_texts(&tab, &["diary"]).await;
     tab.reload().await;
     see_texts(&tab, &["diary", "essay"]).await;
 
+    tab.click(".name[title=diary]").await;
     tab.click("[aria-label='Delete diary']").await;
     tab.screenshot("deleting").await;
     for tab in [&tab, &other] {

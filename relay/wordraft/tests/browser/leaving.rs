@@ -65,10 +65,13 @@ async fn a_shared_computer_knows_only_the_address_of_the_relay() {
     tab.until("document.querySelector('.asked')?.textContent.includes('heliotrope')", PATIENCE).await;
     tab.back().await;
     tab.until("document.querySelector('.asked')?.textContent.includes('zeugma')", PATIENCE).await;
+    tab.click("#to-cluster").await;
+    tab.back().await;
+    tab.until("document.querySelector('.asked').checkVisibility() && document.querySelector('#phrase').value == 'zeugma'", PATIENCE).await;
     tab.reload().await;
     tab.joined().await;
     assert_eq!(tab.run("return location.href").await, format!("{address}/"));
-    tab.click("#stop").await;
+    tab.leave().await;
     tab.until("document.querySelector('#erase')", PATIENCE).await;
     tab.click("#erase").await;
     tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", PATIENCE).await;
@@ -99,7 +102,7 @@ async fn whoever_leaves_deletes_what_is_stored_there() {
     let browser = Browser::start().await;
     let tab = browser.open(&format!("{address}/r/lobby#correct-horse")).await;
     tab.until("document.querySelector('#documents .name')?.textContent == 'roses'", PATIENCE).await;
-    tab.click("#stop").await;
+    tab.leave().await;
     tab.until("document.querySelector('#erase')", PATIENCE).await;
     tab.screenshot("left").await;
     assert_ne!(tab.run(LEFT).await[0], json!([]), "for when they come back");

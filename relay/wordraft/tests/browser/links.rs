@@ -1,4 +1,4 @@
-//! The links under *Invite people*, as people copy them and as phones read them.
+//! The links under *Invite*, as people copy them and as phones read them.
 
 use node::wire::identity::RoomToken;
 use rqrr::PreparedImage;
@@ -44,6 +44,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     // As on a page that came without TLS.
     tab.run("Object.defineProperty(navigator, 'clipboard', { value: undefined })").await;
     let button = "[aria-label$='view-only link']";
+    tab.click("#invite > summary").await;
     tab.click(button).await;
     tab.until(&format!("document.querySelector(\"{button}\").textContent == 'Copied'"), PATIENCE).await;
     tab.screenshot("links").await;
@@ -58,7 +59,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     assert_eq!(watching.text("#documents .name").await, "roses");
     // But for those that only look.
     let controls = "[...document.querySelectorAll('main button, main input')]
-        .filter(it => it.checkVisibility() && !it.closest('#ask, #search, .hiding'))";
+        .filter(it => it.checkVisibility() && !it.closest('.search, .tabs, #most-frequent, .name'))";
     assert_eq!(watching.run(&format!("return {controls}.map(it => it.textContent)")).await, json!([]));
     watching.screenshot("watching").await;
 
@@ -67,7 +68,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     contributing.joined().await;
     contributing.until("document.querySelector('#documents .name')?.textContent == 'roses'", PATIENCE).await;
     let buttons = "return [...document.querySelectorAll('#documents button')].map(it => it.textContent)";
-    assert_eq!(contributing.run(buttons).await, json!(["Count again"]), "somebody else has added it");
+    assert_eq!(contributing.run(buttons).await, json!(["roses", "Count"]), "somebody else has added it");
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
     browser.close().await;

@@ -7,6 +7,7 @@ use testkit::cluster::PATIENCE;
 use testkit::{Browser, Cluster, Http, Tab, TestRelay};
 
 async fn asked(tab: &Tab, phrase: &str) {
+    tab.element("#phrase").await;
     tab.run("document.querySelector('#phrase').value = ''").await;
     tab.type_into("#phrase", phrase).await;
     tab.click("#ask-word button").await;
@@ -26,10 +27,11 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
 
-    tab.until("document.querySelectorAll('#typical option').length == 2", PATIENCE).await;
-    tab.run("document.querySelector('#typical').selectedIndex = 1").await;
-    tab.click("#ask-typical button").await;
-    tab.until("document.querySelectorAll('#typical-words table').length == 2", PATIENCE).await;
+    tab.until("document.querySelectorAll('#documents .name').length == 2", PATIENCE).await;
+    tab.click("#tab-keywords").await;
+    tab.click("#typical option:nth-child(2)").await;
+    tab.until("document.querySelector('#typical-words caption')?.innerText.includes('voyage')", PATIENCE)
+        .await;
     let words = "return [...document.querySelectorAll('#typical-words table')].map((table) => table.innerText).join('|')";
     let words = tab.run(words).await.as_str().unwrap().to_owned();
     let (of_voyage, of_garden) = words.split_once('|').unwrap();
@@ -43,7 +45,7 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     let headline = tab.text("#headline").await;
     assert!(headline.contains("Times\n71\n") && headline.contains("Texts\n2 of 2"), "{headline}");
     tab.until("document.querySelectorAll('#concordance tr[dir]').length == 50", PATIENCE).await;
-    tab.click("#concordance p button").await;
+    tab.click("#concordance .saves button").await;
     tab.until("document.querySelectorAll('#concordance tr[dir]').length == 71", PATIENCE).await;
     tab.click("#concordance tr[dir] button").await;
     assert_eq!(tab.text("#concordance .passage mark").await, "sea");
@@ -60,7 +62,7 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     tab.run("document.querySelector('#phrase').value = ''").await;
     tab.type_into("#phrase", "half a que").await;
     room.post("documents?name=later.txt", "more").await.unwrap().ok();
-    tab.until("document.querySelectorAll('#typical option').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#documents .name').length == 3", PATIENCE).await;
     assert_eq!(tab.run("return document.querySelector('#phrase').value").await, "half a que");
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
@@ -93,11 +95,11 @@ async fn phrases_are_counted_once_searched_and_asked_about() {
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
-    tab.click("#ask-phrases button").await;
+    tab.click("#tab-phrases").await;
     tab.until(&format!("{ROWS}.length == 20"), PATIENCE).await;
     assert_eq!(tab.run(&format!("return {ROWS}[0]")).await, "the old ship", "50 times");
 
-    tab.click("#phrases .choices button").await;
+    tab.click("#phrases .saves button").await;
     tab.until(&format!("{ROWS}.length > 20"), PATIENCE).await;
     tab.type_into("#begin", "rose").await;
     tab.until(&format!("{ROWS}.every((phrase) => phrase.startsWith('rose'))"), PATIENCE).await;
@@ -131,11 +133,11 @@ async fn answers_stay_while_the_relay_is_away() {
     tab.until(is_shown, PATIENCE).await;
     tab.type_into("#phrase", " and more").await;
     relay.kill();
-    tab.until("document.querySelector('#connection').innerText != 'connected'", PATIENCE).await;
+    tab.until("document.querySelector('#connection.waiting')", PATIENCE).await;
     let is_there = format!("{is_shown} && document.querySelector('#phrase').value == 'sea and more'");
     tab.until(&is_there, PATIENCE).await;
     relay.restart().await;
-    tab.until("document.querySelector('#connection').innerText == 'connected'", PATIENCE).await;
+    tab.until("document.querySelector('#connection.good')", PATIENCE).await;
     assert!(tab.run(&format!("return Boolean({is_there})")).await.as_bool().unwrap());
 }
 
@@ -155,15 +157,16 @@ async fn words_are_listed_by_ones_own_rules() {
         let rows = "[...document.querySelectorAll('#frequent tbody tr')].map((row) => [...row.children].map((cell) => cell.innerText).join(' '))";
         format!("{rows}.join('|').startsWith('{expected}')")
     };
-    tab.click("#most").await;
+    tab.click("#tab-words").await;
     tab.until(&list("de 2 250,000 2 "), PATIENCE).await;
+    tab.click("#method summary").await;
     tab.click(".rules summary").await;
     for option in [1, 2, 3] {
         tab.click(&format!(".rules fieldset label:nth-of-type({option})")).await;
     }
     tab.until(&list("ecole 3 428,571 2 "), PATIENCE).await;
     tab.has_no_barriers("frequent").await;
-    tab.click("#most").await;
+    tab.click("#tab-words").await;
     let address = tab.run("return location.href").await.as_str().unwrap().to_owned();
     assert!(address.contains("?frequent=words&rules=words%2Celision%2Cno-accents%2Cno-numbers"), "{address}");
     let errors = browser.console_errors().await;
@@ -187,6 +190,7 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
     let texts = room.get("documents").await.unwrap().ok().json();
     let ids: Vec<_> = texts["documents"].as_array().unwrap().iter().map(|text| &text["id"]).collect();
     room.post_json("jobs", &json!({ "documents": ids, "sequence": 2 })).await.unwrap().ok();
+    watching.goto(&format!("{}#{watch}", relay.link())).await;
     watching
         .until("document.querySelector('#job-state')?.innerText.includes('2-word phrases')", PATIENCE)
         .await;
@@ -212,16 +216,16 @@ async fn trends_and_variety_have_plots_with_tables_behind_them() {
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     asked(&tab, "ship").await;
-    tab.until("document.querySelectorAll('#trend tbody tr').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#grouped tbody tr').length == 3", PATIENCE).await;
     tab.choose("#by", "year").await;
-    tab.until("document.querySelectorAll('#trend .point').length == 3", PATIENCE).await;
-    tab.click("#trend summary").await;
-    assert!(tab.text("#trend tbody").await.starts_with("1815"));
+    tab.until("document.querySelectorAll('#grouped .point').length == 3", PATIENCE).await;
+    tab.click("#grouped summary").await;
+    assert!(tab.text("#grouped tbody").await.starts_with("1815"));
     tab.has_no_barriers("word").await;
     let address = tab.run("return location.href").await.as_str().unwrap().to_owned();
     assert!(address.contains("?word=ship&by=year"), "{address}");
 
-    tab.click("#rich").await;
+    tab.click("#tab-variety").await;
     tab.until("document.querySelectorAll('#variety .figures tbody tr').length == 3", PATIENCE).await;
     assert!(tab.text("#variety tbody").await.contains('–'), "no text has 1,000 words");
     tab.choose("#variety select", "100").await;
@@ -254,7 +258,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     tab.type_into("#field", "author").await;
     for (value, ticked) in [("Ada <b>", vec!["island", "voyage"]), ("Bo", vec!["garden"])] {
         tab.run_with(
-            "for (const label of document.querySelectorAll('#describe .texts label'))
+            "for (const label of document.querySelectorAll('#describe .ticks label'))
                 if (arguments[0].includes(label.innerText.trim())) label.click()",
             vec![json!(ticked)],
         )
@@ -262,7 +266,9 @@ async fn texts_are_described_chosen_and_compared_by_group() {
         tab.type_into("#value", value).await;
         tab.click("#describe button[type=submit]").await;
         tab.until(
-            &format!("document.querySelector('#documents').innerText.includes('author: {value}')"),
+            &format!(
+                "[...document.querySelectorAll('#documents input')].some((cell) => cell.value == '{value}')"
+            ),
             PATIENCE,
         )
         .await;
@@ -273,7 +279,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
 
     // Others see it at once.
     let menu = "document.querySelector('#ask-texts select')?.textContent";
-    other.until(&format!("{menu} == 'anyAda <b>, 2 textsBo, 1 text'"), PATIENCE).await;
+    other.until(&format!("{menu} == 'Author: allAda <b>, 2 textsBo, 1 text'"), PATIENCE).await;
     asked(&other, "sea").await;
     let headline =
         |texts: &str| format!("document.querySelector('#headline')?.innerText.includes('Texts\\n{texts}')");
@@ -285,11 +291,11 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     assert!(address.contains("texts=author%3DAda"), "{address}");
     tab.goto(&address).await;
     tab.until(&headline("2 of 2"), PATIENCE).await;
-    assert!(tab.text("#ask-texts [role=status]").await.contains("In 2 of 3 texts"));
+    assert!(tab.text("#ask-texts summary").await.contains("In 2 of 3 texts"));
     tab.has_no_barriers("group").await;
 
     // The first two groups stand there already.
-    tab.click("#ask-typical button").await;
+    tab.click("#tab-keywords").await;
     tab.until("document.querySelectorAll('#typical-words caption').length == 2", PATIENCE).await;
     let sides = tab.text("#typical-words .charts").await;
     assert!(sides.contains("Keywords of Ada <b>") && sides.contains("Keywords of Bo"), "{sides}");
@@ -305,7 +311,7 @@ async fn stop_words_are_hidden_until_somebody_shows_them() {
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
-    tab.click("#ask-phrases button").await;
+    tab.click("#tab-phrases").await;
     tab.until(&format!("{ROWS}[0] == 'the old ship'"), PATIENCE).await;
     tab.click("#phrases .hiding summary").await;
     let english = "[...document.querySelectorAll('#phrases .hiding label')].find((label) => label.innerText.startsWith('English'))";
@@ -313,11 +319,9 @@ async fn stop_words_are_hidden_until_somebody_shows_them() {
     tab.run(&format!("{english}.click()")).await;
     tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), PATIENCE)
         .await;
-    assert!(tab.text("#phrases .hiding p").await.contains("English stop words"));
+    assert!(tab.text("#phrases .hiding p").await.contains("common English words"));
 
-    // Everywhere, and the next time too.
-    let result = "[...document.querySelectorAll('#most-frequent tbody tr')]";
-    tab.until(&format!("!{result}.some((row) => row.innerText.startsWith('the '))"), PATIENCE).await;
+    // The next time too.
     tab.reload().await;
     tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), PATIENCE)
         .await;
@@ -340,6 +344,7 @@ async fn given_words_are_tabulated_by_text_and_by_year() {
             "[...document.querySelectorAll('.sheet tr > *')].map((it) => it.innerText).join(' ') == '{cells}'"
         )
     };
+    tab.click("#tab-frequencies").await;
     // U+E007 is the Enter key.
     tab.type_into("#frequencies-input", "sea, old ship\u{e007}").await;
     tab.until(&shows("word diary garden voyage sea 0 83,333 100,000 old ship 200,000 0 100,000"), PATIENCE)

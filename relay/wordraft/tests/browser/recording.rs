@@ -1,30 +1,8 @@
 //! What a tab recorded in Wasm is replayed by the native program, to the same bytes.
 
-use data_encoding::BASE64;
 use std::fs;
 use testkit::cluster::PATIENCE;
-use testkit::{Browser, Tab, TestRelay, Text, wordraft};
-
-/// The recording as a person gets it, by the button of the page.
-async fn saved_recording(tab: &Tab) -> Vec<u8> {
-    tab.run(
-        "const made = URL.createObjectURL;
-         URL.createObjectURL = (blob) => { window.saved = blob; return made.call(URL, blob); };
-         document.querySelector('.recording').click();",
-    )
-    .await;
-    tab.until("window.saved", PATIENCE).await;
-    let encoded = tab
-        .run(
-            "return new Promise((done) => {
-                 const reader = new FileReader();
-                 reader.onload = () => done(reader.result.split(',')[1]);
-                 reader.readAsDataURL(window.saved);
-             });",
-        )
-        .await;
-    BASE64.decode(encoded.as_str().expect("a text").as_bytes()).expect("what a browser encodes")
-}
+use testkit::{Browser, TestRelay, Text, wordraft};
 
 #[tokio::test]
 async fn a_tabs_recording_gives_the_same_bytes_natively() {
@@ -41,7 +19,9 @@ async fn a_tabs_recording_gives_the_same_bytes_natively() {
     tab.drop_files("#drop", &[text.path()]).await;
     tab.until("document.querySelector('#job[data-state=done]')", PATIENCE).await;
 
-    fs::write(&file, saved_recording(&tab).await).unwrap();
+    tab.click("#to-cluster").await;
+    tab.click("#cluster-details summary").await;
+    fs::write(&file, tab.download(".recording").await).unwrap();
     let path = file.to_str().unwrap();
     let told = wordraft(&["replay", path], b"").await.output();
     assert!(told.contains("the same bytes out") && told.contains("the node was killed"), "{told}");
@@ -50,11 +30,10 @@ async fn a_tabs_recording_gives_the_same_bytes_natively() {
     }
 
     // A tab that was stopped still has it, with its end.
-    tab.click("#stop").await;
+    tab.leave().await;
     tab.until("document.querySelector('.notice')", PATIENCE).await;
     tab.screenshot("stopped-recording").await;
-    tab.run("window.saved = null").await;
-    fs::write(&file, saved_recording(&tab).await).unwrap();
+    fs::write(&file, tab.download(".notice .recording").await).unwrap();
     let told = wordraft(&["replay", path], b"").await.output();
     assert!(told.contains("the same bytes out") && told.contains("the node stopped"), "{told}");
 }

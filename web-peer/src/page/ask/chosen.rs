@@ -2,6 +2,7 @@
 
 use super::super::fields::{Field, Value, written};
 use super::super::format::plural;
+use super::super::popover::Popover;
 use super::super::text;
 use super::super::ticks::Ticks;
 use base::ids::DocumentId;
@@ -86,7 +87,7 @@ pub fn still_there(chosen: &str, is_there: impl Fn(&DocumentId) -> bool) -> Stri
 const AND: &str = " & ";
 
 /// Further menus are shown with the list of texts.
-const MENUS_MAX: usize = 6;
+const MENUS_MAX: usize = 2;
 
 /// The texts that have all these values, or `None` if there are no conditions.
 fn common<'a>(mut values: impl Iterator<Item = &'a Value>) -> Option<BTreeSet<DocumentId>> {
@@ -150,33 +151,27 @@ pub fn Texts(props: &Props) -> Html {
             })
         };
         html! {
-            <label key={field.name.clone()} class="pair">
-                <bdi>{ field.name.clone() }</bdi>
-                // Browsers ignore `selected` once the user has made a choice.
-                <select ~value={now.map_or_else(String::new, |value| value.label.clone())} onchange={choose} autocomplete="off">
-                    <option value="" selected={now.is_none()}>{ "any" }</option>
-                    { for options }
-                </select>
-            </label>
+            // Browsers ignore `selected` once the user has made a choice.
+            <select key={field.name.clone()} aria-label={field.name.clone()} class={now.map(|_| "chosen")}
+                ~value={now.map_or_else(String::new, |value| value.label.clone())} onchange={choose} autocomplete="off">
+                <option value="" selected={now.is_none()}>{ format!("{}: all", text::capitalised(&field.name)) }</option>
+                { for options }
+            </select>
         }
     };
     let (first, more) = fields.split_at(fields.len().min(MENUS_MAX));
     html! {
         <div id="ask-texts" role="group" aria-label="Which texts">
-            <div class="choices left">
-                <span role="status">{ text::asked_texts(&chosen, ticked.len(), texts.len()) }</span>
-                { for first.iter().map(menu) }
+            { for first.iter().map(menu) }
+            <Popover label={text::asked_texts(&chosen, ticked.len(), texts.len())}>
                 if !matches!(chosen, Chosen::All) {
                     <button class="link" onclick={on_choose.reform(|_: MouseEvent| String::new())}>{ "All texts" }</button>
                 }
-            </div>
-            <details>
-                <summary>{ if more.is_empty() { "Choose single texts" } else { "More choices" } }</summary>
                 if !more.is_empty() {
-                    <div class="choices left">{ for more.iter().map(menu) }</div>
+                    <div class="choices">{ for more.iter().map(menu) }</div>
                 }
                 <Ticks legend="Only in these texts" texts={texts.clone()} {ticked} on_change={on_choose.reform(|texts| written(&texts))} />
-            </details>
+            </Popover>
         </div>
     }
 }

@@ -1,11 +1,12 @@
 //! The collocates of a word, ranked by logDice.
 
 use super::super::answer::{parameters, use_answer};
+use super::super::export;
 use super::super::format::count;
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, bar, export, largest, shown, without};
+use super::figures::{Row, bar, largest, shown, without};
 use questions::Answer as _;
 use questions::collocates::{CollocateList, CollocateView};
 use yew::prelude::*;
@@ -34,12 +35,12 @@ pub fn Collocates(props: &Props) -> Html {
         Some(Ok(list)) => table(list, on_word),
         _ => without(answer.as_deref()),
     };
-    html! { <div id="collocates"><Hiding />{ found }</div> }
+    html! { <div id="collocates"><h3>{ "Collocates" }</h3><Hiding />{ found }</div> }
 }
 
 fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
     let (collocates, export) =
-        (&list.collocates, export(&format!("collocates of {}", list.word), list.sheet()));
+        (&list.collocates, export::table(&format!("collocates of {}", list.word), list.sheet()));
     let closest = largest(collocates.iter().map(|word| Some(word.log_dice)));
     // 1 more is twice as close.
     let closeness = |log_dice: f64| (log_dice - closest).exp2();
@@ -55,7 +56,7 @@ fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
         <>
             <p class="quiet">{ text::COLLOCATES }</p>
             <table class="figures">
-                <caption>{ "Collocates" }</caption>
+                <caption class="unseen">{ "Collocates" }</caption>
                 <thead>
                     <tr>
                         <th scope="col">{ "Word" }</th>
@@ -69,7 +70,7 @@ fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
             if collocates.is_empty() {
                 <p class="quiet">{ "No word occurs there more than twice." }</p>
             } else {
-                <p class="choices left"><button onclick={export}>{ "As CSV" }</button></p>
+                <p class="saves">{ export }</p>
             }
         </>
     }

@@ -1,10 +1,11 @@
 //! The concordance, which loads more hits as the reader scrolls.
 
 use super::super::answer::{Stop, ask_until, parameters};
+use super::super::export;
+use super::super::folder::{Folder, use_folder};
 use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::export;
 use super::passage::Passage;
 use questions::Answer as _;
 use questions::concordance::{LineList, LineView};
@@ -84,9 +85,16 @@ fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, 
     (lines, more)
 }
 
+/// The text's short name, after its year if that is not part of the name.
+fn source(line: &LineView, folder: &Folder) -> String {
+    let name = folder.shorten(&line.name);
+    let year = line.fields.get("year").filter(|year| !name.contains(*year));
+    year.map_or_else(|| name.clone(), |year| format!("{year} {name}"))
+}
+
 #[component]
 pub fn Concordance(props: &Props) -> Html {
-    let Props { model, phrase, texts } = props;
+    let (Props { model, phrase, texts }, folder) = (props, use_folder());
     let order = use_state(|| ORDERS[0].0.to_owned());
     let (lines, more) = use_lines(phrase, texts, &order);
     let opened = use_state(|| None::<usize>);
@@ -123,7 +131,7 @@ pub fn Concordance(props: &Props) -> Html {
             <>
                 <tr dir="auto" class={is_open.then_some("open")} onclick={toggle}>
                     if has_texts {
-                        <td class="name"><bdi>{ line.name.clone() }</bdi></td>
+                        <td class="name" title={line.name.clone()}><bdi>{ source(line, &folder) }</bdi></td>
                     }
                     <td class="before"><div><bdi>{ line.left.clone() }</bdi></div></td>
                     <td class="place"><button class="link" aria-expanded={is_open.to_string()}>{ line.hit.clone() }</button></td>
@@ -142,8 +150,7 @@ pub fn Concordance(props: &Props) -> Html {
     };
     html! {
         <div id="concordance">
-            <div class="choices left">
-                <h3>{ "In context" }</h3>
+            <div class="choices">
                 <span class="pair">
                     <label for="order">{ "Lines" }</label>
                     <select id="order" onchange={choose}>
@@ -152,10 +159,10 @@ pub fn Concordance(props: &Props) -> Html {
                         }) }
                     </select>
                 </span>
+                if let Some(list) = &lines.list {
+                    <span class="quiet" role="status">{ text::lines(list.hits, shown.len()) }</span>
+                }
             </div>
-            if let Some(list) = &lines.list {
-                <p class="quiet" role="status">{ text::lines(list.hits, shown.len()) }</p>
-            }
             <div class="scroll" tabindex="0" role="region" aria-label="Lines" onscroll={on_scroll}>
                 <table class="lines">
                     <thead class="unseen">
@@ -176,11 +183,11 @@ pub fn Concordance(props: &Props) -> Html {
                 <p class="quiet">{ "Searching …" }</p>
             }
             if let Some(list) = lines.list.clone().filter(|_| !shown.is_empty()) {
-                <p class="choices left">
+                <p class="saves">
                     if lines.cursor().is_some() {
-                        <button onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
+                        <button class="link" onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
                     }
-                    <button onclick={move |click| export(&format!("concordance of {}", list.phrase), list.sheet()).emit(click)}>{ "These as CSV" }</button>
+                    { export::lazy_table(&format!("concordance of {phrase}"), move || list.sheet().into()) }
                 </p>
             }
         </div>

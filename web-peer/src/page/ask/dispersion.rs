@@ -1,11 +1,13 @@
 //! The dispersion plot: a strip for each text, with a mark for each hit.
 
 use super::super::answer::Answer;
+use super::super::export;
+use super::super::folder::use_folder;
 use super::super::format::count;
 use super::super::model::Model;
 use super::super::place;
 use super::super::text;
-use super::figures::{Formulas, export};
+use super::figures::Formulas;
 use super::passage::Marked;
 use base::ids::DocumentId;
 use questions::Answer as _;
@@ -27,7 +29,7 @@ pub fn Dispersion(props: &Props) -> Html {
     // Which text, and which of its places.
     let opened = use_state(|| None::<(DocumentId, usize)>);
     let Ok(spread) = &**answer else { return Html::default() };
-    let export = export(&format!("dispersion of {phrase}"), spread.sheet());
+    let export = export::table(&format!("dispersion of {phrase}"), spread.sheet());
     let open = |document: DocumentId| {
         let opened = opened.clone();
         Callback::from(move |place: usize| opened.set(Some((document, place))))
@@ -41,7 +43,7 @@ pub fn Dispersion(props: &Props) -> Html {
         };
         Some(html! {
             <div class="reading">
-                <p class="choices left">
+                <p class="choices">
                     { step(place.wrapping_sub(1), "Previous") }
                     { step(place + 1, "Next") }
                     <span class="quiet">
@@ -55,7 +57,8 @@ pub fn Dispersion(props: &Props) -> Html {
     });
     html! {
         <div id="dispersion">
-            <p>
+            <h3>{ "Dispersion" }</h3>
+            <p class="quiet">
                 { text::spread(spread) }
                 if may_read && spread.hits > 0 {
                     { " Click a mark to read the passage." }
@@ -80,8 +83,8 @@ pub fn Dispersion(props: &Props) -> Html {
                 </table>
             </div>
             { passage }
-            <div class="choices left">
-                <button onclick={export}>{ "As CSV" }</button>
+            <div class="saves">
+                { export }
                 if !spread.formulas.is_empty() {
                     <details><summary>{ "Formulas" }</summary><Formulas formulas={spread.formulas.clone()} /></details>
                 }
@@ -100,7 +103,7 @@ struct StripProps {
 /// A click opens the nearest hit. For keyboard users, the count opens the first.
 #[component]
 fn Strip(props: &StripProps) -> Html {
-    let StripProps { text, on_open } = props;
+    let (StripProps { text, on_open }, folder) = (props, use_folder());
     let marks = text.places.iter().fold(String::new(), |mut marks, place| {
         let _to_a_string = write!(marks, "M{:.1} 2V18", place * 1000.0);
         marks
@@ -122,7 +125,7 @@ fn Strip(props: &StripProps) -> Html {
     };
     html! {
         <tr>
-            <th scope="row" class="name"><bdi>{ text.name.clone() }</bdi></th>
+            <th scope="row" class="name" title={text.name.clone()}><bdi>{ folder.shorten(&text.name) }</bdi></th>
             <td class="number">
                 if let Some(on_open) = on_open.as_ref().filter(|_| text.hits > 0) {
                     <button class="link" aria-label={format!("Read the {} hits in {}", text.hits, text.name)}

@@ -1,9 +1,6 @@
 //! Figures with their bars and, a click away, their formulas.
 
-use super::super::controller::save;
 use super::super::format::figure;
-use super::super::intake::blob_of;
-use tables::Sheet;
 use yew::prelude::*;
 
 /// A figure with a bar below it, as long as its share of the largest.
@@ -79,19 +76,6 @@ pub struct FormulasProps {
 #[component]
 pub fn Formulas(props: &FormulasProps) -> Html {
     html! { <ul class="formulas">{ for props.formulas.iter().map(|formula| html! { <li>{ formula.clone() }</li> }) }</ul> }
-}
-
-/// A click handler that saves a table as `NAME.csv`.
-pub fn export(name: &str, sheet: Sheet<'_>) -> Callback<MouseEvent> {
-    let head: Vec<String> = sheet.head.iter().map(ToString::to_string).collect();
-    let (file, rows) = (format!("{name}.csv"), sheet.rows);
-    Callback::from(move |_| {
-        let sheet = Sheet { name: "", head: head.iter().map(String::as_str).collect(), rows: rows.clone() };
-        let mut csv = Vec::new();
-        if let (Ok(_), Some(blob)) = (sheet.write_csv(&mut csv), blob_of(&csv)) {
-            save(&file, &blob);
-        }
-    })
 }
 
 /// A placeholder while an answer loads, or its error.

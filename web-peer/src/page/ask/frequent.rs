@@ -1,12 +1,19 @@
 //! The word list: frequency, range and dispersion of each word.
 
 use super::super::answer::{parameters, use_answer};
-use super::super::format::{count, rate};
+use super::super::chart::Bar;
+use super::super::cloud::Cloud;
+use super::super::controller::Controller;
+use super::super::export;
+use super::super::format::{count, plural, rate};
 use super::super::hiding::{Hiding, use_hidden};
+use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::text;
 use super::super::top::use_typed;
-use super::figures::{bar, export, shown, without};
+use super::figures::{bar, shown, without};
+use super::phrases::use_texts;
+use node::state_machine::JobKind;
 use questions::Answer as _;
 use questions::word_list::{FrequencyList, FrequencyView};
 use yew::prelude::*;
@@ -16,6 +23,7 @@ const LIMITS: [&str; 3] = ["25", "100", "1000"];
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
+    pub model: UseReducerHandle<Model>,
     pub texts: String,
     /// Says which texts, if not all.
     pub among: Html,
@@ -24,9 +32,10 @@ pub struct Props {
 
 #[component]
 pub fn Frequent(props: &Props) -> Html {
-    let Props { texts, among, on_word } = props;
-    let (mode, [stop_words, own], (prefix, on_input), limit) =
-        (use_mode(), use_hidden().parameters(), use_typed(), use_state(|| 0));
+    let Props { model, texts, among, on_word } = props;
+    let (mode, hidden, (prefix, on_input), limit) = (use_mode(), use_hidden(), use_typed(), use_state(|| 0));
+    // A search finds hidden words too.
+    let [stop_words, own] = if prefix.is_empty() { hidden.parameters() } else { Default::default() };
     let asked = [
         ("documents", texts.as_str()),
         ("mode", mode.as_str()),
@@ -36,18 +45,34 @@ pub fn Frequent(props: &Props) -> Html {
         ("limit", LIMITS[*limit]),
     ];
     let answer = use_answer::<FrequencyList>(format!("words?{}", parameters(&asked)));
+    let (controller, selected) =
+        (use_context::<Controller>().expect("the page provides its controller"), use_texts(texts));
+    let show_count = {
+        let (model, mode) = (model.clone(), *mode);
+        move |_: MouseEvent| {
+            let ids =
+                selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());
+            ids.and_then(|ids| model.count_of(&ids, (mode, JobKind::Words)))
+                .inspect(|job| controller.select(job.id));
+            controller.open(None);
+        }
+    };
     let has_more = *limit + 1 < LIMITS.len();
     let more = move |_: MouseEvent| limit.set(*limit + 1);
     let words = match answer.as_deref() {
         Some(Ok(answer)) if answer.words.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
         Some(Ok(answer)) => html! {
             <>
-                { table(answer, on_word) }
-                <p class="choices left">
+                <div class="charts">
+                    <div>{ table(answer, on_word) }</div>
+                    <Cloud of={plural(answer.texts, "text", "texts")} {on_word}
+                        bars={answer.words.iter().map(|word| Bar { label: word.word.clone(), value: word.count }).collect::<Vec<_>>()} />
+                </div>
+                <p class="saves">
                     if has_more && answer.cursor.is_some() {
-                        <button onclick={more}>{ "More words" }</button>
+                        <button class="link" onclick={more}>{ "More words" }</button>
                     }
-                    <button onclick={export("words", answer.sheet())}>{ "These as CSV" }</button>
+                    { export::table("words", answer.sheet()) }
                 </p>
                 <details>
                     <summary>{ "Formulas" }</summary>
@@ -59,10 +84,12 @@ pub fn Frequent(props: &Props) -> Html {
     };
     html! {
         <div id="frequent">
-            <h3 class="asked">{ "Frequent words" }{ among.clone() }</h3>
-            <label for="begins">{ "Starting with" }</label>
-            <input id="begins" type="search" autocomplete="off" spellcheck="false" oninput={on_input} />
-            <Hiding />
+            <h2 class="asked">{ "Frequent words" }{ among.clone() }</h2>
+            <button id="totals" class="link" onclick={show_count}>{ "Totals, all words as a file, and other counts" }</button>
+            <div class="filters">
+                <input id="begins" type="search" placeholder="Starting with" aria-label="Words starting with" autocomplete="off" spellcheck="false" oninput={on_input} />
+                <Hiding />
+            </div>
             { words }
         </div>
     }

@@ -1,15 +1,16 @@
-//! The card *Ask the texts*. The relay computes the answers; their types and export tables come from the crate `questions`.
+//! The questions about texts, and their answers. The relay computes the answers; their types and export tables come from the crate `questions`.
 
 mod chosen;
 mod collocates;
 mod concordance;
 mod dispersion;
 mod figures;
-mod forms;
 mod frequent;
+mod grouped;
 mod passage;
 mod phrases;
 mod question;
+mod search;
 mod sides;
 mod tabular;
 mod trend;
@@ -18,20 +19,51 @@ mod variety;
 mod word;
 
 pub use chosen::Chosen;
-pub use question::mode_of_address;
+pub use question::{Question, hidden_of_address, mode_of_address};
 
 use super::answer::ADDRESS_BYTES_MAX;
-use super::copyable::CopyButton;
-use super::fields::fields_of;
+use super::controller::Controller;
+use super::copyable::{CopyButton, Copyable};
+use super::fields::{fields_of, written};
+use super::format::plural;
+use super::hiding::{Hidden, use_hidden};
 use super::invite::use_links;
-use super::lifecycle;
 use super::model::Model;
 use super::place::{self, RoomAddress};
-use super::rules::use_mode;
-use forms::Forms;
-use question::Question;
-use web_sys::Element;
+use super::rules::{Rules, use_mode};
+use super::texts::Jobs;
+use super::{lifecycle, text};
+use base::ids::DocumentId;
+use node::state_machine::Job;
+use search::Search;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use words::Mode;
 use yew::prelude::*;
+
+/// The most texts that a question names one by one.
+const LISTED_MAX: usize = 1000;
+
+/// Keeps the question and the address in step.
+#[hook]
+pub fn use_question_in_address(asked: Option<Question>) {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (mode, [hidden, _], shown) = (use_mode(), use_hidden().parameters(), use_mut_ref(|| None));
+    shown.replace(asked.clone());
+    use_effect_with((asked, *mode, hidden), |(asked, mode, hidden)| {
+        Question::put_into_address(asked.as_ref(), *mode, hidden)
+    });
+    use_effect_with((), move |()| {
+        lifecycle::on_history(move || {
+            let asked = Question::of_address();
+            // A step between views keeps its question.
+            if asked != *shown.borrow() {
+                controller.open(asked);
+            }
+            mode_of_address().into_iter().for_each(|asked| mode.set(asked));
+        });
+    });
+}
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -41,74 +73,96 @@ pub struct Props {
 
 #[component]
 pub fn Ask(props: &Props) -> Html {
-    let (question, mode) = (use_state(Question::of_address), use_mode());
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (model, mode, hidden) = (&props.model, use_mode(), use_hidden());
     // A view-only page does not know them, and passes on its own.
     let links = use_links(props.connected && !place::only_watches());
-    let answers = use_node_ref();
-    let model = &props.model;
-    // Input and answers stay while the connection is lost.
-    let was_connected = use_mut_ref(|| false);
-    *was_connected.borrow_mut() |= props.connected;
-    let is_ready = *was_connected.borrow() && !model.documents.is_empty();
-    use_effect_with((question.as_ref().map(Question::subject), is_ready), {
-        let answers = answers.clone();
-        move |(question, _)| {
-            if let (Some(_), Some(answers)) = (question, answers.cast::<Element>()) {
-                answers.scroll_into_view();
-            }
-        }
-    });
-    use_effect_with(((*question).clone(), *mode), |(question, mode)| {
-        question.iter().for_each(|question| question.put_into_address(*mode));
-    });
-    use_effect_with((), {
-        let (question, mode) = (question.clone(), mode.clone());
-        move |()| {
-            lifecycle::on_history(move || {
-                question.set(Question::of_address());
-                mode_of_address().into_iter().for_each(|asked| mode.set(asked));
-            });
-        }
-    });
-    let on_ask = {
-        let question = question.clone();
-        Callback::from(move |asked: Question| question.set(Some(asked)))
-    };
-    // Repeating a question fetches it again, because the texts may have changed.
-    let times = use_state(|| 0_u32);
-    let on_form = {
-        let (times, on_ask) = (times.clone(), on_ask.clone());
-        Callback::from(move |asked: Question| {
-            times.set(*times + 1);
-            on_ask.emit(asked);
-        })
-    };
-    if !is_ready {
-        return Html::default();
-    }
-    let query = question.as_ref().map(|question| question.query(*mode));
+    let open = Callback::from(move |asked| controller.open(asked));
+    let (on_ask, show_count) = (open.reform(Some), open.reform(|_: MouseEvent| None));
+    let query = model.asked.as_ref().map(|question| question.query(*mode, &hidden.parameters()[0]));
     let query = query.filter(|query| query.len() <= ADDRESS_BYTES_MAX);
     let link = RoomAddress::here().ok().zip(query).and_then(|(place, query)| {
         let address = place.addresses(&links).into_iter().next()?;
         Some(address.link_to(&query, place.pass()))
     });
+    let job = model.shown_job().filter(|_| model.asked.is_none());
+    let (counted_in, counted) = (job.map_or(*mode, |job| job.options.mode), texts_of(model, job));
+    // A finished count keeps its rules, so new rules need a question.
+    let former_mode = use_mut_ref(|| *mode);
+    use_effect_with(*mode, {
+        let recount = job.map(|_| (on_ask.clone(), Question::Frequent { texts: counted.clone() }));
+        move |mode| {
+            if let Some((on_ask, question)) = recount.filter(|_| former_mode.replace(*mode) != *mode) {
+                on_ask.emit(question);
+            }
+            former_mode.replace(*mode);
+        }
+    });
     html! {
-        <section class="card wide" id="ask" aria-labelledby="ask-title">
-            <div class="title">
-                <h2 id="ask-title">{ "Ask the texts" }</h2>
-                <p>{ "Words in context, phrases, keywords and vocabulary." }</p>
+        <div id="ask">
+            <Search model={model.clone()} on_ask={&on_ask} />
+            <div class="answers">
                 if let Some(link) = link {
-                    <CopyButton text={link} what="link to this result" label="Copy link" />
+                    <p class="share"><CopyButton text={link} what="link to this result" label="Copy link" /></p>
+                }
+                if links.is_other_room && model.asked.is_some() {
+                    <p class="hint" id="other-room">
+                        { "This room can store and count texts, but the relay answers questions only in its main room. " }
+                        <button class="link" onclick={show_count}>{ "Show the last count" }</button>
+                    </p>
+                } else if let Some(question) = &model.asked {
+                    <Answers key={model.repeats.to_string()} model={model.clone()} question={question.clone()} {on_ask} />
+                } else {
+                    <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                        on_all={on_ask.reform(|_| Question::Frequent { texts: String::new() })} />
                 }
             </div>
-            <Forms model={model.clone()} asked={(*question).clone()} on_ask={on_form} on_change={on_ask.clone()} />
-            if let Some(question) = &*question {
-                <div class="answers" ref={answers}>
-                    <Answers key={times.to_string()} model={model.clone()} question={question.clone()} {on_ask} />
-                </div>
-            }
-        </section>
+            <details id="method">
+                <summary>{ format!("Counted with {}. Change the rules, or cite this", text::mode(counted_in)) }</summary>
+                <Rules />
+                <Copyable text={citation(model, counted_in, &hidden)} what="citation" />
+            </details>
+        </div>
     }
+}
+
+/// Selects the texts of a count for the questions that follow from it. Empty for all texts, or too many to list.
+fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
+    let stored = job.iter().flat_map(|job| &job.documents).filter(|id| model.documents.contains_key(id));
+    let stored: BTreeSet<DocumentId> = stored.copied().collect();
+    if stored.len() > LISTED_MAX || model.texts().iter().all(|text| stored.contains(&text.id)) {
+        String::new()
+    } else {
+        written(&stored)
+    }
+}
+
+/// Names the program, the date, the texts and the rules: what a reader needs to repeat the count.
+fn citation(model: &Model, mode: Mode, hidden: &Hidden) -> String {
+    let (today, version) = (String::from(js_sys::Date::new_0().to_iso_string()), env!("CARGO_PKG_VERSION"));
+    let stored = model.texts();
+    let selected = model
+        .asked
+        .as_ref()
+        .and_then(Question::texts)
+        .and_then(|texts| Chosen::read(texts, &[]).name(&stored));
+    let counted = model.shown_job().filter(|_| model.asked.is_none()).map(|job| model.title_of(job));
+    let selection = selected.or(counted).map(|texts| format!(" Selection: {texts}.")).unwrap_or_default();
+    let hides = !matches!(
+        model.asked,
+        Some(Question::Trend { .. } | Question::Variety { .. } | Question::Table { .. })
+    );
+    format!(
+        "Counted with wordraft {version} on {}. Corpus: {}.{selection} Word rules “{mode}”: {}.{}",
+        &today[..10],
+        plural(stored.len() as u64, "text", "texts"),
+        mode.recipe(),
+        hidden.description().filter(|_| hides).map(|hidden| format!(" {hidden}")).unwrap_or_default()
+    )
+}
+
+fn in_context(word: &str, texts: &str) -> Question {
+    Question::Word { phrase: literally(word), by: String::new(), texts: texts.to_owned() }
 }
 
 #[derive(PartialEq, Properties)]
@@ -131,13 +185,15 @@ fn Answers(props: &AnswersProps) -> Html {
         .unwrap_or_default();
     let on_word = on_ask.reform({
         let texts = texts.clone();
-        move |word: String| Question::Word {
-            phrase: literally(&word),
-            by: String::new(),
-            texts: texts.clone(),
-        }
+        move |word: String| in_context(&word, &texts)
     });
     match question.clone() {
+        Question::Word { phrase, .. } if phrase.is_empty() => {
+            html! { <p class="hint">{ text::WILDCARDS }</p> }
+        }
+        Question::Trend { words, by, .. } => {
+            html! { <trend::Trend stored={known.len()} {words} {by} {texts} {fields} {among} {on_ask} /> }
+        }
         Question::Word { phrase, by, .. } => {
             let on_by = on_ask.reform({
                 let (phrase, texts) = (phrase.clone(), texts.clone());
@@ -146,7 +202,11 @@ fn Answers(props: &AnswersProps) -> Html {
             html! { <word::Word model={model.clone()} {phrase} {by} {texts} {among} {on_by} {on_word} /> }
         }
         Question::Phrases { length, .. } => {
-            html! { <phrases::Phrases model={model.clone()} {length} {texts} {among} {on_word} /> }
+            let on_length = on_ask.reform({
+                let texts = texts.clone();
+                move |length| Question::Phrases { length, texts: texts.clone() }
+            });
+            html! { <phrases::Phrases model={model.clone()} {length} {texts} {among} {on_word} {on_length} /> }
         }
         Question::Variety { window, .. } => {
             let on_window = on_ask.reform({
@@ -159,10 +219,22 @@ fn Answers(props: &AnswersProps) -> Html {
             let fields: Vec<_> = fields.into_iter().map(|field| field.name).collect();
             html! { <tabular::TableAnswer {index} {values} {texts} {fields} {among} {on_ask} /> }
         }
-        Question::Frequent { .. } => html! { <frequent::Frequent {texts} {among} {on_word} /> },
+        Question::Frequent { .. } => {
+            html! { <frequent::Frequent model={model.clone()} {texts} {among} {on_word} /> }
+        }
+        Question::Typical { .. } if known.len() < 2 => {
+            html! { <p class="hint">{ "Add a second text to compare with." }</p> }
+        }
         Question::Typical { a, b } => {
             let names = [&a, &b].map(|side| Chosen::read(side, &fields).groups());
-            html! { <typical::Typical {a} {b} {names} {on_word} /> }
+            html! {
+                <>
+                    if !place::only_watches() {
+                        <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {on_ask} />
+                    }
+                    <typical::Typical {a} {b} {names} {on_word} />
+                </>
+            }
         }
     }
 }

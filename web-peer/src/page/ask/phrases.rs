@@ -2,13 +2,15 @@
 
 use super::super::answer::{Answer, parameters, use_answer};
 use super::super::controller::Controller;
+use super::super::export;
 use super::super::format::{count, percent, rate};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
 use super::super::{place, text};
-use super::figures::{bar, export, without};
+use super::figures::{bar, without};
+use super::question::LENGTHS;
 use crate::files::TextsOfJob;
 use base::ids::DocumentId;
 use measures::per_million;
@@ -17,6 +19,7 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use tables::{Format, Sheet};
+use web_sys::HtmlSelectElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -34,13 +37,14 @@ pub struct Props {
     /// Says which texts, if not all.
     pub among: Html,
     pub on_word: Callback<String>,
+    pub on_length: Callback<u8>,
 }
 
 #[component]
 pub fn Phrases(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let mode = use_mode();
-    let Props { model, length, texts, among, on_word } = props;
+    let Props { model, length, texts, among, on_word, on_length } = props;
     let (answer, attempts, trouble) = (use_texts(texts), use_state(|| 0), use_state(|| None::<String>));
     let documents = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|texts| texts.ids());
     let kind = JobKind::of_sequence(*length).unwrap_or_default();
@@ -83,9 +87,23 @@ pub fn Phrases(props: &Props) -> Html {
     let texts = documents.map_or(0, |documents| documents.len());
     html! {
         <div id="phrases">
-            <h3 class="asked">{ text::phrases(*length, texts) }{ among.clone() }</h3>
+            <div class="title">
+                <h2 class="asked">{ text::phrases(*length, texts) }{ among.clone() }</h2>
+                { lengths(*length, on_length) }
+            </div>
             { phrases }
         </div>
+    }
+}
+
+fn lengths(chosen: u8, on_length: &Callback<u8>) -> Html {
+    let choose = on_length.reform(move |event: Event| {
+        event.target_unchecked_into::<HtmlSelectElement>().value().parse().unwrap_or(chosen)
+    });
+    html! {
+        <select id="length" ~value={chosen.to_string()} aria-label="Length of phrases" onchange={choose}>
+            { for LENGTHS.map(|length| html! { <option value={length.to_string()} selected={length == chosen}>{ format!("{length} words") }</option> }) }
+        </select>
     }
 }
 
@@ -152,7 +170,7 @@ fn Table(props: &TableProps) -> Html {
                     ]
                 };
                 let (head, rows) = (vec!["phrase", "times", "per million"], bars.iter().map(row).collect());
-                export("phrases", Sheet { name: "phrases", head, rows })
+                export::table("phrases", Sheet { name: "phrases", head, rows })
             };
             let (shown, limit) = (*limit, limit.clone());
             let more = move |_: MouseEvent| limit.set(if shown < MORE { MORE } else { shown + MORE });
@@ -168,13 +186,13 @@ fn Table(props: &TableProps) -> Html {
                         </thead>
                         <tbody>{ rows }</tbody>
                     </table>
-                    <p class="choices left">
+                    <p class="saves">
                         if has_more && shown < MOST {
-                            <button onclick={more}>{ "More phrases" }</button>
+                            <button class="link" onclick={more}>{ "More phrases" }</button>
                         }
-                        <button onclick={export}>{ "These as CSV" }</button>
+                        { export }
                         if !place::only_watches() {
-                            <button onclick={download}>{ "All as CSV" }</button>
+                            <button class="link" onclick={download}>{ "All as CSV" }</button>
                         }
                     </p>
                 </>
@@ -184,16 +202,17 @@ fn Table(props: &TableProps) -> Html {
     html! {
         <>
             <p class="quiet">{ text::PHRASES }</p>
-            <label for="begin">{ "Starting with" }</label>
-            <input id="begin" type="search" autocomplete="off" spellcheck="false" oninput={on_input} />
-            <Hiding />
+            <div class="filters">
+                <input id="begin" type="search" placeholder="Starting with" aria-label="Phrases starting with" autocomplete="off" spellcheck="false" oninput={on_input} />
+                <Hiding />
+            </div>
             { phrases }
         </>
     }
 }
 
 #[derive(Deserialize)]
-struct SelectedTexts {
+pub struct SelectedTexts {
     documents: Vec<SelectedText>,
 }
 
@@ -203,13 +222,13 @@ struct SelectedText {
 }
 
 impl SelectedTexts {
-    fn ids(&self) -> BTreeSet<DocumentId> {
+    pub fn ids(&self) -> BTreeSet<DocumentId> {
         self.documents.iter().map(|text| text.id).collect()
     }
 }
 
 /// The texts as the relay selects them: copies count once.
 #[hook]
-fn use_texts(which: &str) -> Option<Answer<SelectedTexts>> {
+pub fn use_texts(which: &str) -> Option<Answer<SelectedTexts>> {
     use_answer(format!("documents?{}", parameters(&[("copies", "false"), ("documents", which)])))
 }

@@ -1,6 +1,7 @@
 //! The current question, and its encoding in the page's URL.
 
 use super::super::answer::{ADDRESS_BYTES_MAX, parameters};
+use super::super::navigation::View;
 use super::super::{link, place};
 use super::tabular::TABLES;
 use node::wire::fragment::{RULES as MODE, split_question};
@@ -10,8 +11,17 @@ use wasm_bindgen::JsValue;
 use web_sys::{UrlSearchParams, window};
 use words::Mode;
 
-const NAMES: [&str; 8] = ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent"];
+const NAMES: [&str; 10] =
+    ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent", "trend", "show"];
 const TABLE: &str = "table";
+const HIDE: &str = "hide";
+
+/// No field can have this name.
+pub const BY_TEXT: &str = "=";
+
+/// The values of `show`, which name questions that have no words yet.
+const CONTEXT: &str = "context";
+const TREND: &str = "trend";
 
 /// Words of a phrase.
 pub const LENGTHS: [u8; 4] = [2, 3, 4, 5];
@@ -28,6 +38,12 @@ pub enum Question {
     /// `by`: the field to group by.
     Word {
         phrase: String,
+        by: String,
+        texts: String,
+    },
+    /// `words` are separated by commas. An empty `by` lets the page choose a field, and [`BY_TEXT`] uses none.
+    Trend {
+        words: String,
         by: String,
         texts: String,
     },
@@ -67,7 +83,7 @@ fn asked() -> Option<UrlSearchParams> {
     let location = window()?.location();
     let (search, hash) = (location.search().ok()?, location.hash().ok()?);
     let step = window()?.history().ok()?.state().ok()?.as_string();
-    let of_step = step.and_then(|step| STEPS.with_borrow(|steps| steps.get(&step).cloned()));
+    let of_step = step.and_then(|step| STEPS.with_borrow(|steps| steps.get(View::split(&step).0).cloned()));
     let query = split_question(&hash).1.or(of_step.as_deref()).unwrap_or(&search);
     UrlSearchParams::new_with_str(query).ok()
 }
@@ -75,6 +91,11 @@ fn asked() -> Option<UrlSearchParams> {
 /// The word rules in the URL.
 pub fn mode_of_address() -> Option<Mode> {
     asked()?.get(MODE)?.parse().ok()
+}
+
+/// The lists of stop words in the URL, if it has a question.
+pub fn hidden_of_address() -> Option<String> {
+    Question::of_address().and(asked()).map(|query| query.get(HIDE).unwrap_or_default())
 }
 
 /// What the browser's history is to know of this question.
@@ -89,7 +110,7 @@ impl Question {
     pub fn of_address() -> Option<Question> {
         let query = asked()?;
         let get = |name: &str| query.get(name).filter(|value| !value.is_empty());
-        let [word, by, phrases, variety, texts, typical, beside, frequent] = NAMES.map(get);
+        let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES.map(get);
         let texts = texts.unwrap_or_default();
         if let Some(index) = TABLES.iter().position(|table| get(TABLE).as_deref() == Some(table.route)) {
             let values = TABLES[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
@@ -98,6 +119,14 @@ impl Question {
         let length = phrases.and_then(|length| length.parse().ok()).filter(|length| LENGTHS.contains(length));
         let window = variety.and_then(|window| window.parse().ok()).filter(|window| WINDOWS.contains(window));
         let window = window.map(|window| if place::only_watches() { WINDOW_OF_VIEWERS } else { window });
+        if trend.is_some() || show.as_deref() == Some(TREND) {
+            return Some(Question::Trend {
+                words: trend.unwrap_or_default(),
+                by: by.unwrap_or_default(),
+                texts,
+            });
+        }
+        let word = word.or_else(|| (show.as_deref() == Some(CONTEXT)).then(String::new));
         match (word, length, window) {
             (Some(phrase), ..) => Some(Question::Word { phrase, by: by.unwrap_or_default(), texts }),
             (_, Some(length), _) => Some(Question::Phrases { length, texts }),
@@ -107,12 +136,20 @@ impl Question {
         }
     }
 
-    pub fn query(&self, mode: Mode) -> String {
-        let [word, by, phrases, variety, texts, typical, beside, frequent] = NAMES;
+    /// `hidden` names the lists of stop words.
+    pub fn query(&self, mode: Mode, hidden: &str) -> String {
+        let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES;
         let question = match self {
-            Question::Word { phrase, by: field, texts: of } => {
-                parameters(&[(word, phrase), (by, field), (texts, of)])
-            }
+            Question::Word { phrase, by: field, texts: of } => parameters(&[
+                if phrase.is_empty() { (show, CONTEXT) } else { (word, phrase) },
+                (by, field),
+                (texts, of),
+            ]),
+            Question::Trend { words, by: field, texts: of } => parameters(&[
+                if words.is_empty() { (show, TREND) } else { (trend, words) },
+                (by, field),
+                (texts, of),
+            ]),
             Question::Phrases { length, texts: of } => {
                 parameters(&[(phrases, &length.to_string()), (texts, of)])
             }
@@ -125,13 +162,14 @@ impl Question {
             Question::Frequent { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
             Question::Typical { a, b } => parameters(&[(typical, a), (beside, b)]),
         };
-        format!("{question}&{}", parameters(&[(MODE, mode.as_str())]))
+        format!("{question}&{}", parameters(&[(HIDE, hidden), (MODE, mode.as_str())]))
     }
 
-    /// So that a page that is loaded again, or a link that is copied from there, shows the same. Each question is a step in the
-    /// browser's history, so that *Back* shows the previous answer instead of leaving the page, and with it the cluster.
-    pub fn put_into_address(&self, mode: Mode) {
-        let Some(window) = window() else { return };
+    /// Makes a reload, or a link copied from the address bar, show the same. Each question is a step in the browser's history,
+    /// so that *Back* shows the previous answer instead of leaving the page, and with it the cluster.
+    pub fn put_into_address(question: Option<&Question>, mode: Mode, hidden: &str) {
+        let is_there = Question::of_address().as_ref() == question;
+        let Some(window) = window().filter(|_| question.is_some() || !is_there) else { return };
         let (path, search) = (window.location().pathname(), window.location().search());
         let search = search.unwrap_or_default();
         let is_other = |word: &&str| {
@@ -141,12 +179,11 @@ impl Question {
         let others: Vec<&str> = search.trim_start_matches('?').split('&').filter(is_other).collect();
         let search = if others.is_empty() { String::new() } else { format!("?{}", others.join("&")) };
         let fragment = link::fragment_of_address();
-        let query = self.query(mode);
-        let is_shown = query.len() <= ADDRESS_BYTES_MAX && !link::leaves_no_history();
+        let query = question.map(|question| question.query(mode, hidden)).unwrap_or_default();
+        let is_shown = question.is_some() && query.len() <= ADDRESS_BYTES_MAX && !link::leaves_no_history();
         let fragment = if is_shown { fragment.with_question(&query) } else { fragment.to_string() };
         let step = if is_shown { JsValue::NULL } else { step_to(query) };
         let address = format!("{}{search}{fragment}", path.unwrap_or_default());
-        let is_there = Question::of_address().as_ref() == Some(self);
         // A page that has no history works all the same.
         let _shown = window.history().and_then(|history| match is_there {
             true => history.replace_state_with_url(&step, "", Some(&address)),
@@ -158,6 +195,7 @@ impl Question {
     pub fn texts(&self) -> Option<&str> {
         match self {
             Question::Word { texts, .. }
+            | Question::Trend { texts, .. }
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
@@ -171,6 +209,7 @@ impl Question {
         let mut question = self.clone();
         match &mut question {
             Question::Word { texts, .. }
+            | Question::Trend { texts, .. }
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
@@ -178,18 +217,5 @@ impl Question {
             Question::Typical { .. } => {}
         }
         (question != *self).then_some(question)
-    }
-
-    /// The question without its options and texts. The page scrolls when this changes.
-    pub fn subject(&self) -> Question {
-        let texts = String::new();
-        match self.clone() {
-            Question::Word { phrase, .. } => Question::Word { phrase, by: String::new(), texts },
-            Question::Phrases { length, .. } => Question::Phrases { length, texts },
-            Question::Variety { .. } => Question::Variety { window: 0, texts },
-            Question::Frequent { .. } => Question::Frequent { texts },
-            Question::Table { index, .. } => Question::Table { index, values: Vec::new(), texts },
-            other @ Question::Typical { .. } => other,
-        }
     }
 }

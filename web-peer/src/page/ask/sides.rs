@@ -14,25 +14,18 @@ pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub texts: Vec<Rc<Document>>,
     pub fields: Vec<Field>,
-    pub asked: Option<Question>,
+    pub a: String,
+    pub b: String,
     pub on_ask: Callback<Question>,
 }
 
 #[component]
 pub fn Sides(props: &Props) -> Html {
     let (here, there) = (use_node_ref(), use_node_ref());
-    let Props { model, texts, fields, .. } = props;
-    // Browsers would select the last option. The defaults change only when the first groups appear.
-    let groups = first_groups(fields);
-    let first = use_memo(groups.is_some(), |_| groups.unwrap_or_else(|| first_text(texts)));
-    let (a, b) = match &props.asked {
-        Some(Question::Typical { a, b }) => (a, b),
-        _ => (&first.0, &first.1),
-    };
+    let Props { model, texts, fields, a, b, .. } = props;
     let submit = {
         let (here, there, on_ask) = (here.clone(), there.clone(), props.on_ask.clone());
-        Callback::from(move |event: SubmitEvent| {
-            event.prevent_default();
+        Callback::from(move |_: Event| {
             let value = |select: &NodeRef| select.cast::<HtmlSelectElement>().map(|select| select.value());
             on_ask.emit(Question::Typical {
                 a: value(&here).unwrap_or_default(),
@@ -71,21 +64,26 @@ pub fn Sides(props: &Props) -> Html {
         }
     };
     html! {
-        <form id="ask-typical" onsubmit={submit} autocomplete="off">
-            <label for="typical">{ "Which words set" }</label>
-            <div class="choices left">
-                <select id="typical" ref={here}>{ options(a) }</select>
+        <form id="ask-typical" onchange={submit} autocomplete="off">
+            <div class="choices">
+                <label for="typical">{ "Which words set" }</label>
+                <select id="typical" ~value={a.clone()} ref={here}>{ options(a) }</select>
                 <span class="pair">
                     <label for="beside">{ "apart from" }</label>
-                    <select id="beside" ref={there}>
+                    <select id="beside" ~value={b.clone()} ref={there}>
                         <option value="" selected={b.is_empty()}>{ "all other texts" }</option>
                         { options(b) }
                     </select>
                 </span>
-                <button type="submit">{ "Compare" }</button>
             </div>
         </form>
     }
+}
+
+/// The comparison that the tab opens with.
+pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field]) -> Question {
+    let (a, b) = first_groups(fields).unwrap_or_else(|| first_text(texts));
+    Question::Typical { a, b }
 }
 
 /// The first two groups of a field that has several, such as two authors.

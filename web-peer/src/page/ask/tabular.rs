@@ -1,10 +1,11 @@
 //! Questions that need no view of their own: the page shows their export table. An entry in [`TABLES`] gives a question its
-//! form, its link and its CSV file.
+//! tab, its form, its link and its files.
 
 use super::super::answer::{parameters, use_answer};
+use super::super::export;
 use super::super::format::{count, rate};
 use super::super::rules::use_mode;
-use super::figures::{export, without};
+use super::figures::without;
 use super::question::Question;
 use questions::Answer;
 use questions::frequencies::FrequencyTable;
@@ -14,6 +15,7 @@ use yew::prelude::*;
 
 pub const TABLES: &[Table] = &[Table {
     route: "frequencies",
+    tab: "Table",
     title: "Word frequencies by text",
     inputs: &[
         ("words", Input::List("sea, ship*, love")),
@@ -29,6 +31,7 @@ const COLUMNS_MAX: usize = 200;
 
 pub struct Table {
     pub route: &'static str,
+    pub tab: &'static str,
     title: &'static str,
     /// The route's parameters by name.
     pub inputs: &'static [(&'static str, Input)],
@@ -53,21 +56,17 @@ impl Table {
 }
 
 #[derive(PartialEq, Properties)]
-pub struct FormProps {
-    pub index: usize,
-    pub asked: Option<Question>,
-    pub texts: String,
-    pub on_ask: Callback<Question>,
+struct FormProps {
+    index: usize,
+    values: Vec<String>,
+    texts: String,
+    on_ask: Callback<Question>,
 }
 
 #[component]
-pub fn TableForm(props: &FormProps) -> Html {
+fn TableForm(props: &FormProps) -> Html {
     let (index, texts, list) = (props.index, props.texts.clone(), use_node_ref());
-    let Table { route, title, inputs, .. } = TABLES[index];
-    let values = match &props.asked {
-        Some(Question::Table { index: asked, values, .. }) if *asked == index => values.clone(),
-        _ => vec![String::new(); inputs.len()],
-    };
+    let (Table { route, inputs, .. }, values) = (&TABLES[index], props.values.clone());
     use_effect_with(
         (list.clone(), values.first().filter(|words| !words.is_empty()).cloned()),
         |(list, words)| {
@@ -92,18 +91,13 @@ pub fn TableForm(props: &FormProps) -> Html {
         (event.key() == "Enter" && !event.shift_key() && !event.is_composing()).then(|| event.into())
     });
     let id = format!("{route}-input");
+    let Some((_, Input::List(example))) = inputs.first() else { return Html::default() };
     html! {
-        <form id={format!("ask-{route}")} onsubmit={ask.reform(SubmitEvent::into)}>
-            <label for={id.clone()}>{ title }</label>
-            <div class="choices left">
-                if let Some((_, Input::List(example))) = inputs.first() {
-                    <textarea {id} class="line" rows="1" spellcheck="false" required=true placeholder={*example} ref={list}
-                        onkeydown={move |event| _ = on_key.emit(event)} />
-                    <button type="submit">{ "Show" }</button>
-                } else {
-                    <button {id} type="submit">{ "Show" }</button>
-                }
-            </div>
+        <form class="choices" onsubmit={ask.reform(SubmitEvent::into)}>
+            <label for={id.clone()}>{ "Words, typed or pasted" }</label>
+            <textarea {id} class="line" rows="1" spellcheck="false" required=true placeholder={*example} ref={list}
+                onkeydown={move |event| _ = on_key.emit(event)} />
+            <button type="submit">{ "Show" }</button>
         </form>
     }
 }
@@ -153,9 +147,12 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
     let query = table.query(&[("documents", texts), ("mode", mode.as_str())], values);
     html! {
         <div id={table.route}>
-            <h3 class="asked">{ table.title }{ among.clone() }</h3>
-            <div class="choices left">{ for table.inputs.iter().enumerate().map(control) }</div>
-            { (table.view)(format!("{}?{query}", table.route)) }
+            <h2 class="asked">{ table.title }{ among.clone() }</h2>
+            <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} />
+            if !matches!(table.inputs.first(), Some((_, Input::List(_))) if values[0].is_empty()) {
+                <div class="choices">{ for table.inputs.iter().enumerate().map(control) }</div>
+                { (table.view)(format!("{}?{query}", table.route)) }
+            }
         </div>
     }
 }
@@ -174,7 +171,7 @@ fn Fetched<A: Answer>(props: &FetchedProps) -> Html {
     }
 }
 
-fn view(route: &str, sheet: Sheet<'_>) -> Html {
+pub fn view(route: &str, sheet: Sheet<'_>) -> Html {
     let columns = sheet.head.len().clamp(1, COLUMNS_MAX);
     let rows = sheet.rows.len().min(CELLS_MAX / columns);
     let cell = |cell: &Cell| match cell {
@@ -193,9 +190,9 @@ fn view(route: &str, sheet: Sheet<'_>) -> Html {
                 </table>
             </div>
             if (rows, columns) != (sheet.rows.len(), sheet.head.len()) {
-                <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The CSV file has the whole table.") }</p>
+                <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The files have the whole table.") }</p>
             }
-            <p class="choices left"><button onclick={export(route, sheet)}>{ "As CSV" }</button></p>
+            <p class="saves">{ export::table(route, sheet) }</p>
         </>
     }
 }

@@ -1,158 +1,372 @@
-//! The frequency of a word by text, or by a field such as year or author.
+//! The frequencies of several words as lines in one chart: by year, by another field, or by text.
 
-use super::super::answer::{Answer, parameters, use_answer};
-use super::super::fields::{Field, fields_of};
-use super::super::format::{count, rate};
-use super::super::model::Model;
-use super::super::plot::{Axis, Drawn, Plot, Scale};
+use super::super::answer::{parameters, use_answer};
+use super::super::export;
+use super::super::fields::Field;
+use super::super::folder::{Folder, use_folder};
+use super::super::format::{plural, rate, sentence};
+use super::super::lifecycle::Listener;
+use super::super::plot::{Range, Scale, label};
 use super::super::rules::use_mode;
-use super::super::text;
-use super::figures::{bar, export, without};
+use super::figures::without;
+use super::question::{BY_TEXT, Question};
+use super::tabular;
 use questions::Answer as _;
-use questions::dispersion::{GroupView, SpreadList, SpreadView};
-use web_sys::HtmlSelectElement;
+use questions::frequencies::FrequencyTable;
+use web_sys::{HtmlSelectElement, window};
 use yew::prelude::*;
 
-/// Fewer make no line.
-const POINTS_MIN: usize = 3;
+/// More lines are hard to tell apart, so further words get further charts.
+const LINES_MAX: usize = 3;
+
+/// With fewer points, lines join them instead of averaging them.
+const AVERAGED_MIN: usize = 12;
+
+const HEIGHT: f64 = 380.0;
+const LEFT: f64 = 52.0;
+const TOP: f64 = 12.0;
+const BOTTOM: f64 = 28.0;
+const LABEL_CHARS_MAX: usize = 14;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
-    pub model: UseReducerHandle<Model>,
-    pub phrase: String,
-    /// The field to group by, or empty.
+    pub words: String,
     pub by: String,
     pub texts: String,
-    pub answer: Answer<SpreadList>,
-    pub on_by: Callback<String>,
+    pub fields: Vec<Field>,
+    /// The number of stored texts.
+    pub stored: usize,
+    /// Says which texts, if not all.
+    pub among: Html,
+    pub on_ask: Callback<Question>,
 }
 
 #[component]
 pub fn Trend(props: &Props) -> Html {
-    let Props { model, phrase, by, texts, answer, on_by } = props;
-    let mode = use_mode();
-    let asked = parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str()), ("by", by)]);
-    let grouped =
-        use_answer::<SpreadList>(if by.is_empty() { String::new() } else { format!("dispersion?{asked}") });
-    let Ok(spread) = &**answer else { return Html::default() };
-    let known: Vec<_> = spread
-        .texts
-        .iter()
-        .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
-        .collect();
-    let fields = fields_of(&known, &model.fields);
-    if spread.hits == 0 || spread.texts.len() < 2 {
-        return Html::default();
-    }
-    let choose = on_by.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value());
-    let groups = match (by.is_empty(), grouped.as_deref()) {
-        (true, _) => Ok(spread.clone()),
-        (false, Some(Ok(grouped))) => Ok(grouped.clone()),
-        (false, other) => Err(without(other)),
+    let Props { words, by, texts, fields, stored, among, on_ask } = props;
+    let folder = use_folder();
+    let by = match by.as_str() {
+        "" => timeline(fields, *stored).unwrap_or_default(),
+        BY_TEXT => "",
+        by => by,
     };
+    let asked =
+        parameters(&[("words", words), ("by", by), ("documents", texts), ("mode", use_mode().as_str())]);
+    let answer = use_answer::<FrequencyTable>(if words.is_empty() {
+        String::new()
+    } else {
+        format!("frequencies?{asked}")
+    });
+    if words.is_empty() {
+        return html! { <p class="hint">{ "Type one or more words into the search field, with commas between them: sail, steam." }</p> };
+    }
+    let choose = on_ask.reform({
+        let (words, texts) = (words.clone(), texts.clone());
+        move |event: Event| {
+            let by = event.target_unchecked_into::<HtmlSelectElement>().value();
+            Question::Trend { words: words.clone(), by, texts: texts.clone() }
+        }
+    });
+    let menu = html! {
+        <label class="pair">
+            { "By" }
+            <select id="trend-by" ~value={if by.is_empty() { BY_TEXT } else { by }.to_owned()} onchange={choose} autocomplete="off">
+                <option value={BY_TEXT} selected={by.is_empty()}>{ "text" }</option>
+                { for fields.iter().map(|Field { name, .. }| html! { <option value={name.clone()} selected={name == by}>{ name }</option> }) }
+            </select>
+            if timeline(fields, *stored).is_none() {
+                <span class="quiet">{ "To see a trend by year, enter the years in the list of texts." }</span>
+            }
+        </label>
+    };
+    let Some(Ok(table)) = answer.as_deref() else {
+        return html! { <><div class="choices">{ menu }</div>{ without(answer.as_deref()) }</> };
+    };
+    let charts = Series::of(table, &folder);
     html! {
         <div id="trend">
-            <div class="choices left">
-                <h3>{ "How often" }</h3>
-                if !fields.is_empty() {
-                    <span class="pair">
-                        <label for="by">{ "by" }</label>
-                        <select id="by" onchange={choose} autocomplete="off">
-                            <option value="" selected={by.is_empty()}>{ "text" }</option>
-                            { for fields.iter().map(|Field { name, .. }| html! {
-                                <option value={name.clone()} selected={name == by}>{ name.clone() }</option>
-                            }) }
-                        </select>
-                    </span>
-                }
-            </div>
-            { match groups {
-                Ok(list) => html! { <Groups phrase={phrase.clone()} by={by.clone()} {list} /> },
-                Err(waiting) => waiting,
-            } }
+            { for charts.into_iter().enumerate().map(|(at, series)| html! {
+                <Chart {series} among={among.clone()}>{ if at == 0 { menu.clone() } else { Html::default() } }</Chart>
+            }) }
+            <details><summary>{ "As a table, for Excel or R" }</summary>{ tabular::view("trend", table.sheet()) }</details>
         </div>
     }
 }
 
-fn single_text(text: &SpreadView) -> GroupView {
-    let (value, per_million) = (Some(text.name.clone()), text.per_million);
-    GroupView { value, texts: 1, total: text.total, hits: text.hits, per_million }
+/// The field that orders texts in time: `year`, or else any field of numbers, if most texts have it.
+fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
+    let is_usual = |field: &&Field| {
+        2 * if field.values.is_empty() { &field.spans } else { &field.values }
+            .iter()
+            .map(|value| value.texts.len())
+            .sum::<usize>()
+            >= stored
+    };
+    let numeric = fields
+        .iter()
+        .filter(is_usual)
+        .filter(|field| field.values.iter().all(|value| number(&value.label).is_some()));
+    numeric.min_by_key(|field| !field.name.eq_ignore_ascii_case("year")).map(|field| field.name.as_str())
+}
+
+fn number(value: &str) -> Option<f64> {
+    value.trim().parse().ok().filter(|number: &f64| number.is_finite())
+}
+
+/// The data of one chart.
+#[derive(Clone, Debug, PartialEq)]
+struct Series {
+    by: Option<String>,
+    /// The number of texts without that field.
+    left_out: usize,
+    /// Whether the columns' names are numbers, which are then their positions.
+    is_numeric: bool,
+    /// The name, position and number of words of each column.
+    columns: Vec<(String, f64, f64)>,
+    /// Each word with its frequency per million in each column.
+    lines: Vec<(String, Vec<f64>)>,
+}
+
+impl Series {
+    /// Leaves out columns without words, and the texts without the field.
+    fn of(table: &FrequencyTable, folder: &Folder) -> Vec<Series> {
+        let columns = table.columns.iter().enumerate().filter(|(_, column)| column.total > 0);
+        let columns: Vec<_> =
+            columns.filter_map(|(at, column)| Some((at, column.name.as_deref()?, column.total))).collect();
+        let left_out = table
+            .columns
+            .iter()
+            .filter(|column| column.name.is_none())
+            .map(|column| column.documents.len())
+            .sum();
+        let is_numeric = table.by.is_some() && columns.iter().all(|(_, name, _)| number(name).is_some());
+        let placed = columns.iter().enumerate().map(|(order, (_, name, total))| {
+            let short = if table.by.is_some() { (*name).to_owned() } else { folder.shorten(name) };
+            (short, number(name).filter(|_| is_numeric).unwrap_or(order as f64), *total as f64)
+        });
+        let chart = |rows: &[questions::frequencies::FrequencyRow]| {
+            let lines = rows.iter().map(|row| {
+                (
+                    row.word.clone(),
+                    columns.iter().map(|(at, ..)| row.per_million[*at].unwrap_or_default()).collect(),
+                )
+            });
+            Series {
+                by: table.by.clone(),
+                left_out,
+                is_numeric,
+                columns: placed.clone().collect(),
+                lines: lines.collect(),
+            }
+        };
+        table.rows.chunks(LINES_MAX).map(chart).collect()
+    }
+
+    fn is_averaged(&self) -> bool {
+        self.is_numeric && self.columns.len() >= AVERAGED_MIN
+    }
+
+    /// The points of a line. An average weights each column by its words, and by a bell curve around the position.
+    fn line(&self, rates: &[f64]) -> Vec<(f64, f64)> {
+        const STEPS: u32 = 80;
+        let points = self.columns.iter().zip(rates).map(|((_, at, words), rate)| (*at, *words, *rate));
+        if !self.is_averaged() {
+            return points.map(|(at, _, rate)| (at, rate)).collect();
+        }
+        let (first, last) = (self.columns[0].1, self.columns[self.columns.len() - 1].1);
+        let average = |step| {
+            let here = first + (last - first) * f64::from(step) / f64::from(STEPS);
+            let weighted = points.clone().map(|(at, words, rate)| {
+                (words * (-0.5 * ((at - here) * 16.0 / (last - first)).powi(2)).exp(), rate)
+            });
+            let (sum, weights) = weighted
+                .fold((0.0, 0.0), |(sum, weights), (weight, rate)| (sum + weight * rate, weights + weight));
+            (here, sum / weights)
+        };
+        (0..=STEPS).map(average).collect()
+    }
+
+    /// States where each word has its maximum.
+    fn heading(&self) -> String {
+        let peak = |(order, (word, rates)): (usize, &(String, Vec<f64>))| {
+            let line = self.line(rates);
+            let top = line.iter().enumerate().max_by(|(_, one), (_, other)| one.1.total_cmp(&other.1));
+            let verb = if order == 0 { " is most common" } else { "" };
+            match top.filter(|(_, (_, rate))| *rate > 0.0) {
+                None => format!("“{word}” {}", if order == 0 { "does not occur" } else { "never occurs" }),
+                Some((_, (at, _))) if self.is_averaged() => format!("“{word}”{verb} around {at:.0}"),
+                Some((column, _)) => format!("“{word}”{verb} in {}", self.columns[column].0),
+            }
+        };
+        // The first clause has the verb, so words that occur come first.
+        let mut lines: Vec<_> = self.lines.iter().collect();
+        lines.sort_by_key(|(_, rates)| rates.iter().all(|rate| *rate == 0.0));
+        lines.into_iter().enumerate().map(peak).collect::<Vec<_>>().join(", ")
+    }
+
+    fn caption(&self) -> String {
+        let by = self.by.as_deref().unwrap_or("text");
+        let lines = if self.is_averaged() { " Lines are moving averages." } else { "" };
+        let left_out = match self.left_out as u64 {
+            0 => String::new(),
+            texts => format!(" Left out: {} without {by}.", plural(texts, "text", "texts")),
+        };
+        format!("Uses per million words, one point per {by}.{lines}{left_out}")
+    }
 }
 
 #[derive(PartialEq, Properties)]
-struct GroupsProps {
-    phrase: String,
-    by: String,
-    list: SpreadList,
+struct ChartProps {
+    series: Series,
+    among: Html,
+    children: Html,
+}
+
+/// The width of an element, so that a chart is drawn to size and its text is never scaled down.
+#[hook]
+fn use_width(element: NodeRef) -> f64 {
+    let width = use_state_eq(|| 960);
+    use_effect_with((), {
+        let width = width.setter();
+        move |()| {
+            let measure = move || {
+                _ = element
+                    .cast::<web_sys::Element>()
+                    .filter(|it| it.client_width() > 0)
+                    .map(|it| width.set(it.client_width()))
+            };
+            measure();
+            let listener = window().map(|window| Listener::new(window.into(), "resize", measure));
+            move || drop(listener)
+        }
+    });
+    f64::from(*width)
 }
 
 #[component]
-fn Groups(props: &GroupsProps) -> Html {
-    let GroupsProps { phrase, by, list } = props;
-    let export = export(&format!("frequency of {phrase}"), list.sheet());
-    let groups = &list.groups.clone().unwrap_or_else(|| list.texts.iter().map(single_text).collect());
-    let most = groups.iter().fold(0.0f64, |most, group| most.max(group.per_million));
-    let row = |group: &GroupView| {
-        let name = match &group.value {
-            Some(value) => html! { <bdi>{ value.clone() }</bdi> },
-            None => html! { <span class="quiet">{ text::unsaid(by) }</span> },
-        };
-        html! {
-            <tr>
-                <th scope="row" class="name">{ name }</th>
-                if !by.is_empty() {
-                    <td class="number">{ count(group.texts) }</td>
+fn Chart(props: &ChartProps) -> Html {
+    let (series, frame, chart) = (&props.series, use_node_ref(), use_node_ref());
+    let (width, heading, caption) = (use_width(frame.clone()), series.heading(), series.caption());
+    let words: Vec<&str> = series.lines.iter().map(|(word, _)| word.as_str()).collect();
+    html! {
+        <figure ref={frame}>
+            <h2 class="asked">{ sentence(heading.clone()) }{ props.among.clone() }</h2>
+            <div class="title">
+                <p class="quiet">{ caption.clone() }</p>
+                { props.children.clone() }
+                <p class="saves">{ export::picture(&words.join(", "), &chart, &heading, &caption) }</p>
+            </div>
+            <svg class="trend" ref={chart} viewBox={format!("0 0 {width} {HEIGHT}")} role="img" aria-label={heading}>
+                if !series.columns.is_empty() {
+                    { drawing(series, width) }
                 }
-                <td class="number">{ count(group.hits) }</td>
-                <td class="number">{ rate(group.per_million) }{ bar(Some(group.per_million), most) }</td>
-            </tr>
+            </svg>
+        </figure>
+    }
+}
+
+fn short(text: &str) -> String {
+    match text.char_indices().nth(LABEL_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+fn drawing(series: &Series, width: f64) -> Html {
+    let [across, up] = [Scale::Even { from_zero: false }, Scale::Even { from_zero: true }];
+    let longest = series.lines.iter().map(|(word, _)| short(word).chars().count()).max().unwrap_or_default();
+    let right = width - 16.0 - 9.0 * longest as f64;
+    let xs = Range::over(across, series.columns.iter().map(|(_, at, _)| *at));
+    let ys = Range::over(up, series.lines.iter().flat_map(|(_, rates)| rates.iter().copied()).chain([1.0]));
+    let x = |at: f64| LEFT + 12.0 + xs.share(at) * (right - LEFT - 12.0);
+    let y = |rate: f64| HEIGHT - BOTTOM - ys.share(rate) * (HEIGHT - TOP - BOTTOM);
+    let rows = ys.ticks.iter().map(|tick| html! {
+        <>
+            <path class="ground" d={format!("M{LEFT} {:.1}H{right}", y(*tick))} />
+            <text class="axis end" x={(LEFT - 6.0).to_string()} y={format!("{:.1}", y(*tick) + 4.0)}>{ label(up, *tick) }</text>
+        </>
+    });
+    let every = (series.columns.len() as f64 * 110.0 / (right - LEFT)).ceil().max(1.0) as usize;
+    let ticks: Vec<(f64, String)> = match series.is_numeric && every > 1 {
+        true => xs.ticks.iter().map(|tick| (*tick, label(across, *tick))).collect(),
+        false => series.columns.iter().step_by(every).map(|(name, at, _)| (*at, short(name))).collect(),
+    };
+    // Labels at the ends of the lines replace a legend. They move up to avoid each other.
+    let mut ends: Vec<(usize, f64)> = series
+        .lines
+        .iter()
+        .map(|(_, rates)| series.line(rates).last().map_or(0.0, |end| y(end.1)))
+        .enumerate()
+        .collect();
+    ends.sort_by(|one, other| other.1.total_cmp(&one.1));
+    let (mut lowest, mut free) = (HEIGHT - BOTTOM, ends.len() as f64);
+    let lines = ends.into_iter().map(|(order, end)| {
+        let (word, rates) = &series.lines[order];
+        let end = end.max(18.0 * free).min(lowest);
+        (lowest, free) = (end - 18.0, free - 1.0);
+        let path: Vec<String> =
+            series.line(rates).iter().map(|(at, rate)| format!("{:.1} {:.1}", x(*at), y(*rate))).collect();
+        let mark = ["m-3-3h6v6h-6z", "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0", "m0-4l4 7h-8z"][order];
+        html! {
+            <g class={format!("series-{}", order + 1)}>
+                // Values of a field such as author have no order, so no line joins them.
+                if series.is_numeric || series.by.is_none() {
+                    <path class="line" d={format!("M{}", path.join("L"))} />
+                }
+                { for series.columns.iter().zip(rates).map(|((name, at, _), value)| html! {
+                    <path class="mark" d={format!("M{:.1} {:.1}{mark}", x(*at), y(*value))}>
+                        <title>{ format!("{word}, {name}: {} per million", rate(*value)) }</title>
+                    </path>
+                }) }
+                <text x={(right + 10.0).to_string()} y={format!("{:.1}", end + 4.0)}>{ short(word) }</text>
+            </g>
         }
-    };
-    let table = html! {
-        <div class="scroll" tabindex="0" role="region" aria-label="How often">
-            <table class="groups">
-                <thead>
-                    <tr>
-                        <th scope="col">{ if by.is_empty() { "Text" } else { by.as_str() } }</th>
-                        if !by.is_empty() {
-                            <th scope="col" class="number">{ "Texts" }</th>
-                        }
-                        <th scope="col" class="number">{ "Times" }</th>
-                        <th scope="col" class="number">{ "Per million" }</th>
-                    </tr>
-                </thead>
-                <tbody>{ for groups.iter().map(row) }</tbody>
-            </table>
-        </div>
-    };
+    });
     html! {
         <>
-            if let Some(points) = points(groups).filter(|_| !by.is_empty()) {
-                <Plot title={format!("Frequency of “{phrase}” per million words, by {by}")} drawn={drawn(groups, &points)} {points}
-                    x={Axis { label: by.clone().into(), scale: Scale::Even { from_zero: false } }}
-                    y={Axis { label: "per million words".into(), scale: Scale::Even { from_zero: true } }} />
-                <details><summary>{ "As a table" }</summary>{ table }</details>
-            } else {
-                { table }
-            }
-            <p class="choices left"><button onclick={export}>{ "As CSV" }</button></p>
+            { for rows }
+            { for ticks.iter().map(|(at, text)| html! { <text class="axis" x={format!("{:.1}", x(*at))} y={(HEIGHT - 8.0).to_string()}>{ text }</text> }) }
+            { for lines }
         </>
     }
 }
 
-/// The points of a plot, if all values are numbers, such as years.
-fn points(groups: &[GroupView]) -> Option<Vec<(f64, f64)>> {
-    let said = groups.iter().filter_map(|group| group.value.as_ref().map(|value| (value, group.per_million)));
-    let points: Option<Vec<(f64, f64)>> = said
-        .map(|(value, rate)| Some((value.trim().parse().ok().filter(|at: &f64| at.is_finite())?, rate)))
-        .collect();
-    points.filter(|points| points.len() >= POINTS_MIN)
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wasm_bindgen_test::wasm_bindgen_test;
 
-/// A line suggests interpolation, which single texts and gaps between years do not support.
-fn drawn(groups: &[GroupView], points: &[(f64, f64)]) -> Drawn {
-    let steps = || points.windows(2).map(|pair| pair[1].0 - pair[0].0);
-    let least = steps().fold(f64::MAX, f64::min);
-    let is_series = groups.iter().all(|group| group.texts > 1) && steps().all(|step| step < least * 1.5);
-    if is_series { Drawn::Joined } else { Drawn::Stems }
+    type Line = (&'static str, fn(u32) -> f64);
+    fn by_year(years: u32, lines: &[Line]) -> Series {
+        Series {
+            by: Some("year".to_owned()),
+            left_out: 0,
+            is_numeric: true,
+            columns: (1900..1900 + years).map(|year| (year.to_string(), f64::from(year), 100.0)).collect(),
+            lines: lines
+                .iter()
+                .map(|(word, rate)| ((*word).to_owned(), (0..years).map(rate).collect()))
+                .collect(),
+        }
+    }
+
+    #[wasm_bindgen_test]
+    fn the_heading_names_each_maximum() {
+        let lines: [Line; 3] =
+            [("never", |_| 0.0), ("peak", |year| f64::from(year == 2)), ("rise", f64::from)];
+        assert_eq!(
+            by_year(4, &lines).heading(),
+            "“peak” is most common in 1902, “rise” in 1903, “never” never occurs"
+        );
+        assert_eq!(
+            by_year(21, &[("peak", |year| f64::from(year == 10))]).heading(),
+            "“peak” is most common around 1910"
+        );
+    }
+
+    #[wasm_bindgen_test]
+    fn the_average_of_a_constant_is_that_constant() {
+        let series = by_year(30, &[("flat", |_| 7.0)]);
+        assert!(series.line(&series.lines[0].1).iter().all(|(_, rate)| (rate - 7.0).abs() < 1e-9));
+    }
 }

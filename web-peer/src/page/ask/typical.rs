@@ -1,11 +1,12 @@
 //! The keywords of two corpora, side by side.
 
 use super::super::answer::{parameters, use_answer};
+use super::super::export;
 use super::super::format::{plural, rate};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, bar, export, largest, shown, without};
+use super::figures::{Row, bar, largest, shown, without};
 use measures::{ComparedWord, ComparisonReport};
 use tables::Sheet;
 use yew::prelude::*;
@@ -59,7 +60,7 @@ pub fn Typical(props: &Props) -> Html {
 }
 
 fn sides(report: &ComparisonReport, names: &[Option<String>; 2], on_word: &Callback<String>) -> Html {
-    let export = export("keywords", Sheet::from(report));
+    let export = export::table("keywords", Sheet::from(report));
     let sides = [&report.typical.a, &report.typical.b];
     let words = || sides.into_iter().flatten();
     // Bars of both sides can be compared.
@@ -71,7 +72,7 @@ fn sides(report: &ComparisonReport, names: &[Option<String>; 2], on_word: &Callb
                     <Words {side} name={names[side].clone().unwrap_or_else(|| report.texts[side].name.clone())} total={report.texts[side].total} words={words.clone()} {longest} on_word={on_word.clone()} />
                 }) }
             </div>
-            <p class="choices left"><button onclick={export}>{ "Both as CSV" }</button></p>
+            <p class="saves">{ export }</p>
         </>
     }
 }

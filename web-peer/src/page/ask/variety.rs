@@ -1,12 +1,14 @@
 //! Vocabulary richness: a table by text, and a Zipf plot.
 
 use super::super::answer::{parameters, use_answer};
+use super::super::export;
+use super::super::folder::{Folder, use_folder};
 use super::super::format::{count, plural};
 use super::super::place;
 use super::super::plot::{Axis, Plot, Scale};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, export, shown, without};
+use super::figures::{Row, shown, without};
 use super::question::{WINDOW_OF_VIEWERS, WINDOWS};
 use questions::Answer as _;
 use questions::variety::{VarietyList, VarietyView, ZipfView};
@@ -26,7 +28,7 @@ pub struct Props {
 #[component]
 pub fn Variety(props: &Props) -> Html {
     let Props { window, texts, among, on_window } = props;
-    let mode = use_mode();
+    let (mode, folder) = (use_mode(), use_folder());
     let words = window.to_string();
     let answer = use_answer::<VarietyList>(format!(
         "variety?{}",
@@ -41,10 +43,10 @@ pub fn Variety(props: &Props) -> Html {
     };
     html! {
         <div id="variety">
-            <h3 class="asked">{ "Vocabulary richness" }{ among.clone() }</h3>
+            <h2 class="asked">{ "Vocabulary richness" }{ among.clone() }</h2>
             <p class="quiet">{ text::VARIETY }</p>
-            <label>
-                { "Window: " }
+            <label class="choices">
+                { "Window" }
                 <select onchange={choose}>
                     { for WINDOWS.iter().filter(|words| !place::only_watches() || **words == WINDOW_OF_VIEWERS).map(|words| html! {
                         <option value={words.to_string()} selected={words == window}>{ plural(u64::from(*words), "word", "words") }</option>
@@ -53,7 +55,7 @@ pub fn Variety(props: &Props) -> Html {
             </label>
             if let Some(Ok(list)) = answer.as_deref() {
                 <div class="charts uneven">
-                    { table(list) }
+                    { table(list, &folder) }
                     <ZipfPlot zipf={list.zipf.clone()} />
                 </div>
             } else {
@@ -63,18 +65,18 @@ pub fn Variety(props: &Props) -> Html {
     }
 }
 
-fn table(list: &VarietyList) -> Html {
+fn table(list: &VarietyList, folder: &Folder) -> Html {
     let VarietyList { texts, together, .. } = list;
     let ratio = |ratio: Option<f64>| html! { <td class="number">{ shown(ratio) }</td> };
     let row = |text: &VarietyView| {
         html! {
-            <Row key={text.document.clone()} word={text.name.clone()} columns=7 formulas={text.formulas.clone()}>
+            <Row key={text.document.clone()} word={folder.shorten(&text.name)} columns=7 formulas={text.formulas.clone()}>
                 { for [text.total, text.different, text.once].map(|number| html! { <td class="number">{ count(number) }</td> }) }
                 { for [Some(text.ttr), text.standardised_ttr, text.moving_ttr].map(ratio) }
             </Row>
         }
     };
-    let export = export("vocabulary richness", list.sheet());
+    let export = export::table("vocabulary richness", list.sheet());
     html! {
         <div>
             <div class="scroll" tabindex="0" role="region" aria-label="Vocabulary richness, text by text">
@@ -106,7 +108,7 @@ fn table(list: &VarietyList) -> Html {
                     }
                 </table>
             </div>
-            <p class="choices left"><button onclick={export}>{ "As CSV" }</button></p>
+            <p class="saves">{ export }</p>
         </div>
     }
 }
@@ -134,7 +136,7 @@ fn ZipfPlot(props: &ZipfProps) -> Html {
         head: vec!["rank", "times"],
         rows: points.iter().map(|[rank, times]| vec![(*rank).into(), (*times).into()]).collect(),
     };
-    let export = export("ranks of words", sheet);
+    let export = export::table("ranks of words", sheet);
     html! {
         <div id="zipf">
             <h3>{ "Frequency by rank" }</h3>
@@ -152,7 +154,7 @@ fn ZipfPlot(props: &ZipfProps) -> Html {
                         <tbody>{ for points.iter().map(row) }</tbody>
                     </table>
                 </div>
-                <p class="choices left"><button onclick={export}>{ "As CSV" }</button></p>
+                <p class="saves">{ export }</p>
             </details>
         </div>
     }

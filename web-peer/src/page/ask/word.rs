@@ -10,8 +10,8 @@ use super::collocates::Collocates;
 use super::concordance::Concordance;
 use super::dispersion::Dispersion;
 use super::figures::without;
+use super::grouped::Grouped;
 use super::literally;
-use super::trend::Trend;
 use measures::per_million;
 use node::state_machine::{JobKind, JobState};
 use questions::dispersion::SpreadList;
@@ -44,24 +44,27 @@ pub fn Word(props: &Props) -> Html {
     let rank = use_rank(model, phrase, *mode, spread);
     html! {
         <div id="word">
-            <h3 class="asked">{ "“" }<bdi>{ phrase.clone() }</bdi>{ "”" }{ among.clone() }</h3>
-            if let Some((spread, answer)) = spread.zip(answer.clone()) {
-                { headline(spread, rank) }
-                <div class="charts uneven">
-                    <Dispersion model={model.clone()} phrase={phrase.clone()} answer={answer.clone()} />
-                    <Trend model={model.clone()} phrase={phrase.clone()} by={by.clone()} texts={texts.clone()} {answer} {on_by} />
-                </div>
-            } else {
-                { without(answer.as_deref()) }
+            <h2 class="asked">{ "“" }<bdi>{ phrase.clone() }</bdi>{ "”" }{ among.clone() }</h2>
+            <div class="headline">{ spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank)) }</div>
+            if spread.is_some_and(|spread| spread.hits == 0) {
+                <p>{ "No hits in these texts. A * stands for any letters: sea* also finds seas and seaside." }</p>
+            } else if place::only_watches() {
+                <p class="quiet">{ text::NO_LINES }</p>
+            } else if answer.is_none() || spread.is_some() {
+                // The first lines arrive long before all hits are counted.
+                <Concordance model={model.clone()} phrase={phrase.clone()} texts={texts.clone()} />
             }
-            <div class="charts uneven">
-                if place::only_watches() {
-                    <p class="quiet">{ text::NO_LINES }</p>
-                } else {
-                    <Concordance model={model.clone()} phrase={phrase.clone()} texts={texts.clone()} />
-                    <Collocates phrase={phrase.clone()} texts={texts.clone()} {on_word} />
-                }
-            </div>
+            if let Some(answer) = answer.clone().filter(|_| spread.is_some_and(|spread| spread.hits > 0)) {
+                <div class="charts">
+                    <Dispersion model={model.clone()} phrase={phrase.clone()} answer={answer.clone()} />
+                    <div>
+                        if !place::only_watches() {
+                            <Collocates phrase={phrase.clone()} texts={texts.clone()} {on_word} />
+                        }
+                        <Grouped model={model.clone()} phrase={phrase.clone()} by={by.clone()} texts={texts.clone()} {answer} {on_by} />
+                    </div>
+                </div>
+            }
         </div>
     }
 }

@@ -1,11 +1,13 @@
 //! The result of a count.
 
-use super::chart::{Bar, BarTable, Histogram};
-use super::controller::Controller;
-use super::format::{bytes, count, percent, plural, seconds};
-use super::hiding::{Hidden, Hiding, use_hidden};
-use super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
-use super::{place, text};
+use super::super::chart::{Bar, BarTable};
+use super::super::cloud::Cloud;
+use super::super::controller::Controller;
+use super::super::folder::use_folder;
+use super::super::format::{bytes, count, percent, plural, seconds};
+use super::super::hiding::{Hidden, Hiding, use_hidden};
+use super::super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
+use super::super::{place, text};
 use crate::files::TextsOfJob;
 use base::ids::JobId;
 use node::state_machine::{Job, JobResult};
@@ -17,12 +19,17 @@ use yew::prelude::*;
 /// Texts in the list on the page; `wordraft jobs show` has all.
 const DOCUMENTS_SHOWN: usize = 100;
 
+/// The number of words loaded at first, which fill the cloud, and the most that the list shows.
+const CLOUD: u64 = 40;
+const MOST: u64 = 1000;
+
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub job: Rc<Job>,
     pub result: Rc<JobResult>,
     pub texts: TextsOfJob,
     pub name: String,
+    pub on_word: Callback<String>,
 }
 
 #[component]
@@ -34,12 +41,9 @@ pub fn ResultView(props: &Props) -> Html {
         let texts = props.texts.clone();
         let on_click =
             move |_: MouseEvent| controller.download(form, name.clone(), job.clone(), texts.clone());
-        html! { <button {id} onclick={on_click}>{ label }</button> }
+        html! { <button {id} class="link" onclick={on_click}>{ label }</button> }
     };
-    let (entries, most) = match props.job.kind.sequence() {
-        None => ("Words", "Most frequent words"),
-        Some(_) => ("Phrases", "Most frequent phrases"),
-    };
+    let entries = if props.job.kind.sequence().is_some() { "Phrases" } else { "Words" };
     let characters: Option<words::CharacterCounts> = props.texts.characters.iter().copied().sum();
     let is_hidden = props.job.shows_passages() && place::only_watches();
     let letters: Vec<Bar> = (summary.letters.iter())
@@ -55,41 +59,38 @@ pub fn ResultView(props: &Props) -> Html {
                 { total("unique", "Different", &count(summary.totals.unique)) }
                 if let Some(characters) = characters {
                     { total("characters", "Characters", &count(characters.with_spaces)) }
-                    { total("without-spaces", "Characters, no spaces", &count(characters.without_spaces)) }
+                    { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
                 }
                 { total("lines", "Lines", &count(summary.totals.lines)) }
                 { total("bytes", "Size", &bytes(summary.totals.bytes)) }
-                { total("seconds", "Time", &seconds(props.result.micros)) }
             </dl>
             if summary.totals.total == 0 {
                 <p class="quiet">{ "There are no words in this text." }</p>
             } else if is_hidden {
                 <p class="quiet">{ text::NO_LINES }</p>
             } else {
-                <div class="charts">
-                    <MostFrequent job={props.job.id} result={props.result.clone()} title={most} />
-                    <div>
-                        <h3>{ "Words by first letter" }</h3>
-                        <Histogram title="Words by first letter" bars={letters.clone()} />
-                        <Letters bars={letters} />
-                        <h3>{ "Who counted" }</h3>
-                        <Workers result={props.result.clone()} />
-                    </div>
-                </div>
+                <MostFrequent job={props.job.id} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
             }
-            if !is_hidden {
-                <Search job={props.job.id} result={props.result.clone()} />
-            }
-            if !props.result.documents.is_empty() {
-                <Documents {entries} texts={props.texts.clone()} totals={props.result.documents.clone()} />
-            }
-            if !is_hidden {
-                <p class="choices left">
+            if !is_hidden && !place::only_watches() {
+                <p class="saves">
                     { "All words as" }
                     { download(Format::Workbook, "download-xlsx", "Excel") }
                     { download(Format::Csv, "download-csv", "CSV") }
                     { download(Format::Json, "download-json", "JSON") }
                 </p>
+            }
+            if !props.result.documents.is_empty() {
+                <Documents {entries} texts={props.texts.clone()} totals={props.result.documents.clone()} />
+            }
+            <details>
+                <summary>{ format!("Counted by {} in {}", plural(props.result.workers.len() as u64, "member", "members"), seconds(props.result.micros)) }</summary>
+                <Workers result={props.result.clone()} />
+            </details>
+            if !is_hidden {
+                <details>
+                    <summary>{ "Words by first letter" }</summary>
+                    <BarTable title="Words by first letter" bars={letters} />
+                </details>
             }
         </div>
     }
@@ -105,52 +106,46 @@ fn total(id: &'static str, label: &'static str, value: &str) -> Html {
 struct TableProps {
     job: JobId,
     result: Rc<JobResult>,
-    #[prop_or_default]
-    title: &'static str,
+    name: String,
+    on_word: Callback<String>,
 }
 
-/// Shows the most frequent words that are not hidden.
+/// The most frequent words that are not hidden, as a list and as a cloud. A search finds hidden words too.
 #[component]
 fn MostFrequent(props: &TableProps) -> Html {
-    let hidden = use_hidden();
-    let top = use_top(props.job, &props.result, WordRequest { prefix: "", hidden: &hidden, limit: SHOWN });
-    html! {
-        <div id="most-frequent">
-            <Hiding />
-            { bars(top, |_| props.title.to_owned()) }
-        </div>
-    }
-}
-
-/// Searches the whole table by prefix.
-#[component]
-fn Search(props: &TableProps) -> Html {
-    let (prefix, on_input) = use_typed();
-    let wanted = WordRequest { prefix: &prefix, hidden: &Hidden::default(), limit: SHOWN };
-    let found = use_top(props.job, &props.result, wanted);
-    let title = |found: &[Bar]| match found {
-        [] => format!("No word begins with {}.", *prefix),
-        _ => format!("Words that begin with {}", *prefix),
-    };
-    html! {
-        <div id="search">
-            <label for="find">{ "Find words starting with" }</label>
-            <input id="find" type="search" autocomplete="off" spellcheck="false" oninput={on_input} />
-            <div aria-live="polite">
-                if !prefix.is_empty() {
-                    { bars(found, title) }
-                }
-            </div>
-        </div>
-    }
-}
-
-fn bars(top: Option<Result<Top, String>>, title: impl Fn(&[Bar]) -> String) -> Html {
-    match top {
+    let (hidden, (prefix, on_input), limit) = (use_hidden(), use_typed(), use_state(|| CLOUD));
+    let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
+    let top =
+        use_top(props.job, &props.result, WordRequest { prefix: &prefix, hidden: &hidden, limit: *limit });
+    let words = match top {
         None => html! { <p class="quiet">{ "Searching …" }</p> },
         Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason }</p> },
-        Some(Ok(Top { bars, .. })) if bars.is_empty() => html! { <p class="quiet">{ title(&bars) }</p> },
-        Some(Ok(Top { bars, .. })) => html! { <BarTable title={title(&bars)} {bars} /> },
+        Some(Ok(Top { bars, .. })) if bars.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
+        Some(Ok(Top { bars, has_more })) => {
+            let is_short = *limit == CLOUD;
+            let listed = bars[..if is_short { bars.len().min(SHOWN as usize) } else { bars.len() }].to_vec();
+            let has_more = (has_more || listed.len() < bars.len()) && *limit < MOST;
+            html! {
+                <div class="charts">
+                    <div>
+                        <BarTable title="Most frequent" bars={listed} on_word={props.on_word.clone()} />
+                        if has_more {
+                            <button class="link" onclick={move |_: MouseEvent| limit.set(*limit * 5)}>{ "More words" }</button>
+                        }
+                    </div>
+                    <Cloud {bars} of={props.name.clone()} on_word={props.on_word.clone()} />
+                </div>
+            }
+        }
+    };
+    html! {
+        <div id="most-frequent">
+            <div class="filters">
+                <input id="find" type="search" placeholder="Starting with" aria-label="Words starting with" autocomplete="off" spellcheck="false" oninput={on_input} />
+                <Hiding />
+            </div>
+            <div class="awaited">{ words }</div>
+        </div>
     }
 }
 
@@ -165,13 +160,15 @@ struct DocumentsProps {
 /// Shows each text's totals.
 #[component]
 fn Documents(props: &DocumentsProps) -> Html {
+    let folder = use_folder();
     let more = props.totals.len().saturating_sub(DOCUMENTS_SHOWN);
     let TextsOfJob { names, characters, .. } = &props.texts;
     let has_characters = characters.iter().any(Option::is_some);
     let documents = names.iter().zip(&props.totals).zip(characters).take(DOCUMENTS_SHOWN);
     html! {
-        <div id="per-document" tabindex="0" role="region" aria-label="Totals by text">
-            <h3>{ "By text" }</h3>
+        <details id="per-document">
+            <summary>{ "Totals by text" }</summary>
+            <div class="scroll" tabindex="0" role="region" aria-label="Totals by text">
             <table>
                 <thead>
                     <tr>
@@ -189,7 +186,7 @@ fn Documents(props: &DocumentsProps) -> Html {
                 <tbody>
                     { for documents.map(|((name, totals), characters)| html! {
                         <tr>
-                            <th scope="row">{ name }</th>
+                            <th scope="row">{ folder.shorten(name) }</th>
                             <td class="number">{ count(totals.total) }</td>
                             <td class="number">{ count(totals.unique) }</td>
                             if has_characters {
@@ -202,24 +199,10 @@ fn Documents(props: &DocumentsProps) -> Html {
                     }) }
                 </tbody>
             </table>
+            </div>
             if more > 0 {
                 <p class="quiet">{ format!("and {}", plural(more as u64, "more text", "more texts")) }</p>
             }
-        </div>
-    }
-}
-
-#[derive(PartialEq, Properties)]
-struct LettersProps {
-    bars: Vec<Bar>,
-}
-
-#[component]
-fn Letters(props: &LettersProps) -> Html {
-    html! {
-        <details>
-            <summary>{ "As a table" }</summary>
-            <BarTable title="Words by first letter" bars={props.bars.clone()} />
         </details>
     }
 }

@@ -1,8 +1,9 @@
 //! The cluster's event timeline, newest first.
 
-use super::format::{self, bytes, count, plural, seconds};
-use super::model::Model;
-use node::api::What;
+use super::super::format::{self, bytes, count, plural, seconds};
+use super::super::model::Model;
+use super::election::Cause;
+use node::api::{Happening, What};
 use node::state_machine::MemberPolicy;
 use node::wire::session::Kind;
 use yew::prelude::*;
@@ -25,13 +26,13 @@ pub fn Timeline(props: &Props) -> Html {
         Callback::from(move |_: MouseEvent| all.set(!*all))
     };
     html! {
-        <section class="card" aria-labelledby="timeline-title">
-            <h2 id="timeline-title">{ "What happened" }</h2>
-            <ol class="timeline" id="timeline" aria-live="polite" aria-relevant="additions">
-                { for model.happenings.iter().take(shown).map(|happening| html! {
-                    <li class={weight(&happening.what)}>
-                        <time>{ format::clock(happening.at) }</time>
-                        <span>{ format::sentence(describe(model, &happening.what)) }</span>
+        <div class="happened">
+            <h3>{ "What happened" }</h3>
+            <ol id="timeline">
+                { for lines(model).take(shown).map(|line| html! {
+                    <li key={line.number} class={line.class}>
+                        <time>{ format::clock(line.happening.at) }</time>
+                        <span>{ line.text }</span>
                     </li>
                 }) }
             </ol>
@@ -41,8 +42,52 @@ pub fn Timeline(props: &Props) -> Html {
             if model.happenings.len() > SHOWN {
                 <button class="link" onclick={toggle}>{ if *all { "Show fewer" } else { "Show all" } }</button>
             }
-        </section>
+        </div>
     }
+}
+
+/// Announces leaders, the quorum and finished counts to screen readers, in every view.
+#[component]
+pub fn Announcer(props: &Props) -> Html {
+    let is_news = |line: &Line<'_>| {
+        let what = &line.happening.what;
+        matches!(
+            what,
+            What::LeaderElected { .. } | What::QuorumLost | What::QuorumRestored | What::JobDone { .. }
+        )
+    };
+    html! {
+        <div id="announcer" class="unseen" aria-live="polite">
+            { for lines(&props.model).filter(is_news).take(1).map(|line| html! { <p key={line.number}>{ line.text }</p> }) }
+        </div>
+    }
+}
+
+struct Line<'a> {
+    /// Counts from the page's first event.
+    number: usize,
+    happening: &'a Happening,
+    class: &'static str,
+    text: String,
+}
+
+fn lines(model: &Model) -> impl Iterator<Item = Line<'_>> {
+    model.happenings.iter().enumerate().filter_map(|(index, happening)| {
+        let mut line = (weight(&happening.what), describe(model, &happening.what));
+        if let What::LeaderLost { node, name, .. } = &happening.what {
+            match Cause::of(&model.happenings, index, *node) {
+                Cause::Disconnected => {}
+                Cause::Transfer => return None,
+                Cause::Other => line = ("plain", format!("{name} no longer leads")),
+            }
+        }
+        Some(Line {
+            number: model.happened - index,
+            happening,
+            class: line.0,
+            text: format::sentence(line.1),
+        })
+    })
 }
 
 /// The CSS class for an event's severity.
@@ -54,10 +99,6 @@ fn weight(what: &What) -> &'static str {
         | What::MemberQuarantined { .. }
         | What::EntriesLost { .. }
         | What::BlocksDamaged { .. } => "bad",
-        What::LeaderElected { .. }
-        | What::QuorumRestored
-        | What::JobDone { .. }
-        | What::BlocksRepaired { .. } => "good",
         _ => "plain",
     }
 }

@@ -1,13 +1,14 @@
 //! Shows the progress of running jobs and the results of finished ones.
 
-use super::controller::Controller;
-use super::format::{bytes, percent, plural, time_left};
-use super::model::Model;
+use super::super::controller::Controller;
+use super::super::format::{bytes, percent, plural, sentence, time_left};
+use super::super::model::Model;
+use super::super::{place, text};
 use super::result::ResultView;
-use super::text;
 use base::ids::JobId;
 use node::state_machine::{Job, JobState};
 use node::wire::peer::{JobProgress, WorkerProgress};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -17,6 +18,9 @@ const LISTED_MAX: usize = 12;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
+    pub on_word: Callback<String>,
+    /// Asks for the words of all texts.
+    pub on_all: Callback<MouseEvent>,
 }
 
 #[component]
@@ -30,20 +34,30 @@ pub fn Jobs(props: &Props) -> Html {
     };
     let mut others: Vec<Rc<Job>> = model.jobs.values().filter(is_other).cloned().collect();
     others.sort_by_key(|job| std::cmp::Reverse((job.submitted_at, job.id)));
+    let texts = model.texts();
+    let counted: BTreeSet<_> = shown.iter().flat_map(|job| &job.documents).collect();
+    let is_all = texts.iter().all(|text| counted.contains(&text.id));
+    let all = (!is_all).then(|| {
+        let label = format!("List the words of all {}", plural(texts.len() as u64, "text", "texts"));
+        let label = if texts.len() == 1 { "List the words of the stored text".to_owned() } else { label };
+        html! { <button id="all-words" class={if shown.is_some() { "link" } else { "primary" }} onclick={&props.on_all}>{ label }</button> }
+    });
     html! {
         <>
             if let Some(shown) = shown {
-                <JobCard model={model.clone()} job={shown.clone()} />
+                <JobCard model={model.clone()} job={shown.clone()} on_word={&props.on_word}>{ all.unwrap_or_default() }</JobCard>
+            } else {
+                <p>{ all }</p>
             }
             if !others.is_empty() {
-                <section class="card" aria-labelledby="jobs-title">
-                    <h2 id="jobs-title">{ "Other counts" }</h2>
+                <details id="other-counts">
+                    <summary>{ plural(others.len() as u64, "other count", "other counts") }</summary>
                     <ul class="list">
                         { for others.iter().take(LISTED_MAX).map(|job| html! {
                             <JobLine key={job.id.to_string()} model={model.clone()} job={job.clone()} />
                         }) }
                     </ul>
-                </section>
+                </details>
             }
         </>
     }
@@ -53,12 +67,17 @@ pub fn Jobs(props: &Props) -> Html {
 struct JobProps {
     model: UseReducerHandle<Model>,
     job: Rc<Job>,
+    #[prop_or_default]
+    on_word: Callback<String>,
+    /// Appears next to the title.
+    #[prop_or_default]
+    children: Html,
 }
 
 #[component]
 fn JobCard(props: &JobProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let JobProps { model, job } = props;
+    let JobProps { model, job, on_word, children } = props;
     let progress = model.progress.get(&job.id);
     let id: JobId = job.id;
     let running = job.state == JobState::Running;
@@ -72,6 +91,7 @@ fn JobCard(props: &JobProps) -> Html {
         [] => text::job_state(job, progress.map(Rc::as_ref)),
         members => format!("waiting for {}", members.join(" and ")),
     };
+    let by = job.by.as_ref().filter(|by| !model.is_me(by.id)).map(|by| format!(" · started by {}", by.name));
     let state = match &job.state {
         JobState::Running => "running",
         JobState::Done(_) => "done",
@@ -80,23 +100,22 @@ fn JobCard(props: &JobProps) -> Html {
         JobState::Failed { .. } => "failed",
     };
     html! {
-        <section class="card" id="job" data-job={id.to_string()} data-state={state} aria-labelledby="job-title">
+        <div id="job" data-job={id.to_string()} data-state={state}>
             <div class="title">
-                <h2 id="job-title">{ title.clone() }</h2>
-                <p aria-live="polite" id="job-state">
-                    { format!("{state_text} · {counted}") }
-                </p>
-                if running {
-                    <button onclick={move |_: MouseEvent| controller.cancel(id)}>{ "Cancel" }</button>
+                <h2 id="job-title" class="asked">{ title.clone() }</h2>
+                { children.clone() }
+                if running && !place::only_watches() {
+                    <button class="link" onclick={move |_: MouseEvent| controller.cancel(id)}>{ "Cancel" }</button>
                 }
             </div>
+            <p class="quiet" id="job-state">{ sentence(format!("{} · {counted}{}", text::capitalised(&state_text), by.unwrap_or_default())) }</p>
             if let (true, Some(progress)) = (running, progress) {
                 <Progress model={model.clone()} progress={progress.clone()} />
             }
             if let JobState::Done(result) = &job.state {
-                <ResultView key={id.to_string()} job={job.clone()} result={Rc::new((**result).clone())} texts={model.texts_of(job)} name={title} />
+                <ResultView key={id.to_string()} job={job.clone()} result={Rc::new((**result).clone())} texts={model.texts_of(job)} name={title} {on_word} />
             }
-        </section>
+        </div>
     }
 }
 
@@ -156,7 +175,7 @@ fn Progress(props: &ProgressProps) -> Html {
 #[component]
 fn JobLine(props: &JobProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let JobProps { model, job } = props;
+    let JobProps { model, job, .. } = props;
     let id = job.id;
     html! {
         <li>

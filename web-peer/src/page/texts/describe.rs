@@ -1,12 +1,12 @@
 //! The form that sets metadata fields of texts, such as author or year.
 
-use super::controller::Controller;
-use super::fields::fields_of;
-use super::format::plural;
-use super::model::Model;
-use super::ticks::Ticks;
+use super::super::controller::Controller;
+use super::super::fields::fields_of;
+use super::super::format::plural;
+use super::super::model::Model;
+use super::super::ticks::Ticks;
 use base::ids::DocumentId;
-use node::state_machine::{Document, TextFields, check_fields};
+use node::state_machine::{Document, TextFields};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;
@@ -43,10 +43,8 @@ pub fn Describe(props: &Props) -> Html {
             if meant.is_empty() {
                 return outcome.set(Some(Err("Select at least one text.".to_owned())));
             }
-            if let Err(reason) = check_fields(&changes) {
-                return outcome.set(Some(Err(reason)));
-            }
-            let copies = meant.iter().flat_map(|text| model.copies_of(text)).collect();
+            let copies =
+                meant.iter().flat_map(|text| model.copies_of(text)).map(|id| (id, changes.clone())).collect();
             let about = plural(meant.len() as u64, "text", "texts");
             let saved = match value.trim() {
                 "" => format!("Removed {} from {about}.", name.trim()),
@@ -55,7 +53,7 @@ pub fn Describe(props: &Props) -> Html {
             let (controller, ticked, value, outcome) =
                 (controller.clone(), ticked.clone(), value.clone(), outcome.clone());
             spawn_local(async move {
-                let done = controller.describe(copies, changes).await;
+                let done = controller.describe(copies).await;
                 if done.is_ok() {
                     ticked.set(BTreeSet::new());
                     value.set(String::new());
@@ -70,13 +68,13 @@ pub fn Describe(props: &Props) -> Html {
     };
     html! {
         <details id="describe">
-            <summary>{ "Set fields, such as author or year" }</summary>
+            <summary>{ "Set a field for several texts" }</summary>
             <form onsubmit={submit}>
-                <p class="quiet">{ "Use fields to select and compare texts." }</p>
+                <p class="quiet">{ "Fields select and group texts. You can also paste columns from a spreadsheet into the table." }</p>
                 if texts.len() > 1 {
                     <Ticks legend="Selected texts" {texts} ticked={(*ticked).clone()} on_change={move |now| ticked.set(now)} />
                 }
-                <div class="choices left">
+                <div class="choices">
                     <label class="pair">
                         { "Field" }
                         <input id="field" type="search" list="fields" required=true autocomplete="off" placeholder="for example author"

@@ -1,13 +1,12 @@
-//! The cluster card: a map of the members, and a table of their Raft state.
+//! The members' Raft state and storage as a table, with the controls that remove and pardon members.
 
-use super::controller::Controller;
-use super::format::{bytes, count};
-use super::map::Map;
-use super::model::Model;
-use super::place::{self, RoomAddress};
-use super::text;
+use super::super::controller::Controller;
+use super::super::format::{bytes, count};
+use super::super::model::Model;
+use super::super::place::{self, RoomAddress};
+use super::super::text;
 use crate::bridge::StorageView;
-use node::api::{BlockedView, ClusterView, MemberView, RoleView};
+use node::api::{BlockedView, ClusterView, MemberView};
 use node::state_machine::Quarantine;
 use node::wire::invitation::Permission;
 use std::rc::Rc;
@@ -19,15 +18,12 @@ pub struct Props {
 }
 
 #[component]
-pub fn Cluster(props: &Props) -> Html {
+pub fn Members(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let model = &props.model;
     let Some(view) = &model.cluster else { return Html::default() };
     html! {
-        <section class="card" aria-labelledby="cluster-title">
-            <h2 id="cluster-title">{ "The cluster" }</h2>
-            <p class="quiet" id="level" title="The protocol level that all members support">{ format!("Level {}", view.level) }</p>
-            <Map view={view.clone()} me={model.me.as_ref().map(|me| me.node)} />
+        <>
             <div class="scroll" tabindex="0" role="region" aria-label="Members and their figures">
                 <table id="members">
                     <thead>
@@ -41,13 +37,14 @@ pub fn Cluster(props: &Props) -> Html {
                             <th scope="col" class="number">{ "Stored" }</th>
                         </tr>
                     </thead>
-                    <tbody>{ for view.members.iter().map(|member| row(&controller, model, view, member)) }</tbody>
+                    <tbody>{ for super::in_order(model, view).into_iter().map(|member| row(&controller, model, view, member)) }</tbody>
                 </table>
             </div>
             <Blocked view={view.clone()} />
             <StorageLine storage={model.storage.clone().map(Rc::new)} />
+            <p class="quiet" id="level">{ format!("All members support protocol level {}.", view.level) }</p>
             <Recording />
-        </section>
+        </>
     }
 }
 
@@ -58,13 +55,13 @@ fn row(controller: &Controller, model: &Model, view: &ClusterView, member: &Memb
             <th scope="row">
                 { member.name.clone() }
                 if model.is_me(member.node) {
-                    <span class="pill">{ "you" }</span>
+                    { ", you" }
                 }
                 <span class="quiet" title={title(member)}>
                     { format!("{}{}, {}{}", member.kind, text::version(member), text::disk(member), state(view, member)) }
                 </span>
             </th>
-            <td>{ role(controller, member) }{ quarantine(controller, member) }{ removal(controller, model, member) }</td>
+            <td>{ member.role.to_string() }{ quarantine(controller, member) }{ removal(controller, model, member) }</td>
             <td class="number">{ member.term }</td>
             <td class="number">{ count(member.last) }</td>
             <td class="number">{ count(member.commit) }</td>
@@ -84,23 +81,6 @@ fn title(member: &MemberView) -> String {
     format!("{program}Digest of the state: {}", member.digest)
 }
 
-/// The role; a follower can be made the leader here.
-fn role(controller: &Controller, member: &MemberView) -> Html {
-    let name = member.role.to_string();
-    let (controller, node) = (controller.clone(), member.node);
-    match member.role {
-        RoleView::Leader => html! { <strong>{ format!("★ {name}") }</strong> },
-        RoleView::Follower if member.online && place::permission() == Permission::Manage => html! {
-            <>
-                { name }
-                <button class="small" onclick={move |_: MouseEvent| controller.transfer(node)}
-                    aria-label={format!("make leader: {}", member.name)}>{ "make leader" }</button>
-            </>
-        },
-        _ => html! { name },
-    }
-}
-
 /// The quarantine notice, with a button to lift it.
 fn quarantine(controller: &Controller, member: &MemberView) -> Html {
     let Some(Quarantine { job, .. }) = member.quarantine else { return Html::default() };
@@ -110,8 +90,8 @@ fn quarantine(controller: &Controller, member: &MemberView) -> Html {
             <span class="quiet quarantine" title={format!("Outvoted in count {job}")}>
                 { "⚠ counted wrong, gets no tasks" }
             </span>
-            <button class="small" onclick={move |_: MouseEvent| controller.pardon(node)}
-                aria-label={format!("trust again: {}", member.name)}>{ "trust again" }</button>
+            <button class="link" onclick={move |_: MouseEvent| controller.pardon(node)}
+                aria-label={format!("Trust again: {}", member.name)}>{ "Trust again" }</button>
         </>
     }
 }
@@ -123,8 +103,8 @@ fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html 
     }
     let (controller, node) = (controller.clone(), member.node);
     html! {
-        <button class="small" onclick={move |_: MouseEvent| controller.block(node, true)}
-            title="Disconnects it and keeps it out" aria-label={format!("remove: {}", member.name)}>{ "remove" }</button>
+        <button class="link" onclick={move |_: MouseEvent| controller.block(node, true)}
+            title="Disconnects it and keeps it out" aria-label={format!("Remove: {}", member.name)}>{ "Remove" }</button>
     }
 }
 
@@ -143,7 +123,7 @@ fn Blocked(props: &BlockedProps) -> Html {
             <li key={node.to_string()} data-node={node.to_string()}>
                 { format!("{name} was removed by {by} and cannot connect. ") }
                 if place::permission() == Permission::Manage {
-                    <button class="small" onclick={move |_: MouseEvent| controller.block(node, false)}
+                    <button class="link" onclick={move |_: MouseEvent| controller.block(node, false)}
                         aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
                 }
             </li>
@@ -162,7 +142,7 @@ fn state(view: &ClusterView, member: &MemberView) -> String {
         is_known && other.applied == member.applied && other.digest != member.digest
     };
     match member {
-        MemberView { online: false, .. } => "away".to_owned(),
+        MemberView { online: false, .. } => "offline".to_owned(),
         _ if view.members.iter().any(differs) => "state differs!".to_owned(),
         MemberView { lag: 0, hidden: true, .. } => "hidden".to_owned(),
         MemberView { lag: 0, store, .. } if store.is_full() => "storage full".to_owned(),
@@ -182,7 +162,7 @@ pub fn Recording() -> Html {
     let save = Callback::from(move |_: MouseEvent| controller.download_recording());
     html! {
         <p>
-            <button class="small recording" onclick={save}
+            <button class="recording" onclick={save}
                 title="All inputs of this tab's node, including texts, for `wordraft replay`">
                 { "Save the recording" }
             </button>

@@ -1,0 +1,65 @@
+//! The view *Keys*, while another client changes the same keys.
+
+use testkit::cluster::PATIENCE;
+use testkit::{Browser, Tab, TestRelay};
+
+async fn see(tab: &Tab, selector: &str, text: &str) {
+    tab.until(&format!("document.querySelector('{selector}')?.innerText.includes('{text}')"), PATIENCE).await;
+}
+
+#[tokio::test]
+async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    room.put("kv/class/room", r#"{"floor":2,"tag":"<b>"}"#).await.unwrap().ok();
+    room.put("kv/colour", "red").await.unwrap().ok();
+    let value = async |key: &str| room.get(&format!("kv/{key}")).await.unwrap().text();
+    let browser = Browser::start().await;
+    let tab = browser.open(&format!("{}/keys", relay.link())).await;
+    tab.joined().await;
+    tab.click("#tree details button").await;
+    see(&tab, "#key-value", r#"  "tag": "<b>""#).await;
+    see(&tab, "#keys .copyable", "wordraft kv get class/room").await;
+    room.put("kv/class/room", "attic").await.unwrap().ok();
+    see(&tab, "#key-value", "attic").await;
+    see(&tab, "#changes", "set to “attic”").await;
+    tab.has_no_barriers("keys").await;
+
+    tab.click("#edit-key").await;
+    tab.type_into("#key-text", " 2").await;
+    tab.click("#to-cluster").await;
+    tab.click("#to-keys").await;
+    room.put("kv/class/room", "cellar").await.unwrap().ok();
+    tab.click("#key-form [type=submit]").await;
+    see(&tab, "#key-form [role=alert]", "Someone else has changed").await;
+    assert_eq!(
+        tab.run("return document.querySelector(`#key-text`).value").await,
+        "attic 2",
+        "the input stays"
+    );
+    assert_eq!(value("class/room").await, "cellar");
+    tab.has_no_barriers("key-form").await;
+    tab.click("#key-form [type=button]").await;
+    tab.click("#edit-key").await;
+    tab.type_into("#key-text", " 3").await;
+    tab.click("#key-form [type=submit]").await;
+    see(&tab, "#key-value", "cellar 3").await;
+    assert_eq!(value("class/room").await, "cellar 3");
+
+    tab.click("#delete-key").await;
+    tab.click("#delete-for-everyone").await;
+    tab.until("document.querySelector('#tree').innerText.trim() == 'colour'", PATIENCE).await;
+    assert_eq!(room.get("kv/class/room").await.unwrap().status, 404);
+
+    tab.click("#new-key").await;
+    tab.type_into("#key-name", "colour").await;
+    tab.click("#key-form [type=submit]").await;
+    see(&tab, "#key-form [role=alert]", "exists already").await;
+    tab.type_into("#key-name", "s/today").await;
+    tab.type_into("#key-ttl", "1").await;
+    tab.click("#key-form [type=submit]").await;
+    see(&tab, "#changes li", "expired").await;
+    assert_eq!(value("colour").await, "red");
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}

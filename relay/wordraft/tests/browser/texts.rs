@@ -1,0 +1,136 @@
+//! The view *Texts*: from files or the example to a trend, and from there to a slide or a spreadsheet.
+
+use serde_json::json;
+use std::path::{Path, PathBuf};
+use testkit::cluster::PATIENCE;
+use testkit::{Browser, Tab, TestRelay};
+
+const CELLS: &str = "[...document.querySelectorAll('#documents input')].map((cell) => cell.value).join()";
+const WORDS: &str = "[...document.querySelectorAll('#most-frequent tbody th')].map((word) => word.innerText)";
+
+async fn open(browser: &Browser, relay: &TestRelay) -> Tab {
+    relay.cluster().see("fields", |view| view["level"].as_u64() >= Some(3)).await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    tab
+}
+
+#[tokio::test]
+async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |(name, seas): (&str, usize)| {
+        let path = folder.path().join(name);
+        std::fs::write(&path, "sea ".repeat(seas) + &"ship ".repeat(10 - seas)).unwrap();
+        path
+    };
+    let files: [PathBuf; 3] = [("Ash 1901.txt", 1), ("Ash 1902.txt", 8), ("Elm 1903.txt", 4)].map(write);
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.drop_files("#drop", &files.iter().map(PathBuf::as_path).collect::<Vec<&Path>>()).await;
+    tab.element("#job[data-state=done]").await;
+    tab.has_no_barriers("suggestion").await;
+    tab.click("#use-names").await;
+    tab.until(&format!("{CELLS} == 'Ash,1901,Ash,1902,Elm,1903'"), PATIENCE).await;
+    // U+E007 is the Enter key.
+    tab.type_into("#phrase", "sea, ship\u{e007}").await;
+    let heading = "“sea” is most common in 1902, “ship” in 1901";
+    assert_eq!(tab.text("#trend .asked").await, heading);
+
+    tab.set_scheme(testkit::browser::Scheme::Dark).await;
+    let svg = String::from_utf8(tab.download("#trend [data-format=SVG]").await).unwrap();
+    assert!(
+        svg.contains(heading) && svg.contains("xmlns=") && svg.contains(r#"fill="rgb(255, 255, 255)""#),
+        "{svg}"
+    );
+    let png = tab.download("#trend [data-format=PNG]").await;
+    assert_eq!((&png[1..4], &png[16..20]), (&b"PNG"[..], &2400_u32.to_be_bytes()[..]));
+    std::fs::write(testkit::screenshots().join("saved-trend.png"), png).unwrap();
+    tab.click("#trend details summary").await;
+    let csv = String::from_utf8(tab.download("#trend [data-format=CSV]").await).unwrap();
+    assert_eq!(
+        csv,
+        "\u{feff}word,1901,1902,1903\r\nsea,100000,800000,400000\r\nship,900000,200000,600000\r\n"
+    );
+    let workbook = folder.path().join("trend.xlsx");
+    std::fs::write(&workbook, tab.download("#trend [data-format=Excel]").await).unwrap();
+    let counted =
+        testkit::wordraft(&["count", "--local", "--json", workbook.to_str().unwrap()], b"").await.output();
+    assert!(counted.contains("\"total\":12,") && counted.contains("\"200000\""), "{counted}");
+
+    // Typing changes one cell. Columns from a spreadsheet fill the cells below and to the right.
+    tab.type_into("[aria-label='author of Ash 1901.txt']", "by\u{e007}").await;
+    let paste = "const data = new DataTransfer();
+        data.setData('text/plain', 'Oak\\t1950\\r\\n=Yew\\t1960\\r\\nno such row\\r\\n');
+        document.querySelector(`[aria-label='author of Ash 1902.txt']`)
+            .dispatchEvent(new ClipboardEvent('paste', { clipboardData: data, bubbles: true, cancelable: true }))";
+    tab.run(paste).await;
+    assert!(tab.text(".problem").await.starts_with("1 pasted line was left out"));
+    let other = browser.open(&relay.link()).await;
+    other.until(&format!("{CELLS} == 'Ashby,1901,Oak,1950,=Yew,1960'"), PATIENCE).await;
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}
+
+#[tokio::test]
+async fn another_room_counts_and_says_why_it_has_no_answers() {
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = browser.open(&relay.link().replace("lobby", "other")).await;
+    tab.click("#example-words").await;
+    tab.until(&format!("{WORDS}[0] == 'the'"), PATIENCE).await;
+    tab.click("#most-frequent tbody button").await;
+    assert!(tab.text("#other-room").await.contains("only in its main room"));
+}
+
+#[tokio::test]
+async fn a_draft_survives_the_first_text_of_another_member() {
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.click("#paste").await;
+    tab.type_into("#pasted", "My essay, so far").await;
+    relay.room().post("documents?name=first", "a rose").await.unwrap().ok();
+    tab.element("#documents .name").await;
+    tab.click(".paste button").await;
+    assert_eq!(tab.text("#job[data-state=done] #job-title").await, "My essay so far …");
+    tab.until("!document.querySelector('#pasted')", PATIENCE).await;
+}
+
+#[tokio::test]
+async fn the_example_answers_questions_without_its_common_words() {
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.click("#example-trend").await;
+    let heading = tab.text("#trend .asked").await;
+    assert!(
+        heading.starts_with("“sail” is most common around 187") && heading.contains("“steam” around 19"),
+        "{heading}"
+    );
+    assert_eq!(tab.run("return document.querySelectorAll('#trend .mark').length").await, json!(90));
+    tab.has_no_barriers("trend").await;
+
+    // A link hides what its sender saw hidden, and a link of an earlier release hides nothing.
+    let first = |word: &str| format!("document.querySelector('#frequent tbody th')?.innerText == '{word}'");
+    tab.click("#tab-words").await;
+    tab.until(&first("herring"), PATIENCE).await;
+    let linked = browser.open(tab.run("return location.href").await.as_str().unwrap()).await;
+    linked.until(&first("herring"), PATIENCE).await;
+    linked.goto(&format!("{}?frequent=words", relay.link())).await;
+    linked.until(&first("the"), PATIENCE).await;
+    linked.click("#totals").await;
+    assert_eq!(linked.text("#job-title").await, "Invented example, 30 texts");
+    assert_eq!(linked.text("#most-frequent tbody th").await, "the");
+    linked.close().await;
+
+    let other = browser.open(&relay.link()).await;
+    other.until(&format!("{WORDS}.includes('herring') && !{WORDS}.includes('the')"), PATIENCE).await;
+    assert!(other.text("#most-frequent .hiding").await.contains("Hidden: common English words."));
+    assert!(other.text("#job-state").await.contains("started by"), "it is not this tab's count");
+    other.has_no_barriers("example").await;
+    other.click("#most-frequent .hiding p button").await;
+    other.until(&format!("{WORDS}[0] == 'the'"), PATIENCE).await;
+    other.click("#most-frequent tbody button").await;
+    other
+        .until("document.querySelector('#concordance .place')?.innerText.toLowerCase() == 'the'", PATIENCE)
+        .await;
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}

@@ -1,0 +1,83 @@
+//! The views and their addresses, and what *Cluster* shows of elections.
+
+use serde_json::json;
+use testkit::cluster::PATIENCE;
+use testkit::{Browser, Tab, TestNode, TestRelay, wordraft};
+
+async fn shows(tab: &Tab, view: &str, path: &str) {
+    let shown = "[...document.querySelectorAll('.view')].filter((view) => view.checkVisibility()).map((view) => view.id)";
+    tab.until(&format!("String({shown}) == '{view}' && location.pathname == '{path}'"), PATIENCE).await;
+}
+
+#[tokio::test]
+async fn each_view_has_an_address_and_the_tab_stays_a_member() {
+    let relay = TestRelay::start(1).await;
+    relay.room().post("documents?name=garden", "a rose by the sea").await.unwrap().ok();
+    let browser = Browser::start().await;
+    // Links of earlier releases have the question before the `#`.
+    let tab = browser.open(&format!("{}?word=rose", relay.link())).await;
+    let node = tab.joined().await;
+    tab.run("window.isSame = true").await;
+    tab.element("#concordance tr[dir]").await;
+    tab.click("#to-cluster").await;
+    shows(&tab, "cluster", "/r/lobby/cluster").await;
+    tab.click("#to-keys").await;
+    shows(&tab, "keys", "/r/lobby/keys").await;
+    assert_eq!(tab.run("return document.title").await, "Keys · lobby · wordraft");
+    tab.run("history.go(-2)").await;
+    shows(&tab, "texts", "/r/lobby").await;
+    tab.until("window.isSame && document.querySelector('#word .asked')?.innerText == '“rose”'", PATIENCE)
+        .await;
+
+    let address = format!("{}/cluster", relay.link());
+    tab.goto(&address).await;
+    shows(&tab, "cluster", "/r/lobby/cluster").await;
+    assert_eq!(tab.joined().await, node);
+    assert!(wordraft(&["documents", "ls", "--relay", &address], b"").await.output().contains("garden"));
+    tab.goto(&relay.link().replace("lobby", "My Class")).await;
+    assert!(tab.text("body").await.starts_with("This address is not a room."));
+}
+
+#[tokio::test]
+async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
+    let relay = TestRelay::start(3).await;
+    let cluster = relay.cluster();
+    let mut server = TestNode::start(&relay.link(), "Outpost");
+    cluster.see_member("Outpost").await;
+    let browser = Browser::start().await;
+    let tab = browser.open(&format!("{}/cluster", relay.link())).await;
+    tab.joined().await;
+    cluster.see_voters(5).await;
+    let step = |number: u32, end: &str| {
+        format!("document.querySelector('#election li:nth-child({number})')?.innerText.includes('{end}')")
+    };
+    // The page's events are numbered past the timeline's length, and must still be announced.
+    for text in 0..210 {
+        relay.room().post(&format!("documents?name={text}"), format!("text {text}")).await.unwrap().ok();
+    }
+
+    tab.click("[aria-label='Make leader: Outpost']").await;
+    tab.until(&step(1, "hands over to Outpost."), PATIENCE).await;
+    tab.until("document.querySelector('.lead h2').innerText == '★ Outpost leads'", PATIENCE).await;
+    assert!(!tab.text("#timeline").await.contains("lost"));
+    let names = tab
+        .run("return [...document.querySelectorAll('#voters .who > span')].map((name) => name.innerText)")
+        .await;
+    assert!(names[0] == "★ Outpost" && names[1].as_str().unwrap().ends_with(", you"), "{names}");
+    tab.run("window.announced = document.querySelector('#announcer p')").await;
+
+    server.kill();
+    tab.until(&step(1, "Outpost, the leader, disconnects."), PATIENCE).await;
+    assert!(tab.text("#timeline").await.contains("Leader Outpost was lost"));
+    let announced = "const now = document.querySelector('#announcer p'); return [now != announced, now.textContent.includes('leads in term')]";
+    assert_eq!(tab.run(announced).await, json!([true, true]));
+    tab.click("#replay").await;
+    tab.until("document.querySelector('#voters .marked')?.innerText.includes('Vote for me')", PATIENCE).await;
+    tab.click("[aria-label='Next step']").await;
+    tab.click("#cluster-details summary").await;
+    tab.has_no_barriers("election").await;
+    tab.click("[aria-label='Explain: term']").await;
+    assert!(tab.text(".term[open] .panel").await.starts_with("A term is"));
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}

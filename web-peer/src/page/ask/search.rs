@@ -1,0 +1,164 @@
+//! The search field, the selection of texts, and the tabs. All tabs share the same words and texts.
+
+use super::super::fields::fields_of;
+use super::super::model::Model;
+use super::super::place;
+use super::chosen::{Texts, still_there};
+use super::question::{Question, WINDOW_OF_VIEWERS, WINDOWS};
+use super::sides::first_comparison;
+use super::tabular::{Input, TABLES};
+use gloo_timers::callback::Timeout;
+use std::mem::discriminant;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+/// The default length of n-grams.
+const LENGTH: u8 = 3;
+
+/// The answer follows the selection of texts after this delay, because each selection may start a count.
+const CHOOSING_PAUSE_MS: u32 = 600;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub on_ask: Callback<Question>,
+}
+
+/// The selected texts, as a parameter. They follow the question, and the question follows them.
+#[hook]
+fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<String> {
+    let texts_asked = model.asked.as_ref().and_then(|asked| asked.texts().map(str::to_owned));
+    let chosen = use_state_eq(|| texts_asked.clone().unwrap_or_default());
+    use_effect_with((texts_asked, model.asked.is_none().then_some(model.repeats)), {
+        let chosen = chosen.setter();
+        move |(texts, count)| {
+            texts.clone().or(count.map(|_| String::new())).into_iter().for_each(|texts| chosen.set(texts))
+        }
+    });
+    let there = still_there(&chosen, |id| !model.deleted.contains_key(id));
+    use_effect_with((there != *chosen).then_some(there), {
+        let chosen = chosen.setter();
+        move |there| there.iter().for_each(|there| chosen.set(there.clone()))
+    });
+    let shown = model.asked.clone().unwrap_or(Question::Frequent { texts: String::new() });
+    use_effect_with(shown.among(&chosen), move |changed| {
+        let pause =
+            changed.clone().map(|changed| Timeout::new(CHOOSING_PAUSE_MS, move || on_ask.emit(changed)));
+        move || drop(pause)
+    });
+    chosen
+}
+
+#[component]
+pub fn Search(props: &Props) -> Html {
+    let Props { model, on_ask } = props;
+    let (input, chosen) = (use_node_ref(), use_chosen(model, on_ask.clone()));
+    let words = match &model.asked {
+        Some(Question::Word { phrase: words, .. } | Question::Trend { words, .. }) => Some(words.clone()),
+        _ => None,
+    };
+    // Set only when the question changes, so that cluster events do not overwrite typing.
+    use_effect_with(
+        (words, matches!(model.asked, Some(Question::Word { .. })), input.clone()),
+        |(words, is_one, input)| {
+            if let (Some(words), Some(input)) = (words, input.cast::<HtmlInputElement>()) {
+                // A tab for one word shows the first of a list, and leaves the list for the other tabs.
+                if !is_one || first_of(&input.value()) != words {
+                    input.set_value(words);
+                }
+                if words.is_empty() {
+                    _ = input.focus();
+                }
+            }
+        },
+    );
+    let typed = {
+        let input = input.clone();
+        move || {
+            input.cast::<HtmlInputElement>().map(|input| input.value().trim().to_owned()).unwrap_or_default()
+        }
+    };
+    let submit = on_ask.reform({
+        let (typed, texts, asked) = (typed.clone(), chosen.clone(), model.asked.clone());
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let (words, texts) = (typed(), (*texts).clone());
+            match &asked {
+                Some(Question::Trend { by, .. }) => Question::Trend { words, by: by.clone(), texts },
+                _ if words.contains(',') => Question::Trend { words, by: String::new(), texts },
+                _ => Question::Word { phrase: words, by: String::new(), texts },
+            }
+        }
+    });
+    let current = model.asked.clone().unwrap_or(Question::Frequent { texts: String::new() });
+    let tab = |(at, (id, label, question)): (usize, (&'static str, &'static str, Question))| {
+        let is_current = match (&question, &current) {
+            (Question::Table { index, .. }, Question::Table { index: shown, .. }) => index == shown,
+            _ => discriminant(&question) == discriminant(&current),
+        };
+        let (model, typed, chosen) = (model.clone(), typed.clone(), chosen.clone());
+        let again = is_current.then(|| current.clone());
+        let open = on_ask.reform(move |_| {
+            again.clone().unwrap_or_else(|| tabs(&model, &typed(), &chosen).swap_remove(at).2)
+        });
+        html! { <button id={format!("tab-{id}")} aria-current={is_current.then_some("true")} onclick={open}>{ label }</button> }
+    };
+    let tabs: Html = tabs(model, "", "").into_iter().enumerate().map(tab).collect();
+    let texts = model.texts();
+    html! {
+        <>
+            <div class="search">
+                <form id="ask-word" role="search" onsubmit={submit}>
+                    <input id="phrase" type="search" placeholder="Search for a word or phrase" aria-label="A word or phrase, or several with commas"
+                        autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} />
+                    <button type="submit" class="link">{ "Search" }</button>
+                </form>
+                if texts.len() > 1 && current.texts().is_some() {
+                    <Texts fields={fields_of(&texts, &model.fields)} {texts} chosen={(*chosen).clone()} on_choose={move |texts| chosen.set(texts)} />
+                }
+            </div>
+            <nav class="tabs" aria-label="Questions">{ tabs }</nav>
+        </>
+    }
+}
+
+fn first_of(words: &str) -> &str {
+    words.split(',').next().unwrap_or_default().trim()
+}
+
+/// The longest window that fits into the shortest text that has been counted.
+fn window(model: &Model) -> u32 {
+    match model.words().into_values().min() {
+        Some(words) if !place::only_watches() => {
+            WINDOWS.into_iter().rfind(|window| u64::from(*window) <= words).unwrap_or(WINDOWS[0])
+        }
+        _ => WINDOW_OF_VIEWERS,
+    }
+}
+
+/// Each tab's id and label, and the question that it opens.
+fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static str, Question)> {
+    let (texts, by, first) = (|| chosen.to_owned(), String::new, first_of(typed));
+    let known = model.texts();
+    let mut tabs = vec![
+        ("words", "Words", Question::Frequent { texts: texts() }),
+        ("context", "In context", Question::Word { phrase: first.to_owned(), by: by(), texts: texts() }),
+        ("trend", "Over time", Question::Trend { words: typed.to_owned(), by: by(), texts: texts() }),
+        ("keywords", "What sets apart", first_comparison(&known, &fields_of(&known, &model.fields))),
+        ("phrases", "Phrases", Question::Phrases { length: LENGTH, texts: texts() }),
+        ("variety", "Vocabulary", Question::Variety { window: window(model), texts: texts() }),
+    ];
+    for (index, table) in TABLES.iter().enumerate() {
+        let value = |(_, input): &(_, Input)| {
+            if matches!(input, Input::List(_)) { typed.to_owned() } else { String::new() }
+        };
+        tabs.push((
+            table.route,
+            table.tab,
+            Question::Table { index, values: table.inputs.iter().map(value).collect(), texts: texts() },
+        ));
+    }
+    // These need counts that a view-only link cannot start.
+    tabs.retain(|(id, ..)| !place::only_watches() || !["keywords", "phrases"].contains(id));
+    tabs
+}

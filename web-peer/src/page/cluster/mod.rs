@@ -1,0 +1,216 @@
+//! The view *Cluster*: who leads, who votes, how far each log is, and the last election. It is sized for a projector; the
+//! figures are under *Details*.
+
+mod election;
+mod table;
+mod timeline;
+
+pub use table::Recording;
+pub use timeline::Announcer;
+
+use super::controller::Controller;
+use super::format::{self, count, plural};
+use super::model::Model;
+use super::navigation::{View, ViewLink};
+use super::place::{self, RoomAddress};
+use super::popover::Popover;
+use super::rules::use_mode;
+use super::text;
+use crate::bridge::Connection;
+use election::{Election, Replay};
+use node::api::{ClusterView, MemberView, RoleView};
+use node::wire::invitation::Permission;
+use node::wire::session::Kind;
+use yew::prelude::*;
+
+/// The number of log entries shown for each voter.
+const ENTRIES: u64 = 8;
+
+const TERM: &str = "A term is a numbered period with at most one leader. Each election starts a new term, so members can tell \
+    an old leader from the current one.";
+const VOTERS: &str = "Voters elect the leader, and a change is saved once a majority of them has it. Other members store and \
+    count texts too, but the cluster never waits for them.";
+const LOG: &str = "The log lists all changes, in the same order on every member. An entry is committed once a majority of the \
+    voters has written it, and is then never lost.";
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+}
+
+#[component]
+pub fn Cluster(props: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (model, step, mode) = (&props.model, use_state_eq(|| None::<usize>), use_mode());
+    let standing = RoomAddress::here().map(|place| text::standing(model, &place)).unwrap_or_default();
+    let Some(view) = &model.cluster else { return html! { <p id="standing">{ standing }</p> } };
+    let (voters, others): (Vec<&MemberView>, Vec<&MemberView>) =
+        in_order(model, view).into_iter().partition(|member| votes(member));
+    let others: Vec<&MemberView> = others.into_iter().filter(|member| member.online).collect();
+    let election = Election::last(&model.happenings);
+    let last = voters.iter().map(|voter| voter.last).max().unwrap_or_default();
+    let indexes = last.saturating_sub(ENTRIES) + 1..=last;
+    let row = |member: &&MemberView| {
+        let replayed = election.as_ref().zip(*step).map(|(election, step)| election.part_of(member, step));
+        let is_marked = replayed.as_ref().is_some_and(|part| !part.is_empty());
+        html! {
+            <li key={member.node.to_string()} class={classes!((!member.online).then_some("gone"), is_marked.then_some("marked"))}>
+                <div class="who">{ name(model, member) }<small>{ about(member) }</small></div>
+                <div class="doing">{ replayed.map_or_else(|| doing(&controller, view, member), Html::from) }</div>
+                <div class="log" role="img" aria-label={format!("Log written up to {}, committed up to {}", member.last, member.commit)}>
+                    { for indexes.clone().map(|index| entry(member, index)) }
+                </div>
+            </li>
+        }
+    };
+    let speed_test = {
+        let controller = controller.clone();
+        move |()| controller.count_sample(*mode)
+    };
+    html! {
+        <>
+            { headline(model, view) }
+            <div class="columns-of-voters">
+                <div>{ "Voting members" }{ term("voting members", VOTERS) }</div>
+                <div class="doing" />
+                <div>{ "Log" }{ term("log", LOG) }</div>
+            </div>
+            <ul id="voters" class={(voters.len() > 5).then_some("many")}>{ for voters.iter().map(row) }</ul>
+            <p class="legend">
+                <span><i class="entry committed" />{ "committed: safe on a majority" }</span>
+                <span><i class="entry written" />{ "written only" }</span>
+                <span>{ "– not there yet" }</span>
+            </p>
+            <Replay {election} {step} />
+            <div id="helpers">
+                <h3>{ match others.len() as u64 {
+                    0 => "Every member that is online votes".to_owned(),
+                    more => format!("{} with counting", plural(more, "more member helps", "more members help")),
+                } }</h3>
+                <ul>{ for others.iter().map(|member| html! { <li key={member.node.to_string()}>{ name(model, member) }</li> }) }</ul>
+            </div>
+            <p id="standing">{ standing }</p>
+            <details id="cluster-details">
+                <summary>{ "Details: progress, storage, versions" }</summary>
+                <table::Members model={model.clone()} />
+                if !place::only_watches() {
+                    <p>
+                        <ViewLink id="speed-test" to={View::Texts} on_open={speed_test}>{ "Run a speed test" }</ViewLink>
+                        <span class="quiet">{ " It adds 5 MB of generated words to the texts, and counts them." }</span>
+                    </p>
+                }
+            </details>
+            <timeline::Timeline model={model.clone()} />
+        </>
+    }
+}
+
+/// The leader first, then this tab, then the others by name.
+fn in_order<'a>(model: &Model, view: &'a ClusterView) -> Vec<&'a MemberView> {
+    let mut members: Vec<&MemberView> = view.members.iter().collect();
+    members.sort_by_key(|member| (member.role != RoleView::Leader, !model.is_me(member.node), &member.name));
+    members
+}
+
+fn votes(member: &MemberView) -> bool {
+    matches!(member.role, RoleView::Leader | RoleView::Follower | RoleView::Candidate)
+}
+
+/// Names the leader, or the problem. A problem replaces these lines, and never adds one.
+fn headline(model: &Model, view: &ClusterView) -> Html {
+    let quorum = view.quorum;
+    let is_connected = model.connection == Some(Connection::Connected);
+    let missing = u64::from(quorum.needed.saturating_sub(quorum.online));
+    let (title, detail) = match model.leader() {
+        _ if !is_connected => ("Not connected".to_owned(), "This page is waiting for the relay.".to_owned()),
+        _ if quorum.voters == 0 => {
+            ("Waiting for the others".to_owned(), "This tab has not joined yet.".to_owned())
+        }
+        _ if missing > 0 => (
+            format!("Waiting for {}", plural(missing, "more member", "more members")),
+            "Nothing new is saved until a majority is back.".to_owned(),
+        ),
+        None => ("Electing a leader".to_owned(), "Changes wait until there is one.".to_owned()),
+        Some(leader) => (format!("★ {} leads", leader.name), text::tolerance(quorum)),
+    };
+    let seat = |at: u32| html! { <i class={classes!((at >= quorum.online).then_some("empty"), (at < quorum.needed).then_some("needed"))} /> };
+    html! {
+        <div class={classes!("lead", (missing > 0 || !is_connected).then_some("troubled"))}>
+            <div>
+                <h2>{ format::sentence(title) }</h2>
+                <div id="cluster-sentence" data-voters={quorum.voters.to_string()}>
+                    { format!("Term {}", view.term) }{ term("term", TERM) }{ format!(" {detail}") }
+                </div>
+            </div>
+            if quorum.voters > 0 && is_connected {
+                <div class="seats">
+                    <div aria-hidden="true">{ for (0..quorum.voters).map(seat) }</div>
+                    { format!("{} of {} online, {} needed", quorum.online, quorum.voters, quorum.needed) }
+                </div>
+            }
+        </div>
+    }
+}
+
+fn term(name: &str, explanation: &'static str) -> Html {
+    html! { <Popover class="term" label="i" name={format!("Explain: {name}")}>{ explanation }</Popover> }
+}
+
+fn name(model: &Model, member: &MemberView) -> Html {
+    html! {
+        <span class={(member.role == RoleView::Leader).then_some("leader")}>
+            if member.role == RoleView::Leader {
+                { "★ " }
+            }
+            <bdi>{ member.name.clone() }</bdi>
+            if model.is_me(member.node) {
+                { ", you" }
+            }
+        </span>
+    }
+}
+
+fn about(member: &MemberView) -> String {
+    let role = match member.role {
+        _ if !member.online => "offline",
+        RoleView::Leader => "leads",
+        RoleView::Candidate => "asks for votes",
+        _ => "follows",
+    };
+    format!("{role}, {}", if member.kind == Kind::Tab { "browser" } else { "server" })
+}
+
+fn doing(controller: &Controller, view: &ClusterView, member: &MemberView) -> Html {
+    let doing = match member {
+        MemberView { online: false, kind: Kind::Tab, .. } => {
+            "Returns when the link is opened on that device.".to_owned()
+        }
+        MemberView { online: false, .. } => "Returns when it is started again.".to_owned(),
+        _ if view.leader.is_none() => "Waits for a leader.".to_owned(),
+        MemberView { busy: 1.., .. } => "Counts.".to_owned(),
+        MemberView { role: RoleView::Leader, .. } => "Puts all changes in order.".to_owned(),
+        MemberView { lag: 0, .. } => "Is up to date.".to_owned(),
+        MemberView { lag, .. } => format!("Is {} behind.", plural(*lag, "entry", "entries")),
+    };
+    let may_lead = member.role == RoleView::Follower && member.online && view.leader.is_some();
+    let (controller, node) = (controller.clone(), member.node);
+    html! {
+        <>
+            <span>{ doing }</span>
+            if may_lead && place::permission() == Permission::Manage {
+                <button class="link" onclick={move |_: MouseEvent| controller.transfer(node)}
+                    aria-label={format!("Make leader: {}", member.name)}>{ "Make leader" }</button>
+            }
+        </>
+    }
+}
+
+fn entry(member: &MemberView, index: u64) -> Html {
+    // Only the last digits fit.
+    let label = if index < 1000 { count(index) } else { format!("…{:02}", index % 100) };
+    match (index <= member.commit, index <= member.last) {
+        (true, _) => html! { <i class="entry committed">{ label }</i> },
+        (_, true) => html! { <i class="entry written">{ label }</i> },
+        _ => html! { <i class="entry">{ "–" }</i> },
+    }
+}

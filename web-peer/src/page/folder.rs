@@ -1,0 +1,34 @@
+//! Shortens the names of texts by the folder that all of them share.
+
+use node::state_machine::Document;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// A folder with its final slash, or nothing.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Folder(AttrValue);
+
+impl Folder {
+    pub fn of<'a>(texts: impl Iterator<Item = &'a Rc<Document>> + Clone) -> Folder {
+        let first = texts.clone().next().map_or("", |text| &text.name);
+        let mut folders = first.rmatch_indices('/').map(|(at, _)| &first[..=at]);
+        let has_all = |folder: &&str| {
+            texts.clone().all(|text| text.name.len() > folder.len() && text.name.starts_with(folder))
+        };
+        Folder(folders.find(has_all).unwrap_or_default().to_owned().into())
+    }
+
+    pub fn name(&self) -> Option<&str> {
+        self.0.strip_suffix('/')
+    }
+
+    pub fn shorten(&self, name: &str) -> String {
+        name.strip_prefix(self.0.as_str()).unwrap_or(name).to_owned()
+    }
+}
+
+/// The folder of all stored texts.
+#[hook]
+pub fn use_folder() -> Folder {
+    use_context().unwrap_or_default()
+}

@@ -1,0 +1,308 @@
+//! Shows, edits, creates and deletes one key, next to the commands that do the same.
+//!
+//! Every change is conditional on the version that the user saw, so it never overwrites another client's change.
+
+use super::super::controller::{Controller, describe};
+use super::super::copyable::{CopyButton, Copyable};
+use super::super::format::{bytes, plural};
+use super::super::place;
+use base::time::Duration;
+use node::api::{Consistency, ErrorCode, KeyView, Reply, Request};
+use node::state_machine::{Condition, Key, KeyChange, KeyOperation, Version};
+use node::wire::invitation::Permission;
+use web_sys::{HtmlInputElement, HtmlTextAreaElement};
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+pub fn may_write() -> bool {
+    place::permission() == Permission::Manage
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// `None` creates a key.
+    pub name: Option<Key>,
+    /// The value is read again when this changes.
+    pub version: Option<Version>,
+    pub on_created: Callback<Key>,
+}
+
+#[derive(Clone, PartialEq)]
+enum Doing {
+    Reading,
+    /// With the key as it was when the user began.
+    Editing(Box<KeyView>),
+    Deleting(Version),
+}
+
+#[component]
+pub fn Editor(props: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (read, doing) = (use_state(|| None::<Result<KeyView, String>>), use_state(|| Doing::Reading));
+    use_effect_with((props.name.clone(), props.version), {
+        let (controller, read) = (controller.clone(), read.setter());
+        move |(key, _)| {
+            let Some(key) = key.clone() else { return };
+            spawn_local(async move {
+                read.set(
+                    match controller.ask(Request::GetKey { key, consistency: Consistency::Stale }).await {
+                        Some(Ok(Reply::Key(view))) => Some(Ok(*view)),
+                        Some(Err(error)) if error.code == ErrorCode::NotFound => {
+                            Some(Err("This key was deleted, or has expired.".to_owned()))
+                        }
+                        Some(Err(error)) => Some(Err(describe(&error))),
+                        _ => None,
+                    },
+                );
+            });
+        }
+    });
+    let Some(key) = &props.name else {
+        let on_created = props.on_created.clone();
+        return html! {
+            <>
+                <h2 class="asked">{ if may_write() { "New key" } else { "Keys" } }</h2>
+                <p class="quiet">{ "Every member has a copy of each key. Slashes in names make folders." }</p>
+                if may_write() {
+                    <Form before={None} on_done={move |key: Option<Key>| key.into_iter().for_each(|key| on_created.emit(key))} />
+                }
+            </>
+        };
+    };
+    let start = |next: Doing| {
+        let doing = doing.setter();
+        Callback::from(move |_: MouseEvent| doing.set(next.clone()))
+    };
+    let content = match (&*doing, &*read) {
+        (Doing::Editing(before), _) => {
+            let doing = doing.setter();
+            html! { <Form before={(**before).clone()} on_done={move |_| doing.set(Doing::Reading)} /> }
+        }
+        (_, None) => Html::default(),
+        (_, Some(Err(reason))) => html! { <p class="warning" role="status">{ reason }</p> },
+        (Doing::Deleting(version), Some(Ok(view))) => {
+            let change = KeyChange {
+                key: key.clone(),
+                condition: Condition::Version(*version),
+                operation: KeyOperation::Delete,
+            };
+            let delete = start(Doing::Reading).reform(move |click| {
+                let (controller, change) = (controller.clone(), change.clone());
+                spawn_local(async move {
+                    _ = apply(&controller, change).await.map_err(|reason| controller.report(reason))
+                });
+                click
+            });
+            value(
+                view,
+                html! {
+                    <>
+                        <button onclick={start(Doing::Reading)}>{ "Keep it" }</button>
+                        <button id="delete-for-everyone" class="danger" onclick={delete}>{ "Delete for everyone" }</button>
+                    </>
+                },
+            )
+        }
+        (Doing::Reading, Some(Ok(view))) => value(
+            view,
+            html! {
+                <>
+                    if may_write() {
+                        <button id="delete-key" onclick={start(Doing::Deleting(view.version))}>{ "Delete …" }</button>
+                    }
+                    if let Some(text) = text_of(view) {
+                        // A text area would change carriage returns.
+                        if may_write() && !text.contains('\r') {
+                            <button id="edit-key" onclick={start(Doing::Editing(Box::new(view.clone())))}>{ "Edit" }</button>
+                        }
+                        <CopyButton text={text.to_owned()} what="value" label="Copy value" />
+                    }
+                </>
+            },
+        ),
+    };
+    html! {
+        <>
+            <h2 class="asked"><code>{ key.as_str() }</code></h2>
+            { content }
+            <h3>{ "The same in a terminal" }</h3>
+            { for commands(key).map(|command| html! { <Copyable text={command} what="command" /> }) }
+            <p class="quiet">{ "For another room or relay, set WORDRAFT_RELAY to its link." }</p>
+        </>
+    }
+}
+
+fn text_of(view: &KeyView) -> Option<&str> {
+    str::from_utf8(view.value.as_deref().unwrap_or_default()).ok()
+}
+
+fn value(view: &KeyView, controls: Html) -> Html {
+    let fact = |name: &'static str, value: String| html! { <div><dt>{ name }</dt><dd><bdi>{ value }</bdi></dd></div> };
+    let expiry = view.ttl.map(|ttl| format!("within {}", plural(ttl.as_secs() + 1, "second", "seconds")));
+    html! {
+        <>
+            <dl class="totals" id="key-facts">
+                { fact("Version", view.version.get().to_string()) }
+                { fact("Size", bytes(view.bytes)) }
+                { view.by.clone().map(|by| fact("Changed by", by)) }
+                { fact("Expires", expiry.unwrap_or_else(|| "never".to_owned())) }
+            </dl>
+            <pre id="key-value" tabindex="0" role="region" aria-label="Value">{ text_of(view).map_or_else(|| "This value is not text. The command below prints it.".to_owned(), indented) }</pre>
+            <p class="choices">{ controls }</p>
+        </>
+    }
+}
+
+/// Indents JSON objects and arrays. It keeps every token as it is: parsing would round large numbers and reorder members.
+fn indented(text: &str) -> String {
+    const DEPTH_MAX: usize = 16;
+    if !text.trim_start().starts_with(['{', '[']) || js_sys::JSON::parse(text).is_err() {
+        return text.to_owned();
+    }
+    let (mut out, mut depth, mut is_quoted, mut letters) = (String::new(), 0_usize, false, text.chars());
+    let line = |out: &mut String, depth: usize| out.extend(["\n", &"  ".repeat(depth.min(DEPTH_MAX))]);
+    while let Some(letter) = letters.next() {
+        if !is_quoted && matches!(letter, '}' | ']') {
+            depth -= 1;
+            line(&mut out, depth);
+        }
+        if is_quoted || !letter.is_whitespace() {
+            out.push(letter);
+        }
+        match (is_quoted, letter) {
+            (_, '"') => is_quoted = !is_quoted,
+            (true, '\\') => out.extend(letters.next()),
+            (false, ':') => out.push(' '),
+            (false, '{' | '[' | ',') => {
+                depth += usize::from(letter != ',');
+                line(&mut out, depth);
+            }
+            _ => {}
+        }
+    }
+    out
+}
+
+fn commands(key: &Key) -> impl Iterator<Item = String> {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "/._-:".contains(letter);
+    let key = key.as_str();
+    let quoted =
+        if key.chars().all(is_plain) { key.to_owned() } else { format!("'{}'", key.replace('\'', r"'\''")) };
+    let quoted = if key.starts_with('-') { format!("-- {quoted}") } else { quoted };
+    [("get", ""), ("watch", ""), ("put", " VALUE"), ("delete", "")]
+        .into_iter()
+        .map(move |(verb, rest)| format!("wordraft kv {verb} {quoted}{rest}"))
+}
+
+async fn apply(controller: &Controller, change: KeyChange) -> Result<(), String> {
+    let is_new = change.condition == Condition::Absent;
+    match controller.ask(Request::ChangeKey { change }).await {
+        Some(Ok(Reply::KeyConflict { .. })) if is_new => {
+            Err("This key exists already. Choose another name, or edit it.".to_owned())
+        }
+        Some(Ok(Reply::KeyConflict { .. })) => {
+            Err("Someone else has changed this key in the meantime, so your change was not saved.".to_owned())
+        }
+        Some(Ok(_)) => Ok(()),
+        Some(Err(error)) => Err(describe(&error)),
+        None => Err("This tab is not a member of the cluster.".to_owned()),
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct FormProps {
+    before: Option<KeyView>,
+    /// Gets the key if it was saved.
+    on_done: Callback<Option<Key>>,
+}
+
+#[component]
+fn Form(props: &FormProps) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (name, value, lifetime, problem) =
+        (use_node_ref(), use_node_ref(), use_node_ref(), use_state(|| None::<String>));
+    use_effect_with((props.before.clone(), value.clone(), lifetime.clone()), |(before, value, lifetime)| {
+        if let (Some(before), Some(value), Some(lifetime)) =
+            (before, value.cast::<HtmlTextAreaElement>(), lifetime.cast::<HtmlInputElement>())
+        {
+            value.set_value(text_of(before).unwrap_or_default());
+            lifetime.set_value(&before.ttl.map(|ttl| (ttl.as_secs() + 1).to_string()).unwrap_or_default());
+            _ = value.focus();
+        }
+    });
+    let submit = {
+        let (name, value, lifetime, problem) =
+            (name.clone(), value.clone(), lifetime.clone(), problem.setter());
+        let (before, on_done) =
+            (props.before.as_ref().map(|view| (view.key.clone(), view.version)), props.on_done.clone());
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let typed = |input: &NodeRef| {
+                input.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default()
+            };
+            let (key, condition) = match (before.clone(), typed(&name).parse::<Key>()) {
+                (Some((key, version)), _) => (key, Condition::Version(version)),
+                (None, Ok(key)) => (key, Condition::Absent),
+                (None, Err(error)) => return problem.set(Some(error.to_string())),
+            };
+            let value = value
+                .cast::<HtmlTextAreaElement>()
+                .map(|area| area.value())
+                .unwrap_or_default()
+                .into_bytes()
+                .into();
+            let ttl = typed(&lifetime).parse::<f64>().ok().map(|seconds| Duration::from_secs(seconds as u64));
+            let change =
+                KeyChange { key: key.clone(), condition, operation: KeyOperation::Put { value, ttl } };
+            let (controller, problem, on_done) = (controller.clone(), problem.clone(), on_done.clone());
+            spawn_local(async move {
+                match apply(&controller, change).await {
+                    Ok(()) => on_done.emit(Some(key)),
+                    Err(reason) => problem.set(Some(reason)),
+                }
+            });
+        }
+    };
+    html! {
+        <form id="key-form" onsubmit={submit} autocomplete="off" spellcheck="false">
+            if props.before.is_none() {
+                <label>{ "Name" }<input id="key-name" ref={name} required=true placeholder="class/reading-list" autocapitalize="off" /></label>
+            }
+            <label>{ "Value" }<textarea id="key-text" ref={value} rows="8" /></label>
+            <label>{ "Expires after (seconds)" }<input id="key-ttl" ref={lifetime} type="number" min="1" max="1000000000" placeholder="never" /></label>
+            <p class="choices">
+                <button class="primary" type="submit">{ "Save" }</button>
+                if props.before.is_some() {
+                    <button type="button" onclick={props.on_done.reform(|_| None)}>{ "Cancel" }</button>
+                }
+            </p>
+            if let Some(problem) = &*problem {
+                <p class="warning" role="alert">{ problem }</p>
+            }
+        </form>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn json_is_indented_but_not_changed() {
+        let json = r#"{"z": 12345678901234567890,"a":["x\", {y}"]}"#;
+        assert_eq!(
+            indented(json),
+            "{\n  \"z\": 12345678901234567890,\n  \"a\": [\n    \"x\\\", {y}\"\n  ]\n}"
+        );
+        assert_eq!(indented("{not json]]"), "{not json]]");
+    }
+
+    #[wasm_bindgen_test]
+    fn names_stay_text_in_commands() {
+        let get = |key: &str| commands(&key.parse().unwrap()).next().unwrap();
+        assert_eq!(get("a/b"), "wordraft kv get a/b");
+        assert_eq!(get("it's $(x)"), r"wordraft kv get 'it'\''s $(x)'");
+        assert_eq!(get("--stale"), "wordraft kv get -- --stale");
+    }
+}

@@ -1,0 +1,83 @@
+//! The view *Keys*: the key-value store as a tree, one key's value, and the changes as they happen.
+
+mod editor;
+mod tree;
+mod watch;
+
+use super::controller::Controller;
+use super::format::{self, count};
+use super::top::use_typed;
+use editor::Editor;
+use node::state_machine::Key;
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// Keys are loaded and watched only while the view is open.
+    pub is_open: bool,
+}
+
+#[component]
+pub fn Keys(props: &Props) -> Html {
+    let was_opened = use_mut_ref(|| false);
+    *was_opened.borrow_mut() |= props.is_open;
+    match (super::place::only_watches(), *was_opened.borrow()) {
+        (true, _) => html! { <p class="notice">{ "View-only links show no keys." }</p> },
+        (_, true) => html! { <Store is_open={props.is_open} /> },
+        _ => Html::default(),
+    }
+}
+
+#[component]
+fn Store(props: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let ((search, on_search), selected) = (use_typed(), use_state(|| None::<Key>));
+    let store = watch::use_store(controller, &search, props.is_open);
+    let on_select = {
+        let selected = selected.setter();
+        Callback::from(move |key| selected.set(key))
+    };
+    let keys = store.keys.keys().filter(|key| key.as_str().to_lowercase().contains(&search.to_lowercase()));
+    let keys: Vec<Key> = keys.cloned().collect();
+    let change = |change: &watch::Change| {
+        let key = change.key.clone();
+        html! {
+            <li key={change.version.get()}>
+                <time>{ format::clock(change.at) }</time>
+                <div>
+                    <button class="link" onclick={on_select.reform(move |_| Some(key.clone()))}><code>{ change.key.as_str() }</code></button>
+                    <p><bdi>{ change.text.clone() }</bdi></p>
+                </div>
+            </li>
+        }
+    };
+    html! {
+        <div class="split three">
+            <div class="side">
+                <input id="find-key" type="search" placeholder="Find a key" aria-label="Find a key" autocomplete="off" spellcheck="false" oninput={on_search} />
+                if editor::may_write() {
+                    <button id="new-key" class="link" onclick={on_select.reform(|_| None)}>{ "+ New key" }</button>
+                }
+                <tree::Tree keys={keys.clone()} selected={(*selected).clone()} is_searched={!search.is_empty()} on_select={on_select.reform(Some)} />
+                if let Some(trouble) = &store.trouble {
+                    <p class="warning" role="status">{ trouble }</p>
+                } else if store.has_more {
+                    <p class="quiet">{ format!("These are the first {} keys. To find others, type how they begin.", count(store.keys.len() as u64)) }</p>
+                } else if keys.is_empty() && store.is_loaded {
+                    <p class="quiet">{ if search.is_empty() { "No keys yet." } else { "No key matches." } }</p>
+                }
+            </div>
+            <div class="work">
+                <Editor key={selected.as_ref().map_or("", Key::as_str)} name={(*selected).clone()} on_created={on_select.reform(Some)}
+                    version={selected.as_ref().and_then(|key| store.keys.get(key)).copied()} />
+            </div>
+            <div class="changes">
+                <h3>{ "Live changes" }</h3>
+                if store.changes.is_empty() {
+                    <p class="quiet">{ "Changes appear here as they happen, from any member or client." }</p>
+                }
+                <ol id="changes">{ for store.changes.iter().map(change) }</ol>
+            </div>
+        </div>
+    }
+}

@@ -1,0 +1,136 @@
+//! The page's three views, and their addresses: `/r/ROOM`, `/r/ROOM/cluster` and `/r/ROOM/keys`.
+//!
+//! Switching views must not load a page, since that would stop the tab's node.
+
+use super::place::RoomAddress;
+use super::{lifecycle, link};
+use node::wire::host::split_view;
+use web_sys::window;
+use yew::prelude::*;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum View {
+    #[default]
+    Texts,
+    Cluster,
+    Keys,
+}
+
+impl View {
+    pub const ALL: [View; 3] = [View::Texts, View::Cluster, View::Keys];
+
+    pub fn title(self) -> &'static str {
+        match self {
+            View::Texts => "Texts",
+            View::Cluster => "Cluster",
+            View::Keys => "Keys",
+        }
+    }
+
+    fn suffix(self) -> &'static str {
+        match self {
+            View::Texts => "",
+            View::Cluster => "/cluster",
+            View::Keys => "/keys",
+        }
+    }
+
+    /// Splits what follows `/r/` in a path into the room's name and the view.
+    pub fn split(path: &str) -> (&str, View) {
+        let (room, suffix) = split_view(path);
+        (room, View::ALL.into_iter().find(|view| view.suffix() == suffix).unwrap_or_default())
+    }
+
+    fn of_address() -> View {
+        let path = window().and_then(|window| window.location().pathname().ok()).unwrap_or_default();
+        let step = step().filter(|_| link::leaves_no_history());
+        View::split(step.as_deref().or(path.strip_prefix("/r/")).unwrap_or_default()).1
+    }
+
+    fn path(self) -> String {
+        RoomAddress::here()
+            .map_or_else(|_| "/".to_owned(), |place| format!("/r/{}{}", place.room, self.suffix()))
+    }
+
+    /// Adds a step to the browser's history, which keeps the current question.
+    fn put_into_address(self) -> Option<()> {
+        let window = window()?;
+        let (location, history) = (window.location(), window.history().ok()?);
+        if link::leaves_no_history() {
+            // The address must not name the room, so the step names the view.
+            let step = format!("{}{}", View::split(&step().unwrap_or_default()).0, self.suffix());
+            return history.push_state(&step.into(), "").ok();
+        }
+        let address = format!("{}{}{}", self.path(), location.search().ok()?, location.hash().ok()?);
+        history.push_state_with_url(&history.state().ok()?, "", Some(&address)).ok()
+    }
+}
+
+/// The state of the current step in the browser's history.
+fn step() -> Option<String> {
+    window()?.history().ok()?.state().ok()?.as_string()
+}
+
+/// The view on show. It follows *Back* and *Forward*, and names the browser's tab.
+#[hook]
+pub fn use_view_of_address() -> UseStateHandle<View> {
+    let view = use_state_eq(View::of_address);
+    use_effect_with((), {
+        let view = view.clone();
+        move |()| lifecycle::on_history(move || view.set(View::of_address()))
+    });
+    use_effect_with(*view, |view| {
+        // Browsers record titles in their history.
+        let place = RoomAddress::here().ok().filter(|_| !link::leaves_no_history());
+        if let Some((place, document)) = place.zip(window().and_then(|window| window.document())) {
+            document.set_title(&format!("{} · {} · wordraft", view.title(), place.room));
+        }
+    });
+    view
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub to: View,
+    #[prop_or_default]
+    pub id: Option<AttrValue>,
+    /// Runs when the view opens.
+    #[prop_or_default]
+    pub on_open: Callback<()>,
+    pub children: Html,
+}
+
+/// A link that opens a view in place. With a modifier key, the browser handles it.
+#[component]
+pub fn ViewLink(props: &Props) -> Html {
+    let view = use_context::<UseStateHandle<View>>().expect("the page provides its view");
+    let (to, is_current, on_open) = (props.to, *view == props.to, props.on_open.clone());
+    let open = move |event: MouseEvent| {
+        if event.ctrl_key() || event.meta_key() || event.shift_key() {
+            return;
+        }
+        event.prevent_default();
+        if !is_current {
+            to.put_into_address();
+            view.set(to);
+            window().inspect(|window| window.scroll_to_with_x_and_y(0.0, 0.0));
+        }
+        on_open.emit(());
+    };
+    html! {
+        <a id={props.id.clone()} href={to.path()} aria-current={is_current.then_some("page")} onclick={open}>{ props.children.clone() }</a>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn a_room_may_be_named_like_a_view() {
+        assert_eq!(View::split("lobby/keys/"), ("lobby", View::Keys));
+        assert_eq!(View::split("keys"), ("keys", View::Texts));
+        assert_eq!(View::split("keys/cluster"), ("keys", View::Cluster));
+    }
+}

@@ -1,0 +1,67 @@
+//! A button with a floating panel. It is a `<details>` element, which works in all supported browsers and with the keyboard.
+
+use wasm_bindgen::JsCast as _;
+use web_sys::{Element, HtmlElement, Node};
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    #[prop_or_default]
+    pub id: Option<AttrValue>,
+    #[prop_or_default]
+    pub class: Classes,
+    pub label: AttrValue,
+    /// For screen readers, if the label is a symbol.
+    #[prop_or_default]
+    pub name: Option<AttrValue>,
+    /// Whether a click on a link or button inside closes it.
+    #[prop_or_default]
+    pub is_menu: bool,
+    pub children: Html,
+}
+
+/// It closes on Escape, when the focus moves elsewhere, and on a click outside: the style sheet stretches the open summary
+/// over the page.
+#[component]
+pub fn Popover(props: &Props) -> Html {
+    let (details, summary) = (use_node_ref(), use_node_ref());
+    let close = {
+        let details = details.clone();
+        move || _ = details.cast::<Element>().map(|details| details.remove_attribute("open"))
+    };
+    let on_key = {
+        let (close, summary) = (close.clone(), summary.clone());
+        move |event: KeyboardEvent| {
+            if event.key() == "Escape" {
+                close();
+                summary.cast::<HtmlElement>().map(|summary| summary.focus());
+            }
+        }
+    };
+    let on_click = props.is_menu.then(|| {
+        let close = close.clone();
+        Callback::from(move |event: MouseEvent| {
+            if event
+                .target_dyn_into::<Element>()
+                .is_some_and(|target| matches!(target.closest("a, button"), Ok(Some(_))))
+            {
+                close();
+            }
+        })
+    });
+    let on_focus_out = {
+        let details = details.clone();
+        move |event: FocusEvent| {
+            let next = event.related_target().and_then(|next| next.dyn_into::<Node>().ok());
+            if next.is_some() && details.get().is_some_and(|details| !details.contains(next.as_ref())) {
+                close();
+            }
+        }
+    };
+    html! {
+        <details id={props.id.clone()} class={classes!("popover", props.class.clone())} ref={details} onkeydown={on_key} onfocusout={on_focus_out}>
+            <summary ref={summary} aria-label={props.name.clone()}>{ props.label.clone() }</summary>
+            <div class="panel" tabindex="-1" onclick={on_click}>{ props.children.clone() }</div>
+        </details>
+    }
+}

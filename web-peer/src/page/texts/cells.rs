@@ -1,0 +1,115 @@
+//! The cells of the table of texts: what typing and pasting into them changes.
+
+use super::super::controller::Controller;
+use super::super::format::plural;
+use super::super::model::Model;
+use super::super::place;
+use base::ids::DocumentId;
+use node::state_machine::{Document, TextFields};
+use node::wire::invitation::Permission;
+use std::rc::Rc;
+use wasm_bindgen::JsCast as _;
+use web_sys::{ClipboardEvent, HtmlInputElement};
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub document: Rc<Document>,
+    /// In lower case.
+    pub field: String,
+    pub value: String,
+}
+
+/// As a separate component, a cell renders only when its value changes, so other changes do not overwrite typing.
+#[component]
+pub fn Cell(Props { document, field, value }: &Props) -> Html {
+    html! {
+        <td>
+            <input value={value.clone()} data-saved={value.clone()} data-text={document.id.to_string()} data-field={field.clone()}
+                placeholder="–" autocomplete="off" aria-label={format!("{field} of {}", document.name)} />
+        </td>
+    }
+}
+
+/// Contributors can change only the texts that they added.
+pub fn may_change(model: &Model, text: &Document, permission: Permission) -> bool {
+    permission == Permission::Manage || text.by.as_ref().is_some_and(|by| model.is_me(by.id))
+}
+
+/// Handles the events of all cells.
+#[derive(Clone)]
+pub struct Grid {
+    pub controller: Controller,
+    pub model: UseReducerHandle<Model>,
+    /// All rows in order, including those that are not shown.
+    pub rows: Rc<Vec<Rc<Document>>>,
+    pub columns: Rc<Vec<String>>,
+}
+
+impl Grid {
+    fn position(&self, cell: &HtmlInputElement) -> Option<(usize, usize)> {
+        let (id, field): (DocumentId, _) =
+            (cell.get_attribute("data-text")?.parse().ok()?, cell.get_attribute("data-field")?);
+        self.rows
+            .iter()
+            .position(|row| row.id == id)
+            .zip(self.columns.iter().position(|name| name.to_lowercase() == field))
+    }
+
+    /// Copies of a text count as one, so they all get the value. A refused value does not stay in the cell.
+    pub fn change(&self, event: &Event) -> Option<()> {
+        let cell: HtmlInputElement = event.target_dyn_into()?;
+        let (row, column) = self.position(&cell)?;
+        let fields = TextFields::from([(self.columns[column].clone(), cell.value().trim().to_owned())]);
+        let is_mine = |id: &DocumentId| {
+            self.model
+                .documents
+                .get(id)
+                .is_some_and(|copy| may_change(&self.model, copy, place::permission()))
+        };
+        let copies = self.model.copies_of(&self.rows[row]).into_iter().filter(is_mine);
+        let (controller, texts) = (self.controller.clone(), copies.map(|id| (id, fields.clone())).collect());
+        spawn_local(async move {
+            if let Err(reason) = controller.describe(texts).await {
+                cell.set_value(&cell.get_attribute("data-saved").unwrap_or_default());
+                controller.report(reason);
+            }
+        });
+        Some(())
+    }
+
+    /// Fills the cells below and to the right. Spreadsheets copy rows as lines of tab-separated values.
+    pub fn paste(&self, event: &Event) -> Option<()> {
+        let pasted = event.dyn_ref::<ClipboardEvent>()?.clipboard_data()?.get_data("text/plain").ok()?;
+        let (row, column) =
+            self.position(&event.target_dyn_into()?).filter(|_| pasted.contains(['\t', '\n', '\r']))?;
+        event.prevent_default();
+        let pasted = pasted.replace("\r\n", "\n");
+        let lines = pasted.trim_end_matches(['\n', '\r']).split(['\n', '\r']);
+        let (columns, permission) = (&self.columns[column..], place::permission());
+        let fields = |line: &str| {
+            columns.iter().cloned().zip(line.split('\t').map(|value| value.trim().to_owned())).collect()
+        };
+        let rows = self.rows[row..]
+            .iter()
+            .zip(lines.clone())
+            .filter(|(text, _)| may_change(&self.model, text, permission));
+        let texts: Vec<(DocumentId, TextFields)> = rows.map(|(text, line)| (text.id, fields(line))).collect();
+        let unused = (lines.clone().count() - texts.len()) as u64;
+        if unused > 0 {
+            let unused = plural(unused, "pasted line was", "pasted lines were");
+            self.controller
+                .report(format!("{unused} left out: the list has no more texts that you can change."));
+        }
+        if lines.clone().any(|line| line.trim_end().split('\t').count() > columns.len()) {
+            self.controller.report(
+                "Some pasted columns were left out. Add their fields with “Set a field for several texts”."
+                    .to_owned(),
+            );
+        }
+        let controller = self.controller.clone();
+        spawn_local(async move { controller.set_fields(texts).await });
+        Some(())
+    }
+}

@@ -1,0 +1,167 @@
+//! The table of stored texts. Their fields are cells that people type or paste into, as in a spreadsheet.
+
+use super::super::controller::Controller;
+use super::super::deletion::Deleting;
+use super::super::folder::use_folder;
+use super::super::format::{bytes, count, plural};
+use super::super::model::Model;
+use super::super::rules::use_mode;
+use super::super::top::use_typed;
+use super::super::{place, text};
+use super::cells::{Cell, Grid, may_change};
+use super::describe::Describe;
+use node::state_machine::{Document, TextFields};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// A longer table is searched by name.
+const ROWS_MAX: usize = 200;
+
+/// The columns of texts that have no fields yet.
+const USUAL: [&str; 2] = ["author", "year"];
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+}
+
+#[component]
+pub fn Documents(props: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (model, (wanted, on_search)) = (&props.model, use_typed());
+    let (folder, is_long, permission) = (use_folder(), model.documents.len() > ROWS_MAX, place::permission());
+    let texts = use_memo(
+        (model.documents.clone(), if is_long { wanted.to_lowercase() } else { String::new() }),
+        |(texts, wanted)| {
+            let mut texts: Vec<Rc<Document>> =
+                texts.values().filter(|text| text.name.to_lowercase().contains(wanted)).cloned().collect();
+            // As spreadsheets sort, so that pasted columns match.
+            texts.sort_by_cached_key(|text| text.name.to_lowercase());
+            texts
+        },
+    );
+    let more = texts.len().saturating_sub(ROWS_MAX);
+    let (columns, words) = (Rc::new(columns(model)), model.words());
+    let row = |text: &Rc<Document>| {
+        let key = text.id.to_string();
+        if let Some(deletion) = model.deletions.get(&text.id) {
+            return html! { <Deleting {key} document={text.clone()} deletion={*deletion} columns={columns.len() + 1} /> };
+        }
+        let incomplete =
+            model.cluster.iter().flat_map(|view| &view.incomplete).filter(|part| part.document == text.id);
+        let notes =
+            incomplete.map(text::incomplete).chain(model.notes.get(&text.id).cloned().unwrap_or_default());
+        html! {
+            <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
+                columns={columns.clone()} fields={model.fields.get(&text.id).cloned().unwrap_or_default()}
+                may_change={may_change(model, text, permission)} />
+        }
+    };
+    let typed = Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone() };
+    let pasted = typed.clone();
+    html! {
+        <div class="stored">
+            if is_long {
+                <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
+            }
+            <div class="scroll" tabindex="0" role="region" aria-label="Stored texts">
+                <table id="documents" onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}>
+                    <thead>
+                        <tr>
+                            <th scope="col"><bdi>{ folder.name().unwrap_or("name") }</bdi></th>
+                            { for columns.iter().map(|name| html! { <th scope="col" data-field={name.to_lowercase()}><bdi>{ name }</bdi></th> }) }
+                        </tr>
+                    </thead>
+                    { for texts.iter().take(ROWS_MAX).map(row) }
+                </table>
+            </div>
+            if more > 0 {
+                <p class="quiet">{ format!("Search to see {} more.", count(more as u64)) }</p>
+            }
+            if !place::only_watches() {
+                <Describe model={model.clone()} />
+            }
+        </div>
+    }
+}
+
+/// The names of all fields, which are not case-sensitive.
+fn columns(model: &Model) -> Vec<String> {
+    let usual = USUAL.into_iter().filter(|_| !place::only_watches());
+    let names = usual.chain(model.fields.values().flat_map(TextFields::keys).map(String::as_str));
+    let names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name)).collect();
+    names.into_values().map(str::to_owned).collect()
+}
+
+#[derive(PartialEq, Properties)]
+struct RowProps {
+    document: Rc<Document>,
+    words: Option<u64>,
+    /// Warnings, such as parts that cannot be read.
+    notes: Vec<String>,
+    columns: Rc<Vec<String>>,
+    fields: TextFields,
+    may_change: bool,
+}
+
+#[component]
+fn Row(props: &RowProps) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let RowProps { document, words, notes, columns, fields, may_change } = props;
+    let (id, mode, folder, is_open) = (document.id, use_mode(), use_folder(), use_state(|| false));
+    let cell = |name: &String| {
+        let value = fields
+            .iter()
+            .find(|(field, _)| field.to_lowercase() == name.to_lowercase())
+            .map(|(_, value)| value.clone());
+        match may_change {
+            true => {
+                html! { <Cell document={document.clone()} field={name.to_lowercase()} value={value.unwrap_or_default()} /> }
+            }
+            false => html! { <td><bdi>{ value }</bdi></td> },
+        }
+    };
+    let again = {
+        let controller = controller.clone();
+        move |_: MouseEvent| controller.count_again(id, *mode)
+    };
+    let (open, toggle) = (*is_open, move |_: MouseEvent| is_open.set(!*is_open));
+    let span = (columns.len() + 1).to_string();
+    html! {
+        <tbody class={open.then_some("open")}>
+            <tr>
+                <th scope="row">
+                    <button class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ folder.shorten(&document.name) }</button>
+                </th>
+                { for columns.iter().map(cell) }
+            </tr>
+            { for notes.iter().map(|note| html! { <tr><td class="warning" colspan={span.clone()}>{ note }</td></tr> }) }
+            <tr hidden={!open}>
+                <td class="about" colspan={span}>
+                    { about(document, *words) }
+                    if !place::only_watches() {
+                        <span class="actions">
+                            <button class="link" onclick={again} aria-label={format!("Count {}", document.name)}>{ "Count" }</button>
+                            if *may_change {
+                                <button class="link" onclick={move |_: MouseEvent| controller.delete(id)} aria-label={format!("Delete {}", document.name)}>
+                                    { "Delete" }
+                                </button>
+                            }
+                        </span>
+                    }
+                </td>
+            </tr>
+        </tbody>
+    }
+}
+
+/// `Word document, 57 words, 1.2 kB`.
+fn about(document: &Document, words: Option<u64>) -> String {
+    let kind = document.origin.as_ref().map(|origin| origin.kind.clone());
+    let words = words.map(|words| plural(words, "word", "words"));
+    let by = document.by.as_ref().map(|by| format!("added by {}", by.name));
+    let expiry = document.expires_at.map(|_| "kept for a day".to_owned());
+    let parts = kind.into_iter().chain(words).chain([bytes(document.bytes)]).chain(by).chain(expiry);
+    parts.collect::<Vec<String>>().join(", ")
+}

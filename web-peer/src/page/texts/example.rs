@@ -1,0 +1,110 @@
+//! The example: thirty invented texts, offered through the questions that they answer. They are in `example.txt`, which is
+//! loaded on request.
+
+use super::super::ask::Question;
+use super::super::controller::Controller;
+use super::super::place::RoomAddress;
+use super::super::reading::BroughtFile;
+use super::super::rules::use_mode;
+use node::state_machine::TextFields;
+use wasm_bindgen::JsValue;
+use wasm_bindgen_futures::JsFuture;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+#[component]
+pub fn Example() -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (mode, is_opening) = (use_mode(), use_state(|| false));
+    let offer = |id: &'static str, title: &'static str, teaser: Html, question: Option<Question>| {
+        let (controller, mode, opening) = (controller.clone(), *mode, is_opening.clone());
+        let open = move |_: MouseEvent| {
+            let (controller, opening, question) = (controller.clone(), opening.clone(), question.clone());
+            opening.set(true);
+            spawn_local(async move {
+                match load().await {
+                    Ok(example) => controller.open_example(&example, question, mode).await,
+                    Err(_) => controller
+                        .report("The example could not be loaded: the relay cannot be reached.".to_owned()),
+                }
+                opening.set(false);
+            });
+        };
+        html! { <li><button {id} class="link" disabled={*is_opening} onclick={open}>{ title }</button>{ teaser }</li> }
+    };
+    let [texts, by] = [String::new(), String::new()];
+    let word = Question::Word { phrase: "light".to_owned(), by, texts: texts.clone() };
+    let trend = Question::Trend { words: "sail, steam, herring".to_owned(), by: "year".to_owned(), texts };
+    let keywords = Question::Typical { a: "author=Flett".to_owned(), b: String::new() };
+    let teaser = |text: &'static str| html! { <p class="quiet">{ text }</p> };
+    let hits = html! {
+        <table class="lines" aria-hidden="true">
+            { for HITS.map(|[left, right]| html! {
+                <tr><td class="before"><div><bdi>{ left }</bdi></div></td><td class="place">{ "light" }</td><td class="after"><div>{ right }</div></td></tr>
+            }) }
+        </table>
+    };
+    html! {
+        <div class="example">
+            <h3>{ "Or start with an example" }</h3>
+            <p class="quiet">{ "30 invented texts about an invented harbour, by six writers over sixty years. Pick a question to add them to this room." }</p>
+            <ul>
+                { offer("example-word", "How is a word used?", hits, Some(word)) }
+                { offer("example-trend", "When was it common?", teaser("Watch “steam” overtake “sail”, and “herring” disappear."), Some(trend)) }
+                { offer("example-keywords", "What sets one writer apart?", teaser("Compare the lighthouse keeper with everyone else."), Some(keywords)) }
+                { offer("example-words", "Which words are frequent?", teaser("See them as a list, and as a word cloud."), None) }
+            </ul>
+        </div>
+    }
+}
+
+/// The context of three hits in the example.
+const HITS: [[&str; 2]; 3] = [
+    ["says the north pier", "is to burn gas"],
+    ["a gentleman may not", "his cigar upon the"],
+    ["I must pass from", "matters to a grave"],
+];
+
+async fn load() -> Result<String, JsValue> {
+    let response = RoomAddress::here()?.fetch_path("/example.txt", None).await?;
+    JsFuture::from(response.text()?).await?.as_string().filter(|_| response.ok()).ok_or(JsValue::NULL)
+}
+
+/// Each text follows a line `=== Title | Author | Year`.
+fn parse(example: &str) -> impl Iterator<Item = (&str, TextFields, &str)> {
+    example.split("=== ").filter_map(|text| {
+        let (head, text) = text.split_once('\n')?;
+        let [title, author, year] = head.trim().split(" | ").collect::<Vec<_>>()[..] else { return None };
+        let fields =
+            [("author", author), ("year", year)].map(|(name, value)| (name.to_owned(), value.to_owned()));
+        Some((title, fields.into(), text.trim()))
+    })
+}
+
+impl Controller {
+    async fn open_example(&self, example: &str, question: Option<Question>, mode: words::Mode) {
+        let texts = parse(example).map(|(title, fields, text)| {
+            (BroughtFile::of(&format!("Invented example/{title}"), text.as_bytes()), fields)
+        });
+        let (files, fields) = texts.unzip();
+        self.count_with_fields(files, fields, mode).await;
+        self.open(question);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn the_example_is_what_the_page_promises() {
+        let example = include_str!("../../../example.txt");
+        let authors: std::collections::BTreeSet<_> =
+            parse(example).map(|(_, fields, _)| fields["author"].clone()).collect();
+        assert_eq!((parse(example).count(), authors.len()), (30, 6));
+        for [left, right] in HITS {
+            assert!(example.contains(&format!("{left} light {right}")), "{left} light {right}");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! The view *Texts*: the list of texts next to the questions about them. An empty room shows how to add some.
+
+mod cells;
+mod describe;
+mod documents;
+mod example;
+mod intake;
+mod job;
+mod names;
+mod result;
+
+pub use job::Jobs;
+
+use super::ask::{Ask, use_question_in_address};
+use super::controller::Controller;
+use super::dropped::Dropped;
+use super::folder::Folder;
+use super::format::plural;
+use super::model::Model;
+use super::navigation::{View, ViewLink};
+use super::notices::use_lasting;
+use super::rules::{Rules, use_mode};
+use super::{place, text};
+use web_sys::DragEvent;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+/// A room with texts usually loads in less time, and then never appears empty.
+const LOADING_MS: u32 = 600;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub connected: bool,
+}
+
+/// Files can be dropped anywhere in it, even before the tab has joined.
+#[component]
+pub fn Texts(props: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
+    use_question_in_address(model.asked.clone());
+    let (has_waited, is_listed) = (use_lasting(true, LOADING_MS), use_state(|| false));
+    let hover = |over: bool| {
+        let hovered = hovered.clone();
+        move |event: DragEvent| {
+            // Selected text can be dragged too, into a field.
+            let has_files =
+                event.data_transfer().is_some_and(|dragged| dragged.types().includes(&"Files".into(), 0));
+            if has_files {
+                event.prevent_default();
+                hovered.set(over && !place::only_watches());
+            }
+            has_files
+        }
+    };
+    let on_drop = {
+        let leave = hover(false);
+        move |event: DragEvent| {
+            let Some(dragged) = event.data_transfer().filter(|_| leave(event)) else { return };
+            let (controller, mode, dropped) = (controller.clone(), *mode, Dropped::of(&dragged));
+            spawn_local(async move { controller.count(dropped.into_files().await, mode) });
+        }
+    };
+    let (over, leave) = (hover(true), hover(false));
+    let content = if !model.documents.is_empty() || !model.jobs.is_empty() && place::only_watches() {
+        let texts = plural(model.documents.len() as u64, "text", "texts");
+        let (expanded, toggle) = (*is_listed, move |_: MouseEvent| is_listed.set(!*is_listed));
+        html! {
+            <div class="split">
+                <div class={classes!("side", expanded.then_some("expanded"))}>
+                    <div class="title">
+                        <h2>{ texts.clone() }</h2>
+                        <button class="link unfold" aria-expanded={expanded.to_string()} onclick={toggle}>{ texts }</button>
+                        if !place::only_watches() {
+                            <intake::Intake is_compact=true />
+                        }
+                    </div>
+                    if !place::only_watches() {
+                        <p class="quiet" id="readers">{ text::READERS }{ " " }{ text::lifetime(model.cluster.as_deref()) }</p>
+                    }
+                    <documents::Documents model={model.clone()} />
+                </div>
+                <div class="work">
+                    if !place::only_watches() {
+                        <names::Suggestion model={model.clone()} />
+                    }
+                    <Ask model={model.clone()} connected={props.connected} />
+                </div>
+            </div>
+        }
+    } else if model.is_loaded || has_waited {
+        welcome(model)
+    } else {
+        Html::default()
+    };
+    html! {
+        <div id="drop" class={hovered.then_some("over")}
+            ondragover={move |event| _ = over(event)} ondragleave={move |event| _ = leave(event)} ondrop={on_drop}>
+            <ContextProvider<Folder> context={Folder::of(model.documents.values())}>{ content }</ContextProvider<Folder>>
+            <intake::Uploads model={model.clone()} />
+        </div>
+    }
+}
+
+fn welcome(model: &UseReducerHandle<Model>) -> Html {
+    if place::only_watches() {
+        return html! { <div class="notice"><h2>{ "No texts yet" }</h2><p>{ "Results appear here once someone adds texts." }</p></div> };
+    }
+    html! {
+        <div class="welcome">
+            <div>
+                <h2>{ "Explore your texts" }</h2>
+                <p class="lede">{ "Add essays, books or speeches. See which words they use, read each word in context, and compare authors and years." }</p>
+                <div class="drop">
+                    <h3>{ "Drop files or a folder here" }</h3>
+                    <p class="quiet">{ "Word, PDF, EPUB and plain text all work." }</p>
+                    <intake::Intake is_compact=false />
+                </div>
+                <p id="readers"><strong>{ text::READERS }</strong><br />{ text::lifetime(model.cluster.as_deref()) }</p>
+                <p>{ "The browsers and servers in this room store the texts and count them together. " }<ViewLink to={View::Cluster}>{ "See how" }</ViewLink></p>
+                <details><summary>{ "Word rules" }</summary><Rules /></details>
+            </div>
+            <example::Example />
+        </div>
+    }
+}
