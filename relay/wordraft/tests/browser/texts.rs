@@ -97,6 +97,7 @@ async fn a_draft_survives_the_first_text_of_another_member() {
 #[tokio::test]
 async fn the_example_answers_questions_without_its_common_words() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    relay.cluster().see("authors", |view| view["level"].as_u64() >= Some(4)).await;
     let tab = open(&browser, &relay).await;
     tab.click("#example-trend").await;
     let heading = tab.text("#trend .asked").await;

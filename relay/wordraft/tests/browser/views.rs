@@ -48,6 +48,7 @@ async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
     let tab = browser.open(&format!("{}/cluster", relay.link())).await;
     tab.joined().await;
     cluster.see_voters(5).await;
+    cluster.see("handovers in the log", |view| view["level"].as_u64() >= Some(4)).await;
     let step = |number: u32, end: &str| {
         format!("document.querySelector('#election li:nth-child({number})')?.innerText.includes('{end}')")
     };
