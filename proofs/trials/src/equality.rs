@@ -5,7 +5,7 @@ use base::ids::Hash;
 use base::rng::Rng;
 use words::{InstructionSet, Mode, Partial, Table, count_by, load_dictionaries, reference};
 
-/// Expected digests by number of texts, on every platform. If the word rules change, also change `Mode::rules_id` and the
+/// Expected digests by number of texts, on every platform. If the word rules change, also change `Mode::recipe` and the
 /// mode's byte. The test prints the new values.
 pub const DIGESTS: [(u64, &str); 2] = [
     (500, "b5505b06aa91a8db0940eed8e0b15313c3949b9a37b8dd1dd99ee0ec6a193c95"),

@@ -108,7 +108,7 @@ fn write_about(
     heading: &Format,
 ) -> Result<(), XlsxError> {
     sheet.set_name("about")?.set_column_width(0, 30)?;
-    write_text(sheet, 0, 0, &format!("{}: {}", report.mode, report.recipe))?;
+    write_text(sheet, 0, 0, &format!("{}: {}", report.mode, report.description()))?;
     let mut row = 2;
     let by_space = report.total_by_space.map(|words| ("words by space, as word processors count", words));
     let others = [("different", report.unique), ("lines", report.lines), ("bytes", report.bytes)];

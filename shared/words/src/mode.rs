@@ -64,15 +64,30 @@ impl Mode {
         matches!(self, Mode::Whitespace | Mode::Ascii)
     }
 
-    /// Describes the rules in one line, to help users compare results with those of other tools.
-    pub fn recipe(self) -> &'static str {
-        match self {
+    /// Describes the rules for people, to help them compare results with those of other tools.
+    pub fn description(self) -> String {
+        let rules = match self {
             Mode::Unicode => "Unicode 17 word boundaries (UAX #29), lower-cased",
             Mode::Whitespace => "split at whitespace, lower-cased",
             Mode::Ascii => "split at ASCII whitespace, ASCII letters lower-cased",
-            Mode::Words => {
+            Mode::Words | Mode::WordsWith(_) => {
                 "Unicode 17 word boundaries (UAX #29), lower-cased, NFC; apostrophes and ligatures normalised, invisible characters \
                  removed, words broken at line ends rejoined if they also occur whole; ICU4X 2.3 dictionaries for scripts without spaces"
+            }
+        };
+        let options = self.options().into_iter().flat_map(WordOptions::descriptions);
+        options.fold(rules.to_owned(), |text, option| text + "; " + option)
+    }
+
+    /// Identifies the rules in one line. Programs read it, and it is hashed into the keys of tasks: do not reword it.
+    pub fn recipe(self) -> &'static str {
+        match self {
+            Mode::Unicode => "words by UAX #29 of Unicode 17, lower-cased",
+            Mode::Whitespace => "what stands between white space, lower-cased",
+            Mode::Ascii => "what stands between ASCII white space, ASCII letters lower-cased",
+            Mode::Words => {
+                "words by UAX #29 of Unicode 17, lower-cased and composed (NFC); apostrophes and ligatures alike, nothing invisible, \
+                 cut words joined if they stand elsewhere; where no spaces part words, by the dictionaries of ICU4X 2.3"
             }
             Mode::WordsWith(options) => &WITH[usize::from(options.bits())][1],
         }
@@ -80,24 +95,7 @@ impl Mode {
 
     /// Like [`Self::recipe`], for [n-grams](super::NgramCounter).
     pub fn ngram_recipe(self) -> String {
-        self.recipe().replace("rejoined if they also occur whole", "not rejoined")
-    }
-
-    /// Identifies the rules and dictionaries of the mode `words`, and is empty for other modes.
-    ///
-    /// It is hashed into the keys of tasks, on which members of different versions must agree: do not reword it.
-    pub fn rules_id(self) -> String {
-        const WORDS: &str = "words by UAX #29 of Unicode 17, lower-cased and composed (NFC); apostrophes and ligatures alike, nothing \
-            invisible, cut words joined if they stand elsewhere; where no spaces part words, by the dictionaries of ICU4X 2.3";
-        const TURKISH: &str = "Turkish: I is ı, İ is i, and names have no endings (İstanbul'da is istanbul)";
-        let options = [
-            (WordOptions::ELISION, "what French, Italian and Catalan elide is left out (l'école is école)"),
-            (WordOptions::TURKISH, TURKISH),
-            (WordOptions::NO_ACCENTS, "without accents and vowel marks"),
-            (WordOptions::NO_NUMBERS, "without numbers"),
-        ];
-        let options = options.into_iter().filter(|(option, _)| self.has(*option)).map(|(_, id)| id);
-        self.is_words().then_some(WORDS).into_iter().chain(options).collect::<Vec<_>>().join("; ")
+        self.recipe().replace("cut words joined if they stand elsewhere", "cut words in two parts")
     }
 
     #[doc(hidden)] // The released name.
@@ -138,7 +136,7 @@ impl Mode {
     }
 
     /// The binary encoding, as used in table headers. `words` also depends on its dictionaries: changing them
-    /// requires a new byte and a new [`Mode::rules_id`], so that members never merge incompatible counts.
+    /// requires a new byte and a new [recipe](Mode::recipe), so that members never merge incompatible counts.
     pub(super) const fn to_byte(self) -> u8 {
         match self {
             Mode::Unicode => 0,

@@ -21,12 +21,12 @@ const CHOICES: [Choice; 4] = [
     Choice {
         option: WordOptions::ELISION,
         name: "elision",
-        recipe: "French, Italian and Catalan elisions are removed (l'école counts as école)",
+        recipe: "what French, Italian and Catalan elide is left out (l'école is école)",
     },
     Choice {
         option: WordOptions::TURKISH,
         name: "turkish",
-        recipe: "Turkish casing (I/ı, İ/i), and suffixes of names are removed (İstanbul'da counts as istanbul)",
+        recipe: "Turkish: I is ı, İ is i, and names have no endings (İstanbul'da is istanbul)",
     },
     Choice { option: WordOptions::NO_ACCENTS, name: "no-accents", recipe: "without accents and vowel marks" },
     Choice { option: WordOptions::NO_NUMBERS, name: "no-numbers", recipe: "without numbers" },
@@ -82,6 +82,17 @@ impl WordOptions {
     /// Describes each option in this set.
     pub fn recipes(self) -> impl Iterator<Item = &'static str> {
         CHOICES.iter().filter(move |choice| self.has(choice.option)).map(|choice| choice.recipe)
+    }
+
+    /// Describes each option for people.
+    pub fn descriptions(self) -> impl Iterator<Item = &'static str> {
+        CHOICES.iter().filter(move |choice| self.has(choice.option)).map(|choice| match choice.option {
+            WordOptions::ELISION => "French, Italian and Catalan elisions removed (l'école counts as école)",
+            WordOptions::TURKISH => {
+                "Turkish casing, suffixes of names removed (İstanbul'da counts as istanbul)"
+            }
+            _ => choice.recipe,
+        })
     }
 
     /// Applies Turkish casing. This must precede ordinary lower-casing, which would conflate dotted and dotless I.
@@ -250,11 +261,10 @@ mod tests {
     }
 
     #[test]
-    fn the_rules_keep_their_released_id() {
-        let id = Mode::WordsWith(crate::WordOptions::ALL).rules_id();
+    fn the_recipe_is_as_released() {
+        let recipe = Mode::WordsWith(crate::WordOptions::ALL).recipe();
         let released = "34d35e72d09c858018d7e3c160b33b9804aa4a37ccf73e9f217eefc9094ef70d";
-        assert_eq!(base::ids::Hash::of(id.as_bytes()).to_string(), released);
-        assert_eq!(Mode::Unicode.rules_id(), "");
+        assert_eq!(base::ids::Hash::of(recipe.as_bytes()).to_string(), released);
     }
 
     #[test]

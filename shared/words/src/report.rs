@@ -100,9 +100,17 @@ impl CountReport {
     pub fn of_ngrams(self, words: Option<u8>) -> CountReport {
         let recipe = match words {
             None => self.recipe,
-            Some(words) => format!("{words}-grams; {}", self.mode.ngram_recipe()),
+            Some(words) => format!("{words} words in a row; {}", self.mode.ngram_recipe()),
         };
         CountReport { sequence: words, recipe, ..self }
+    }
+
+    /// Describes the rules for people.
+    pub fn description(&self) -> String {
+        let rules = self.mode.description();
+        let of_ngrams =
+            |n| format!("{n}-grams; {}", rules.replace("rejoined if they also occur whole", "not rejoined"));
+        self.sequence.map_or(rules.clone(), of_ngrams)
     }
 
     #[doc(hidden)] // The released name.

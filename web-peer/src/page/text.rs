@@ -255,7 +255,7 @@ pub fn other_rules(counted: Mode) -> String {
 
 fn recipe(counted: Mode) -> String {
     match counted {
-        Mode::WordsWith(options) => options.recipes().collect::<Vec<_>>().join("; "),
+        Mode::WordsWith(options) => options.descriptions().collect::<Vec<_>>().join("; "),
         other => mode(other).to_owned(),
     }
 }

@@ -135,7 +135,7 @@ impl TypedValueParser for ModeParser {
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
         let plain = Mode::ALL.into_iter().map(|mode| PossibleValue::new(mode.as_str()));
         let with_option = |option: WordOptions| {
-            let help = option.recipes().collect::<String>();
+            let help = option.descriptions().collect::<String>();
             PossibleValue::new(Mode::WordsWith(option).as_str()).help(help)
         };
         Some(Box::new(plain.chain(WordOptions::each().map(with_option))))

@@ -37,8 +37,7 @@ fn write_totals(report: &CountReport, output: &mut Output) -> Result<(), Failure
     let done = format!("Counted {} in {seconds:.2} s", output.bold(show(*bytes)));
     let verified = report.verify.map(|k| format!(", verified by {k} members"));
     output.line(format!("{done} ({}/s){}", show(speed), verified.unwrap_or_default()))?;
-    let recipe = if report.recipe.is_empty() { mode.recipe() } else { &report.recipe };
-    output.line(output.dim(format!("{mode}: {recipe}")))?;
+    output.line(output.dim(format!("{mode}: {}", report.description())))?;
     output.line("")?;
     let figures = [
         (entries(report), Some(report.total), None),

@@ -141,7 +141,10 @@ pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = 
     hasher.update(&[ENCODING_VERSION]);
     hasher.update(mode.as_str().as_bytes());
     hasher.update(&UNICODE_VERSION.to_bytes());
-    hasher.update(mode.rules_id().as_bytes());
+    if mode.is_words() {
+        // The dictionaries are versioned separately.
+        hasher.update(mode.recipe().as_bytes());
+    }
     hasher.update(&plan(kind).key_tag());
     for block in blocks {
         hasher.update(block.as_bytes());

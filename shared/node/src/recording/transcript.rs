@@ -392,12 +392,8 @@ fn entry(entry: &Entry) -> String {
 
 fn block_operation(operation: &BlockOp) -> TranscriptLine {
     let text = match operation {
-        BlockOp::Put { name, bytes, .. } => {
-            format!("stores {name:?}, {} bytes", bytes.len())
-        }
-        BlockOp::Get { name, offset, .. } => {
-            format!("reads {name:?} from offset {offset}")
-        }
+        BlockOp::Put { name, bytes, .. } => format!("stores {name:?}, {} bytes", bytes.len()),
+        BlockOp::Get { name, offset, .. } => format!("reads {name:?} from offset {offset}"),
         BlockOp::Delete { names } => format!("deletes {} blocks", names.len()),
     };
     notable(Topic::Blocks, text)

@@ -156,7 +156,7 @@ fn citation(model: &Model, mode: Mode, hidden: &Hidden) -> String {
         "Counted with wordraft {version} on {}. Corpus: {}.{selection} Word rules “{mode}”: {}.{}",
         &today[..10],
         plural(stored.len() as u64, "text", "texts"),
-        mode.recipe(),
+        mode.description(),
         hidden.description().filter(|_| hides).map(|hidden| format!(" {hidden}")).unwrap_or_default()
     )
 }

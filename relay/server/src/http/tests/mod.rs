@@ -275,7 +275,7 @@ async fn words_in_a_row_are_counted_and_rare_ones_left_out() {
     let report: Value = report.json().await.unwrap();
     assert_eq!((&report["sequence"], &report["total"], &report["unique"]), (&json!(2), &json!(6), &json!(4)));
     assert_eq!(report["top"], json!([{"word": "sea the", "count": 2}]));
-    assert!(report["recipe"].as_str().unwrap().starts_with("2-grams"), "{report}");
+    assert!(report["recipe"].as_str().unwrap().starts_with("2 words in a row"), "{report}");
     assert_eq!((report.get("total_by_space"), report.get("characters")), (None, None));
 
     let job = report["job"].as_str().unwrap();
