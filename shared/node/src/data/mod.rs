@@ -314,6 +314,17 @@ impl DataPlane {
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
         self.report(context);
+        // A scan for losses must know the leader's own blocks, also those of a text that this very input has added.
+        if self
+            .leading
+            .as_ref()
+            .and_then(|leading| leading.losses.deadline())
+            .is_some_and(|due| due <= context.now)
+        {
+            for held in self.blocks.announcements(context) {
+                self.announce(context, held);
+            }
+        }
         if let Some(LeaderState { scheduler, holders, repair, retention, losses, .. }) = &mut self.leading {
             scheduler.tick(context, holders);
             repair.tick(context, &mut self.blocks, holders);

@@ -237,6 +237,12 @@ impl Cluster {
         }
     }
 
+    /// Like [`Cluster::thaw`], but the node gets its inputs before it notices its overdue deadline.
+    pub fn thaw_with_inputs_first(&mut self, id: NodeId) {
+        let held = self.members.get_mut(&id).expect("a member of this test").frozen.take();
+        held.into_iter().flatten().for_each(|coming| self.arrive(id, coming));
+    }
+
     pub fn hang_disk(&mut self, id: NodeId) {
         self.members.get_mut(&id).expect("a member of this test").hung = Some(Vec::new());
     }

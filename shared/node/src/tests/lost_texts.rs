@@ -4,9 +4,9 @@ use super::stories::{assert_exact, job, result, submit, text_of_words, upload, w
 use crate::BlockName;
 use crate::api::{ClusterView, Reply, Request, TroubleCode};
 use crate::program::Level;
-use crate::state_machine::{Document, JobState};
+use crate::state_machine::{Document, JobState, Retention};
 use crate::testing::Cluster;
-use base::ids::NodeId;
+use base::ids::{Hash, NodeId};
 use base::time::Duration;
 use words::Mode;
 
@@ -100,4 +100,30 @@ fn a_member_that_leaves_right_after_an_upload_may_have_the_text() {
     lose_first_block(&mut cluster, &document, &here);
     cluster.wait("some trouble", |cluster| !has_trouble(cluster, None));
     cluster.wait("everybody to know", |cluster| has_trouble(cluster, Some(TroubleCode::TextsUnavailable)));
+}
+
+/// On a busy machine, the input that adds a text can be the first one after a scan for losses became due.
+#[test]
+fn a_text_that_is_added_during_a_scan_is_not_lost() {
+    let (mut cluster, nodes) = with_servers(539, 1);
+    let only = nodes[0];
+    cluster.run_for(Duration::from_secs(2));
+    upload(&mut cluster, only, b"this text schedules the scan");
+    let open = Request::OpenUpload { name: "late".into(), retention: Retention::Keep, document: None };
+    let Ok(Reply::UploadOpened { upload }) = cluster.ask(only, open) else { panic!("no upload") };
+    let bytes = bytes::Bytes::from_static(b"a rose");
+    cluster
+        .ask(only, Request::UploadChunk { upload, position: 0, hash: Hash::of(&bytes), bytes })
+        .expect("stored");
+    let finish = cluster.request(only, Request::FinishUpload { upload, origin: None });
+    cluster.freeze(only);
+    cluster.run_for(Duration::from_millis(550));
+    cluster.thaw_with_inputs_first(only);
+    cluster.wait("the text", |cluster| cluster.is_answered(finish));
+    let Some(Ok(Reply::Document(document))) = cluster.reply(finish) else { panic!("no text") };
+    assert_eq!(view(&mut cluster, only).incomplete, []);
+    let id = submit(&mut cluster, only, &[document.id], Mode::Unicode);
+    cluster.wait("the count", |cluster| {
+        job(cluster, only, id).is_some_and(|job| matches!(job.state, JobState::Done(_)))
+    });
 }
