@@ -314,13 +314,8 @@ impl DataPlane {
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
         self.report(context);
-        // A scan for losses must know the leader's own blocks, also those of a text that this very input has added.
-        if self
-            .leading
-            .as_ref()
-            .and_then(|leading| leading.losses.deadline())
-            .is_some_and(|due| due <= context.now)
-        {
+        // The leader's decisions must include its own blocks, even those of a text that this input has added.
+        if self.leading.is_some() {
             for held in self.blocks.announcements(context) {
                 self.announce(context, held);
             }
