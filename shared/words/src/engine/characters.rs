@@ -47,9 +47,9 @@ pub struct Scanner {
 }
 
 impl Scanner {
+    /// `high` is the mask of the block's non-ASCII bytes.
     #[inline(always)]
-    pub fn add<B: Block>(&mut self, text: &[u8], at: usize, block: B) {
-        let high = block.high();
+    pub fn add<B: Block>(&mut self, text: &[u8], at: usize, block: B, high: u64) {
         let words = !self.gaps.find(text, at, block, high != 0);
         self.words += u64::from((words & !(words << 1 | self.open)).count_ones());
         self.open = words >> 63;
@@ -92,7 +92,8 @@ impl Job for Scan<'_> {
     fn run<S: Simd>(self, simd: S) -> Self::Output {
         let mut scanner = Scanner::default();
         for at in blocks(self.0) {
-            scanner.add(self.0, at, block(simd, self.0, at));
+            let block = block(simd, self.0, at);
+            scanner.add(self.0, at, block, block.high());
         }
         scanner.finish(self.0)
     }

@@ -20,54 +20,85 @@ pub fn segments<S: Simd, const IN_RUNS: bool>(
     text: &[u8],
     batch: &mut Batch,
 ) -> Result<(), NeedsScalar> {
-    let mut open = 0;
     let mut others = NonAscii::new(text);
-    let mut before = Last::default();
-    let (mut hyphen_before, mut scanner) = (0, Scanner::default());
+    let mut state = Segmenter::<IN_RUNS>::default();
     for at in blocks(text) {
         let block = block(simd, text, at);
-        let classes = Classes::of_ascii(block);
-        // Look ahead only in the rare case that the block ends in an infix.
-        let after = match (classes.between_letters | classes.between_digits) >> 63 {
-            0 => First::default(),
-            _ => others.first_of_next(&mut batch.kinds, at)?,
-        };
-        let high = block.high();
-        if IN_RUNS {
-            // CR and `-` differ only in the case bit, so this also matches CRLF. `for_each_pair` checks each candidate.
-            let others = if high == 0 { 0 } else { block.is(0xad) | block.is(0x90) };
-            let hyphens = block.folded().is(b'-') | others;
-            let cut = block.is(b'\n') & (hyphens << 1 | hyphen_before);
-            if cut != 0 {
-                batch.cut_lines.extend(ones(cut).map(|place| (at + place as usize) as u16));
-            }
-            hyphen_before = hyphens >> 63;
-            scanner.add(text, at, block);
+        match block.high() | state.before.katakana | state.before.singles {
+            0 => state.add::<S, true>(simd, at, block, &mut others, batch)?,
+            _ => state.add::<S, false>(simd, at, block, &mut others, batch)?,
         }
-        let found = if (high | before.katakana | before.singles) == 0 {
-            BlockMasks {
-                runs: classes.runs(before, after),
-                forced: 0,
-                odd: classes.connectors,
-                last: classes.last(),
+    }
+    if IN_RUNS {
+        (batch.by_space, batch.characters) = state.scanner.finish(text);
+    }
+    Ok(())
+}
+
+/// What one block passes on to the next.
+#[derive(Default)]
+struct Segmenter<const IN_RUNS: bool> {
+    /// 1 if the previous block ended inside a run.
+    open: u64,
+    /// 1 if it may have ended in a hyphen.
+    hyphen_before: u64,
+    before: Last,
+    scanner: Scanner,
+}
+
+impl<const IN_RUNS: bool> Segmenter<IN_RUNS> {
+    /// Compiled separately for ASCII blocks, so that their path has no checks for other characters and keeps its masks in registers.
+    #[inline(always)]
+    fn add<S: Simd, const IS_ASCII: bool>(
+        &mut self,
+        simd: S,
+        at: usize,
+        block: S::Block,
+        others: &mut NonAscii,
+        batch: &mut Batch,
+    ) -> Result<(), NeedsScalar> {
+        let high = if IS_ASCII { 0 } else { block.high() };
+        if IN_RUNS {
+            self.scanner.add(others.text, at, block, high);
+            // CR and `-` differ only in the case bit, so this also matches CRLF. `for_each_pair` checks each candidate.
+            let wide = if IS_ASCII { 0 } else { block.is(0xad) | block.is(0x90) };
+            let hyphens = block.folded().is(b'-') | wide;
+            let cut = block.is(b'\n') & (hyphens << 1 | self.hyphen_before);
+            if cut != 0 {
+                note_places(&mut batch.cut_lines, at, cut);
             }
-        } else {
-            others.find(&mut batch.kinds, classes, before, after, LeadBytes::of(block, IN_RUNS), high, at)?
+            self.hyphen_before = hyphens >> 63;
+        }
+        let classes = Classes::of_ascii(block);
+        let ends_in_infix = (classes.between_letters | classes.between_digits) >> 63 != 0;
+        // Classifying every ASCII byte is cheaper than a mispredicted branch for each infix.
+        let after = match others.text.get(at + LANES) {
+            Some(0x80..) if ends_in_infix => others.first_of_next(&mut batch.kinds, at)?,
+            Some(byte) => First::of_ascii(*byte),
+            None => First::default(),
         };
-        let BlockMasks { runs, forced, odd, last } = found;
-        let left = runs << 1 | open;
+        let BlockMasks { runs, forced, odd, last } = if IS_ASCII {
+            let runs = classes.runs(self.before, after);
+            BlockMasks { runs, forced: 0, odd: classes.connectors, last: classes.last() }
+        } else {
+            let firsts = LeadBytes::of(block, IN_RUNS);
+            others.find(&mut batch.kinds, classes, self.before, after, firsts, high, at)?
+        };
+        let left = runs << 1 | self.open;
         let starts = runs & (!left | forced);
         batch.note(simd, at, block, starts, left & (!runs | forced));
         if starts & odd != 0 {
-            batch.doubtful.extend(ones(starts & odd).map(|place| (at + place as usize) as u16));
+            note_places(&mut batch.doubtful, at, starts & odd);
         }
-        open = runs >> 63;
-        before = last;
+        (self.open, self.before) = (runs >> 63, last);
+        Ok(())
     }
-    if IN_RUNS {
-        (batch.by_space, batch.characters) = scanner.finish(text);
-    }
-    Ok(())
+}
+
+/// Appends the offsets of a block's set bits.
+#[cold]
+fn note_places(places: &mut Vec<u16>, at: usize, bits: u64) {
+    places.extend(ones(bits).map(|place| (at + place as usize) as u16));
 }
 
 /// The masks computed for a block.
@@ -96,6 +127,14 @@ struct Last {
 struct First {
     letters: u64,
     digits: u64,
+}
+
+impl First {
+    #[inline(always)]
+    fn of_ascii(byte: u8) -> First {
+        let is_letter = (byte | 0x20).wrapping_sub(b'a') < 26;
+        First { letters: is_letter.into(), digits: byte.is_ascii_digit().into() }
+    }
 }
 
 /// A block's masks by character class.
@@ -285,14 +324,12 @@ impl<'a> NonAscii<'a> {
         ones(letters).filter(begins_word).fold(0, |parted, place| parted | 1 << place)
     }
 
-    /// Classifies the character after the block at `at`, which ends in an infix.
+    /// Classifies the non-ASCII character after the block at `at`, which ends in an infix.
     #[inline(never)]
     fn first_of_next(&mut self, kinds: &mut Kinds, at: usize) -> Result<First, NeedsScalar> {
-        let next = at + LANES;
-        if self.text.get(next).is_some_and(|byte| !byte.is_ascii()) {
-            self.characters.check(at)?;
-        }
-        let class = self.characters.at(next).map_or(Class::Other, |character| kinds.of(character).class);
+        self.characters.check(at)?;
+        let class =
+            self.characters.at(at + LANES).map_or(Class::Other, |character| kinds.of(character).class);
         let is_letter = matches!(class, Class::Letter | Class::Hebrew);
         Ok(First { letters: is_letter.into(), digits: (class == Class::Digit).into() })
     }
