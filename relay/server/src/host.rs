@@ -10,6 +10,7 @@ use crate::http::{self, AppState, OpenUploads};
 use crate::listener::{Routes, Server, Tls};
 use crate::memcached;
 use crate::observer::{ObserverConfig, ObserverNode};
+use crate::other_rooms::OtherRooms;
 use crate::secret::{self, SecretError};
 use axum::Router;
 use base::ids::RoomName;
@@ -76,6 +77,7 @@ pub struct RunningRelay {
     pub memcached: Option<SocketAddr>,
     memcached_listener: Option<memcached::Listener>,
     observer: ObserverNode,
+    other_rooms: OtherRooms,
     hub: Arc<Hub>,
     server: Server,
     _directory: DataDirectory,
@@ -131,6 +133,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     };
     let domain = options.domain.unwrap_or_else(|| u64::from_le_bytes(os::random_bytes()));
     let folder = data.display().to_string();
+    let other_rooms = OtherRooms::new(hub.clone(), directory.path().join("observers"), config.clone());
     let hosting = Hosting { hub: hub.clone(), room: room.clone(), http, data, domain, config };
     let (observer, nodes) = start_nodes(hosting, options.nodes, options.threads).await?;
 
@@ -142,6 +145,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         nodes: nodes.clone(),
         observer: Some(observer.on_demand.clone()),
         room: room.clone(),
+        other_rooms: Some(other_rooms.clone()),
         token,
         chaos,
         hub: Some(hub.clone()),
@@ -167,6 +171,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         memcached,
         memcached_listener,
         observer,
+        other_rooms,
         hub,
         server,
         _directory: directory,
@@ -236,6 +241,7 @@ impl RunningRelay {
             node.shutdown().await;
         }
         self.observer.shutdown().await;
+        self.other_rooms.shutdown().await;
         self.hub.shut_down();
         self.server.drain().await;
     }

@@ -25,6 +25,7 @@ pub mod machine;
 pub mod memcached;
 mod memory;
 mod observer;
+mod other_rooms;
 pub mod person;
 pub mod recovery;
 mod secret;

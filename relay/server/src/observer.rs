@@ -1,10 +1,9 @@
-//! The node that answers HTTP requests at a relay without nodes of its own: an observer. It joins the room's cluster, but stores no
+//! The node that answers HTTP requests in a room where the relay has no nodes of its own: an observer. It joins the room's cluster, but stores no
 //! copies, counts nothing and never votes.
 
 use crate::driver::{
     self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeEnd, NodeHandle, StartError, Way,
 };
-use axum::http::HeaderValue;
 use base::ids::RoomName;
 use node::NodeConfig;
 use node::api::TroubleCode;
@@ -25,7 +24,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// After this time, the observer answers even if it could not join: its answers then say why.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Starts with the first request, and then runs until the relay stops.
+/// Starts with the first request, and then runs until it is shut down.
 #[derive(Debug)]
 pub(super) struct ObserverNode {
     pub on_demand: OnDemandNode,
@@ -151,11 +150,6 @@ pub struct OnDemandNode {
 }
 
 impl OnDemandNode {
-    /// The room's cluster, even if none of its members is connected.
-    pub fn cluster(&self) -> Option<HeaderValue> {
-        HeaderValue::from_str(&self.hub.cluster_of(&self.room)?.to_string()).ok()
-    }
-
     /// Starts the node if necessary. `None` if the room has no cluster yet, or the node does not start in time.
     pub async fn node(&self) -> Option<NodeHandle> {
         if !self.hub.is_founded(&self.room) {

@@ -33,6 +33,9 @@ pub const HOST_NAME_BYTES_MAX: usize = 253;
 /// Rooms on one relay.
 pub const ROOMS_MAX: usize = 1024;
 
+/// Rooms besides its own whose API a relay serves at the same time. Each needs a node, with its threads and files.
+pub const OBSERVED_ROOMS_MAX: usize = 32;
+
 /// Connected nodes in one room.
 pub const ROOM_MEMBERS_MAX: usize = 256;
 

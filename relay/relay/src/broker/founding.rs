@@ -101,6 +101,11 @@ impl<L: Link> Broker<L> {
         self.rooms.get(name).is_some_and(is_founded)
     }
 
+    /// Whether a node other than an observer is connected to the room.
+    pub fn has_members(&self, name: &RoomName) -> bool {
+        self.rooms.get(name).is_some_and(|room| room.members.values().any(|member| !member.profile.observer))
+    }
+
     /// The rooms of in-memory clusters, to be persisted because their members may outlive this process. `None` during
     /// shutdown.
     pub fn in_memory(&mut self) -> Option<BTreeMap<RoomName, ClusterId>> {

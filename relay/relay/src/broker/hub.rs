@@ -196,6 +196,10 @@ impl Hub {
         self.broker().is_founded(room)
     }
 
+    pub fn has_members(&self, room: &RoomName) -> bool {
+        self.broker().has_members(room)
+    }
+
     /// Whether servers of an earlier cluster wait for the room, so that nothing can be stored there yet.
     pub fn is_claimed(&self, room: &RoomName) -> bool {
         self.claims.is_claimed(room)

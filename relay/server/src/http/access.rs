@@ -2,8 +2,9 @@
 
 use super::client::Client;
 use super::error::{ApiError, ApiResult};
-use super::{AppState, OnDemandNode, Shared, origin, redirect};
+use super::{AppState, Shared, origin, redirect};
 use crate::driver::NodeHandle;
+use crate::other_rooms::{OtherRooms, Unserved};
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -43,6 +44,7 @@ impl Deref for Scope {
 /// An authorised request, with the node that serves it.
 pub struct Access {
     pub node: NodeHandle,
+    pub room: RoomName,
     /// `/api/v1/rooms/ROOM`
     pub base: String,
     pub permission: Permission,
@@ -70,6 +72,7 @@ impl FromRequestParts<Shared> for Access {
         Ok(Access {
             node,
             base: format!("/api/v1/rooms/{room}"),
+            room,
             permission,
             client,
             is_proxied: origin::is_proxied(parts.version, &parts.headers),
@@ -129,14 +132,14 @@ pub fn without_passages(mut job: Job) -> Job {
 }
 
 /// An authorised request that needs no node.
-pub struct Permit;
+pub struct Permit(pub RoomName);
 
 impl FromRequestParts<Shared> for Permit {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Permit> {
         let room: RoomName = path_parameter(parts, state, "room").await?;
-        check(state, &room, &parts.headers).map(|_| Permit)
+        check(state, &room, &parts.headers).map(|_| Permit(room))
     }
 }
 
@@ -152,7 +155,7 @@ impl FromRequestParts<Shared> for MetricsReader {
         let shown = shown(&parts.headers).map_err(|error| error.hint(hint))?;
         match &shown {
             Credential::Member(given) if token.metrics().admits(given) => Ok(MetricsReader),
-            _ => check_permission(token, &shown, state)
+            _ => check_permission(token, &shown, &state.room, state)
                 .map(|_| MetricsReader)
                 .map_err(|error| error.hint(hint)),
         }
@@ -162,11 +165,15 @@ impl FromRequestParts<Shared> for MetricsReader {
 /// Authorises a request, and picks the node that serves it.
 async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<(NodeHandle, Permission)> {
     let permission = check(state, room, headers)?;
-    node(state).await.map(|node| (node, permission)).ok_or_else(|| {
-        let message = format!("no member is in room \"{room}\" to answer");
-        let error = ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_node", message)
+    let node = match &state.other_rooms {
+        Some(other_rooms) if *room != state.room => node_of_other(other_rooms, room).await?,
+        _ => node(state).await,
+    };
+    node.map(|node| (node, permission)).ok_or_else(|| {
+        let error = no_node(format!("no member is in room \"{room}\" to answer"))
             .hint("open its link in a browser, or start `wordraft node --relay LINK`");
-        match state.observer.as_ref().and_then(OnDemandNode::cluster) {
+        let cluster = state.hub.as_ref().and_then(|hub| hub.cluster_of(room));
+        match cluster.and_then(|cluster| HeaderValue::from_str(&cluster.to_string()).ok()) {
             Some(cluster) => error.header(CLUSTER_HEADER, cluster),
             None => error,
         }
@@ -182,13 +189,26 @@ async fn node(state: &AppState) -> Option<NodeHandle> {
     }
 }
 
+async fn node_of_other(other_rooms: &OtherRooms, room: &RoomName) -> ApiResult<Option<NodeHandle>> {
+    match other_rooms.observer(room).await {
+        Ok(observer) => Ok(observer.node().await),
+        Err(Unserved::Empty) => Ok(None),
+        Err(error) => Err(no_node(format!("room \"{room}\" cannot be served: {error}"))
+            .hint("try again later, or start `wordraft node --relay LINK --http ADDRESS` and ask there")),
+    }
+}
+
+fn no_node(message: String) -> ApiError {
+    ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_node", message)
+}
+
 fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
-    if *room != state.room {
+    if *room != state.room && !state.other_rooms.as_ref().is_some_and(|rooms| rooms.exists(room)) {
         return Err(ApiError::not_found(format!("this address does not serve room \"{room}\""))
             .hint(format!("check the link; this address serves room \"{}\"", state.room)));
     }
     match &state.token {
-        Some(token) => check_permission(token, &shown(headers)?, state),
+        Some(token) => check_permission(token, &shown(headers)?, room, state),
         None => Ok(Permission::Manage),
     }
 }
@@ -220,8 +240,13 @@ pub fn link_expiry(given: &HeaderValue) -> Option<Time> {
 }
 
 /// The credential's permission, if it suffices for the route.
-fn check_permission(token: &RoomToken, shown: &Credential, scope: &Scope) -> ApiResult<Permission> {
-    match token.permission_of(shown, &scope.room, os::now()) {
+fn check_permission(
+    token: &RoomToken,
+    shown: &Credential,
+    room: &RoomName,
+    scope: &Scope,
+) -> ApiResult<Permission> {
+    match token.permission_of(shown, room, os::now()) {
         Ok(permission) if permission >= scope.required => Ok(permission),
         Ok(Permission::View) => Err(view_only("this link is view-only")),
         Ok(_) => {

@@ -19,7 +19,7 @@ use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
 use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
-use relay::entrance::Origin;
+use relay::entrance::{Entrance, Origin};
 use serde::Deserialize;
 use std::convert::Infallible;
 use utoipa::IntoParams;
@@ -35,8 +35,8 @@ pub async fn show(
     _: NoParameters,
 ) -> ApiResult<Json<ClusterView>> {
     let view: ClusterView = access.node.cluster().await?.into();
-    let mut own = stopped(&state.nodes).await;
-    if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(&state.room)) {
+    let mut own = if access.room == state.room { stopped(&state.nodes).await } else { Vec::new() };
+    if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(&access.room)) {
         own.push(room_claimed());
     }
     let warnings = view.warning.into_iter().chain(own.iter().map(|problem| problem.message.clone()));
@@ -186,9 +186,9 @@ pub async fn remove(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
     get, path = "/links", tag = "cluster", operation_id = "list_links",
     responses((status = 200, body = LinkList)),
 )]
-pub async fn links(_permit: Permit, _: NoParameters, State(state): State<Shared>) -> Json<LinkList> {
+pub async fn links(Permit(room): Permit, _: NoParameters, State(state): State<Shared>) -> Json<LinkList> {
     let public = matches!(state.entrance.place, Origin::Known(_));
-    Json(LinkList { links: state.entrance.links(None), public })
+    Json(LinkList { links: Entrance { room, ..state.entrance.clone() }.links(None), public })
 }
 
 /// The estimated size of a backup.

@@ -190,7 +190,7 @@ fn room(name: &RoomName) -> Parameter {
         .name("room")
         .parameter_in(ParameterIn::Path)
         .required(Required::True)
-        .description(Some("A server answers for its own room only"))
+        .description(Some("A relay answers for all its rooms, a node for its own"))
         .schema(Some(schema))
         .build()
 }

@@ -41,11 +41,11 @@ pub struct FaultList {
     responses((status = 200, body = FaultList), (status = 403, description = NO_CHAOS)),
 )]
 pub async fn show(
-    _permit: Permit,
+    Permit(room): Permit,
     _: NoParameters,
     State(state): State<Shared>,
 ) -> ApiResult<Json<FaultList>> {
-    Ok(Json(FaultList { faults: chaos(&state)?.of(&state.room) }))
+    Ok(Json(FaultList { faults: chaos(&state)?.of(&room) }))
 }
 
 /// Inject faults into the links between members
@@ -61,7 +61,7 @@ pub async fn show(
     ),
 )]
 pub async fn set(
-    _permit: Permit,
+    Permit(room): Permit,
     _: NoParameters,
     State(state): State<Shared>,
     headers: HeaderMap,
@@ -74,13 +74,13 @@ pub async fn set(
     let list: FaultList =
         serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
     Chaos::check(&list.faults).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
-    let node = state.nodes.iter().find(|node| !node.has_ended()).cloned();
+    let node = state.nodes.iter().find(|node| room == state.room && !node.has_ended()).cloned();
     let client = Client::read(&headers, node.as_ref().map_or(NodeId::from_bytes([0; 10]), NodeHandle::id))?;
     let author = client.map(|client| client.author);
     let number = list.faults.len() as u32;
     tracing::info!(target: LOG, by = author.as_ref().map(|author| &author.name), faults = number, "faults set");
     let report = report(node, author, number);
-    let (chaos, room, faults) = (chaos.clone(), state.room.clone(), list.faults.clone());
+    let (chaos, faults) = (chaos.clone(), list.faults.clone());
     if faults.is_empty() {
         chaos.set(&room, faults);
         tokio::spawn(report);

@@ -52,6 +52,7 @@ pub use crate::api::{
     Options, StateView, Submission, Transfer, Ttl, ValueView, WordList, key_path, url_part,
 };
 pub use crate::observer::OnDemandNode;
+pub use crate::other_rooms::OtherRooms;
 pub use access::CLUSTER_HEADER;
 pub use client::{KEY_HEADER, NAME_HEADER};
 pub use cluster::BYTES_HEADER;
@@ -70,6 +71,8 @@ pub struct AppState {
     /// Serves requests if `nodes` is empty.
     pub observer: Option<OnDemandNode>,
     pub room: RoomName,
+    /// Set if this process is the relay.
+    pub other_rooms: Option<OtherRooms>,
     /// Verifies every request. `None` if the room has no secret.
     pub token: Option<RoomToken>,
     /// Set if the relay allows fault injection.

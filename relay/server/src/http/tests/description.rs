@@ -42,6 +42,7 @@ fn every_route_is_described() {
         nodes: Vec::new(),
         observer: None,
         room,
+        other_rooms: None,
         token: None,
         chaos: None,
         hub: None,

@@ -45,6 +45,7 @@ impl Server {
             nodes,
             observer: None,
             room: RoomName::default(),
+            other_rooms: None,
             token,
             chaos: None,
             hub: None,

@@ -77,11 +77,12 @@ pub async fn put(
     let store = move |parameters: AddParameters, file: File| async move {
         documents::store(&node, parameters.check()?, &key, "uploads", file.into_stream()).await
     };
+    let uploads = state.uploads.of(access.room.clone());
     let upload = if part.first == 0 {
         parameters.clone().check()?;
-        state.uploads.begin(&name, parameters, store)?
+        uploads.begin(&name, parameters, store)?
     } else {
-        state.uploads.resume(&name, store).await?
+        uploads.resume(&name, store).await?
     };
     let (reading, _nobody_waits) = oneshot::channel();
     let received = upload.take(&part, text(body, reading)).await?;
@@ -101,12 +102,12 @@ pub async fn put(
     responses((status = 200, body = Received)),
 )]
 pub async fn show(
-    _access: Access,
+    access: Access,
     State(state): State<Shared>,
     Name(name): Name,
     _: NoParameters,
 ) -> ApiResult<Json<Received>> {
-    Ok(Json(Received { received: state.uploads.received(&name).await? }))
+    Ok(Json(Received { received: state.uploads.of(access.room).received(&name).await? }))
 }
 
 /// The name that a client chose for its upload.

@@ -40,6 +40,11 @@ impl OpenUploads {
         uploads
     }
 
+    /// The same uploads, with names that are looked up in `room`.
+    pub(super) fn of(&self, room: RoomName) -> OpenUploads {
+        OpenUploads { room, ..self.clone() }
+    }
+
     /// Hashes the name, which is untrusted, together with the room.
     fn path(&self, name: &str) -> PathBuf {
         self.folder.join(Hash::of(format!("{} {name}", self.room).as_bytes()).to_string())
