@@ -6,7 +6,7 @@ use super::mode::Mode;
 use super::normalise::for_each_normalised;
 use super::segment::{CLASSES, PICTOGRAPHS};
 use super::table::{Table, TableWriter};
-use super::unicode::{NO_LANGUAGE, is_alphanumeric, is_lowercase, split_at_white_space};
+use super::unicode::{is_alphanumeric, is_lowercase, split_at_white_space};
 use super::unspaced::is_unspaced;
 use icu_casemap::CaseMapper;
 use icu_properties::props::WordBreak;
@@ -137,7 +137,8 @@ fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
 /// All words of a text, in order.
 pub fn words(mode: Mode, text: &[u8]) -> Vec<Vec<u8>> {
     let lossy = String::from_utf8_lossy(text);
-    let language = NO_LANGUAGE.parse().expect("it is a language tag");
+    // "und" is the tag for an undetermined language.
+    let language = "und".parse().expect("it is a language tag");
     let lower = |word: &str| CaseMapper::new().lowercase_to_string(word, &language).into_owned().into_bytes();
     match mode {
         Mode::Unicode if crate_departs(&lossy) => {

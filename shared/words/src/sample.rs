@@ -7,9 +7,7 @@
 mod vocabulary;
 mod zipf;
 
-use super::unicode::uppercase;
 use base::rng::Rng;
-use std::borrow::Cow;
 use vocabulary::Vocabulary;
 use zipf::Zipf;
 
@@ -134,12 +132,17 @@ impl Sample {
         let draw = self.rng.next_u64();
         let word = self.vocabulary.word(self.zipf.rank(draw));
         let case = self.rng.next_u64() & 0x7F;
-        let word = match (first, case) {
-            (_, 0) => uppercase(word),
-            (true, _) | (false, 1..=3) => capitalised(word),
-            _ => Cow::Borrowed(word),
+        let capitals = match (first, case) {
+            (_, 0) => word.len(),
+            (true, _) | (false, 1..=3) => word.chars().next().map_or(0, char::len_utf8),
+            _ => 0,
         };
-        self.line.push_str(&word);
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "a test pins the text, and ICU's tables would enlarge the page"
+        )]
+        self.line.extend(word[..capitals].chars().flat_map(char::to_uppercase));
+        self.line.push_str(&word[capitals..]);
     }
 
     /// Keeps the words that fit, and pads the line with dots to the exact length.
@@ -152,14 +155,6 @@ impl Sample {
         self.line.truncate(end);
         self.line.extend(std::iter::repeat_n('.', room - end));
         self.line.push('\n');
-    }
-}
-
-fn capitalised(word: &str) -> Cow<'_, str> {
-    let (first, rest) = word.split_at(word.chars().next().map_or(0, char::len_utf8));
-    match uppercase(first) {
-        Cow::Owned(first) => Cow::Owned(first + rest),
-        Cow::Borrowed(_) => Cow::Borrowed(word),
     }
 }
 

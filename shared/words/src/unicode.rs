@@ -8,7 +8,6 @@ use icu_properties::props::{Alphabetic, CaseIgnorable, Cased, GeneralCategory, G
 use icu_properties::{
     CodePointMapData, CodePointMapDataBorrowed, CodePointSetData, CodePointSetDataBorrowed,
 };
-use std::borrow::Cow;
 use std::sync::LazyLock;
 
 static CATEGORIES: CodePointMapDataBorrowed<'static, GeneralCategory> =
@@ -16,8 +15,6 @@ static CATEGORIES: CodePointMapDataBorrowed<'static, GeneralCategory> =
 static ALPHABETIC: CodePointSetDataBorrowed<'static> = CodePointSetData::new::<Alphabetic>();
 static CASED: CodePointSetDataBorrowed<'static> = CodePointSetData::new::<Cased>();
 static CASE_IGNORABLE: CodePointSetDataBorrowed<'static> = CodePointSetData::new::<CaseIgnorable>();
-/// The tag of a text whose language is not determined.
-pub(crate) const NO_LANGUAGE: &str = "und";
 static CASES: CaseMapperBorrowed<'static> = CaseMapper::new();
 
 /// Alphabetic, or of the category N.
@@ -84,11 +81,6 @@ pub fn lowercase_of(character: char) -> char {
 /// A lookup table for the common cased scripts: Latin, Greek, Cyrillic and Armenian.
 static LOWERCASE: LazyLock<Vec<char>> =
     LazyLock::new(|| ('\0'..'\u{590}').map(|letter| CASES.simple_lowercase(letter)).collect());
-
-/// Upper-cases a text with Unicode's full, language-neutral mapping.
-pub(crate) fn uppercase(text: &str) -> Cow<'_, str> {
-    CASES.uppercase_to_string(text, &NO_LANGUAGE.parse().expect("it is a language tag"))
-}
 
 /// Whether the character is cased, and unchanged by lower-casing.
 pub(crate) fn is_lowercase(character: char) -> bool {

@@ -15,7 +15,7 @@ use base::ids::Hash;
 use base::limits;
 use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
-pub(crate) use plan::plan;
+pub(crate) use plan::Plan;
 use serde::{Deserialize, Serialize};
 use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 
@@ -145,7 +145,7 @@ pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = 
         // The dictionaries are versioned separately.
         hasher.update(mode.recipe().as_bytes());
     }
-    hasher.update(&plan(kind).key_tag());
+    hasher.update(&Plan(kind).key_tag());
     for block in blocks {
         hasher.update(block.as_bytes());
     }
@@ -256,7 +256,7 @@ fn count_blocks(
     clock: &dyn Fn() -> Time,
 ) -> Result<TaskOutput, ComputeError> {
     let (mut input_bytes, mut micros) = (0, 0);
-    let mut run = plan(kind).run(mode);
+    let mut run = Plan(kind).run(mode);
     for &name in inputs {
         let mut counted = Ok(());
         blocks.stream(name, &mut |piece| {

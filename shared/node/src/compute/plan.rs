@@ -11,16 +11,39 @@ use words::{
     CountError, EdgeMerger, Mode, NgramCounter, NgramEdges, NgramLength, Partial, Table, ThreadCounter,
 };
 
-pub(crate) trait Plan {
+/// Not a trait object: its vtable would link the counting code into a tab's node, which only schedules.
+pub(crate) struct Plan(pub JobKind);
+
+impl Plan {
     /// The maximum input size of a task.
-    fn task_bytes_max(&self) -> u64;
+    pub fn task_bytes_max(&self) -> u64 {
+        match self.0 {
+            JobKind::Words => limits::TASK_BYTES,
+            JobKind::Sequences(_) => limits::NGRAM_TASK_BYTES,
+        }
+    }
 
-    /// Distinguishes this kind in task keys, so it must never change. Empty for words.
-    fn key_tag(&self) -> Vec<u8>;
+    /// Distinguishes this kind in task keys, so it must never change.
+    pub fn key_tag(&self) -> Vec<u8> {
+        match self.0 {
+            JobKind::Words => Vec::new(),
+            JobKind::Sequences(length) => vec![b's', length.get()],
+        }
+    }
 
-    fn run(&self, mode: Mode) -> Box<dyn Run>;
+    pub fn run(&self, mode: Mode) -> Box<dyn Run> {
+        match self.0 {
+            JobKind::Words => Box::new(WordRun::new(mode, limits::COUNTING_BYTES_MAX)),
+            JobKind::Sequences(length) => Box::new(NgramRun::new(mode, length)),
+        }
+    }
 
-    fn join(&self, mode: Mode) -> Box<dyn Join>;
+    pub fn join(&self, mode: Mode) -> Box<dyn Join> {
+        match self.0 {
+            JobKind::Words => Box::new(WordJoin { mode, merger: EdgeMerger::new(mode), partials: 0 }),
+            JobKind::Sequences(length) => Box::new(NgramRun::new(mode, length)),
+        }
+    }
 }
 
 /// A counting task in progress.
@@ -51,33 +74,6 @@ impl dyn Join {
     /// Like `add`, but reports invalid edges as the missing input `name`.
     pub(super) fn add_of(&mut self, name: BlockName, edges: &[u8]) -> Result<(), ComputeError> {
         self.add(edges).ok_or(ComputeError::InputMissing(name))?.map_err(impossible)
-    }
-}
-
-pub(crate) fn plan(kind: JobKind) -> Box<dyn Plan> {
-    match kind {
-        JobKind::Words => Box::new(WordPlan),
-        JobKind::Sequences(length) => Box::new(NgramPlan(length)),
-    }
-}
-
-pub(super) struct WordPlan;
-
-impl Plan for WordPlan {
-    fn task_bytes_max(&self) -> u64 {
-        limits::TASK_BYTES
-    }
-
-    fn key_tag(&self) -> Vec<u8> {
-        Vec::new()
-    }
-
-    fn run(&self, mode: Mode) -> Box<dyn Run> {
-        Box::new(WordRun::new(mode, limits::COUNTING_BYTES_MAX))
-    }
-
-    fn join(&self, mode: Mode) -> Box<dyn Join> {
-        Box::new(WordJoin { mode, merger: EdgeMerger::new(mode), partials: 0 })
     }
 }
 
@@ -152,36 +148,16 @@ impl Join for WordJoin {
     }
 }
 
-pub(super) struct NgramPlan(pub NgramLength);
-
-impl NgramPlan {
-    fn begin(&self, mode: Mode) -> NgramRun {
-        NgramRun { mode, length: self.0, ngrams: NgramCounter::new(mode, self.0, limits::COUNTING_BYTES_MAX) }
-    }
-}
-
-impl Plan for NgramPlan {
-    fn task_bytes_max(&self) -> u64 {
-        limits::NGRAM_TASK_BYTES
-    }
-
-    fn key_tag(&self) -> Vec<u8> {
-        vec![b's', self.0.get()]
-    }
-
-    fn run(&self, mode: Mode) -> Box<dyn Run> {
-        Box::new(self.begin(mode))
-    }
-
-    fn join(&self, mode: Mode) -> Box<dyn Join> {
-        Box::new(self.begin(mode))
-    }
-}
-
 struct NgramRun {
     mode: Mode,
     length: NgramLength,
     ngrams: NgramCounter,
+}
+
+impl NgramRun {
+    fn new(mode: Mode, length: NgramLength) -> NgramRun {
+        NgramRun { mode, length, ngrams: NgramCounter::new(mode, length, limits::COUNTING_BYTES_MAX) }
+    }
 }
 
 impl Run for NgramRun {

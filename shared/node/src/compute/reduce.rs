@@ -2,7 +2,7 @@
 
 use super::ComputeError;
 use super::partials::{PartialReader, Words};
-use super::plan::{Join, plan};
+use super::plan::{Join, Plan};
 use super::{Blocks, Reduced, TaskOutput, impossible};
 use crate::block::BlockName;
 use crate::block::BlockRef;
@@ -22,7 +22,7 @@ pub(super) fn reduce(
     inputs: &[BlockName],
     blocks: &mut dyn Blocks,
 ) -> Result<TaskOutput, ComputeError> {
-    let (mode, plan) = (options.mode, plan(kind));
+    let (mode, plan) = (options.mode, Plan(kind));
     let mut streams = Vec::new();
     let mut totals = Vec::with_capacity(documents.len());
     let mut changes = Dehyphenation::default();

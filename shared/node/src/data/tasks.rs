@@ -1,6 +1,6 @@
 //! Splits a job into tasks. The split is deterministic, so cached partials remain usable under a new leader.
 
-use crate::compute::{plan, task_key};
+use crate::compute::{Plan, task_key};
 use crate::contract::BlockName;
 use crate::state_machine::{BlockRef, Document, Job, State};
 use base::ids::{DocumentId, Hash, JobId};
@@ -43,7 +43,7 @@ pub(crate) enum CutError {
 /// `task_bytes_max`: the size that tasks of a large document reach.
 pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
     let mut cut = Cut::default();
-    let task_bytes_max = task_bytes_max.min(plan(job.kind).task_bytes_max());
+    let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
     for id in &job.documents {
         let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
         let before = cut.slices.len();

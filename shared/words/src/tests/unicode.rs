@@ -1,7 +1,7 @@
 //! Pins the Unicode tables, which must match [`UNICODE_VERSION`] in every build.
 
 use super::super::segment::{CLASSES, PICTOGRAPHS};
-use super::super::unicode::{is_alphanumeric, is_white_space, lowercase_of, push_lowercase, uppercase};
+use super::super::unicode::{is_alphanumeric, is_white_space, lowercase_of, push_lowercase};
 use super::super::{Letters, UNICODE_VERSION};
 use icu_properties::CodePointSetData;
 use icu_properties::props::WhiteSpace;
@@ -83,8 +83,6 @@ fn the_standard_library_agrees_where_it_has_the_same_version() {
         if is_in_use(character) {
             let text = beside_sigmas(character);
             assert_eq!(lowercase(&text), text.to_lowercase(), "{character:?}");
-            let alone = character.encode_utf8(&mut [0; 4]).to_owned();
-            assert_eq!(uppercase(&alone), alone.to_uppercase(), "{character:?}");
         }
     }
 }
