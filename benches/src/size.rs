@@ -28,7 +28,7 @@ pub fn report(core: &Path, raft_rs: &Path, page: &Path) -> anyhow::Result<()> {
     let page = std::fs::read_dir(page).with_context(|| format!("cannot list {}", page.display()))?;
     let mut assets = page.map(|entry| Ok(entry?.path())).collect::<std::io::Result<Vec<_>>>()?;
     assets.sort();
-    files.extend(assets.into_iter().filter(|path| path.is_file()));
+    files.extend(assets.into_iter().filter(|path| path.is_file() && path.extension() != Some("br".as_ref())));
     for path in &files {
         let (raw, gzipped) = weigh(path)?;
         println!("| {} | {raw:.1} | {gzipped:.1} |", path.file_name().unwrap_or_default().display());

@@ -46,7 +46,9 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     let step = Step::begin("Page", "compiling the application and its workers to Wasm, into dist/");
     let builder = std::thread::scope(|scope| {
         // In parallel, because the last steps of the page's build leave processors idle.
-        let builder = scope.spawn(|| check(workspace.cargo(&["build", "--bin", "page"]).args(NATIVE)));
+        let features = if profile == "page" { "--features=page/brotli" } else { "--features=" };
+        let builder =
+            scope.spawn(move || check(workspace.cargo(&["build", "--bin", "page", features]).args(NATIVE)));
         check(workspace.wasm_cargo(&target, &BUILD_MODULES).args(["--offline", "--profile", profile]))?;
         builder.join().expect("it does not panic")
     });
@@ -84,7 +86,8 @@ pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow:
     // Trunk takes NO_COLOR=1, as many set it, for a wrong value of its option.
     trunk.env_remove("NO_COLOR").args(["build", "--release", "--offline=true", "--locked=true", "--dist"]);
     check(trunk.arg(&built))?;
-    let (theirs, ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
+    let (theirs, mut ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
+    ours.retain(|name| !name.ends_with(".br"));
     if theirs != ours {
         bail!("trunk and `cargo xtask page` produce different files\n  trunk: {theirs:?}\n  page:  {ours:?}");
     }

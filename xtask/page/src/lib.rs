@@ -1,6 +1,8 @@
 //! Assembles the page from `index.html` and the compiled Wasm modules. Trunk does the same during development, but takes longer
 //! to compile than the page itself.
 
+#[cfg(feature = "brotli")]
+mod compress;
 mod index;
 
 use anyhow::Context as _;
@@ -22,6 +24,8 @@ pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
             .map(|line| line.join().expect("it does not panic"))
             .collect::<anyhow::Result<Vec<_>>>()
     })?;
+    #[cfg(feature = "brotli")]
+    compress::add_copies(out)?;
     std::fs::write(out.join("index.html"), built.concat())?;
     Ok(())
 }

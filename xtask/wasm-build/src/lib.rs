@@ -157,7 +157,7 @@ fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
         std::fs::remove_dir_all(&page)?;
     }
     let mut assemble = Command::new(current_cargo());
-    assemble.args(["run", "--locked", "--package", "page", "--"]);
+    assemble.args(["run", "--locked", "--package", "page", "--features", "brotli", "--"]);
     run_nested(assemble.arg(build.join(WASM_TARGET).join("page")).arg(&page), &build)?;
     Ok(page)
 }

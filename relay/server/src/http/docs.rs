@@ -45,7 +45,7 @@ pub fn file(name: &str, request: &HeaderMap) -> Option<Response> {
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("max-age=86400"));
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
     let mut bytes = file.bytes.into_owned();
-    if file.gzpipped && packed::is_taken(request) {
+    if file.gzpipped && packed::is_taken(request, "gzip") {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     } else if file.gzpipped {
         let packed = std::mem::take(&mut bytes);

@@ -1,4 +1,6 @@
 //! Compresses the page's files with gzip, to a third of their size. Each is compressed on first use, and cached.
+//!
+//! The released page also has smaller Brotli copies, which browsers accept only over HTTPS and from localhost.
 
 use super::files::File;
 use axum::body::Bytes;
@@ -14,13 +16,13 @@ type Hash = [u8; 32];
 
 static PACKED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
 
-/// Whether the client accepts gzip (RFC 9110, 12.5.3).
-pub fn is_taken(request: &HeaderMap) -> bool {
+/// Whether the client accepts a content coding (RFC 9110, 12.5.3).
+pub fn is_taken(request: &HeaderMap, wanted: &str) -> bool {
     let accepted = request.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
     accepted.flat_map(|value| value.split(',')).any(|coding| {
         let (name, weight) = coding.split_once(';').unwrap_or((coding, ""));
         let is_refused = weight.trim().strip_prefix("q=").is_some_and(|q| q.parse() == Ok(0.0));
-        name.trim().eq_ignore_ascii_case("gzip") && !is_refused
+        name.trim().eq_ignore_ascii_case(wanted) && !is_refused
     })
 }
 
@@ -56,8 +58,8 @@ mod tests {
         ] {
             let headers =
                 HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(accepted))]);
-            assert_eq!(is_taken(&headers), expected, "{accepted}");
+            assert_eq!(is_taken(&headers, "gzip"), expected, "{accepted}");
         }
-        assert!(!is_taken(&HeaderMap::new()));
+        assert!(!is_taken(&HeaderMap::new(), "gzip"));
     }
 }

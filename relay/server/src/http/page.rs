@@ -64,8 +64,13 @@ fn is_room_link(path: &str) -> bool {
 }
 
 async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response {
-    let is_packed = packed::is_taken(request);
-    let form = if is_packed { "-gzip" } else { "" };
+    let brotli = packed::is_taken(request, "br").then(|| super::files::file(&format!("{name}.br"))).flatten();
+    let is_packed = packed::is_taken(request, "gzip");
+    let form = match brotli {
+        Some(_) => "-br",
+        None if is_packed => "-gzip",
+        None => "",
+    };
     let tag = format!("\"{}{form}\"", HEXLOWER.encode(&file.hash[..16]));
     let mut headers = if is_hashed(name) { immutable() } else { no_cache() };
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
@@ -80,6 +85,10 @@ async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response 
         return (StatusCode::NOT_MODIFIED, headers).into_response();
     }
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type(name)));
+    if let Some(brotli) = brotli {
+        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("br"));
+        return (headers, brotli.data).into_response();
+    }
     if is_packed && let Some(packed) = packed::gzip(file.clone()).await {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         return (headers, packed).into_response();
