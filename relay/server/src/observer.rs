@@ -94,6 +94,16 @@ async fn wait_until_joined(node: &NodeHandle) {
     let _joined = timeout(JOIN_TIMEOUT, known).await;
 }
 
+/// The relay cuts an observer off when its cluster has ended, and what it knows is then no longer the room's.
+async fn until_cut_off(node: &NodeHandle) {
+    let mut connection = node.connection();
+    for is_connected in [true, false] {
+        if connection.wait_for(|now| (*now == Connection::Connected) == is_connected).await.is_err() {
+            return std::future::pending().await;
+        }
+    }
+}
+
 impl ObserverConfig {
     /// Starts a new node whenever the room gets another cluster.
     async fn run(&self, running: &watch::Sender<Option<NodeHandle>>) -> Result<(), Failed> {
@@ -105,8 +115,16 @@ impl ObserverConfig {
                 _ = node.ended() => {}
             }
             running.send_replace(Some(node.clone()));
-            let end = node.ended().await;
+            let end = tokio::select! {
+                biased;
+                end = node.ended() => Some(end),
+                () = until_cut_off(&node) => None,
+            };
             running.send_replace(None);
+            let Some(end) = end else {
+                node.shutdown().await;
+                continue;
+            };
             match end {
                 // The next one joins the room's cluster.
                 NodeEnd::Refused(Refusal::OtherCluster { .. }) => {}

@@ -1,7 +1,7 @@
-//! Serves the API of the rooms that people open beside the relay's own.
+//! Serves the API of rooms other than the relay's own.
 //!
 //! The relay hosts no nodes there, so a room gets an [observer](crate::observer) with its first request. The observer stops when
-//! the room has been empty for a while, and its folder is deleted: the relay keeps nothing of a room that nobody uses.
+//! the room has been empty for a while, so the relay keeps nothing of a room that nobody uses.
 
 use crate::driver::DataError;
 use crate::observer::{ObserverConfig, ObserverNode, OnDemandNode};
@@ -35,6 +35,8 @@ pub struct OtherRooms {
 pub(crate) enum Unserved {
     #[error("no member is in the room")]
     Empty,
+    #[error("a member runs wordraft 0.1")]
+    FirstRelease,
     #[error("the relay serves {} other rooms already", limits::OBSERVED_ROOMS_MAX)]
     TooMany,
     #[error(transparent)]
@@ -59,6 +61,9 @@ impl OtherRooms {
         }
         if !self.hub.has_members(room) {
             return Err(Unserved::Empty);
+        }
+        if self.hub.has_first_release(room) {
+            return Err(Unserved::FirstRelease);
         }
         if observers.len() >= limits::OBSERVED_ROOMS_MAX {
             return Err(Unserved::TooMany);

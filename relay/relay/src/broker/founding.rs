@@ -5,6 +5,7 @@ use super::room::{Founding, Room};
 use super::{Broker, ConnectionId, Link, Offered, Seat, is_durable};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
+use node::program::Program;
 use node::wire::session::{Claim, Class, Profile, RelayFrame};
 use std::collections::BTreeMap;
 
@@ -104,6 +105,13 @@ impl<L: Link> Broker<L> {
     /// Whether a node other than an observer is connected to the room.
     pub fn has_members(&self, name: &RoomName) -> bool {
         self.rooms.get(name).is_some_and(|room| room.members.values().any(|member| !member.profile.observer))
+    }
+
+    /// Whether a member runs the first release, which would let an observer vote and keep copies.
+    pub fn has_first_release(&self, name: &RoomName) -> bool {
+        let is_first =
+            |room: &Room<L>| room.members.values().any(|member| member.profile.program == Program::first());
+        self.rooms.get(name).is_some_and(is_first)
     }
 
     /// The rooms of in-memory clusters, to be persisted because their members may outlive this process. `None` during

@@ -200,6 +200,10 @@ impl Hub {
         self.broker().has_members(room)
     }
 
+    pub fn has_first_release(&self, room: &RoomName) -> bool {
+        self.broker().has_first_release(room)
+    }
+
     /// Whether servers of an earlier cluster wait for the room, so that nothing can be stored there yet.
     pub fn is_claimed(&self, room: &RoomName) -> bool {
         self.claims.is_claimed(room)

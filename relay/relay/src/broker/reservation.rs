@@ -131,9 +131,10 @@ impl<L: Link> Room<L> {
         let (_, attempts) =
             self.asking.entry(node).and_modify(|(asks_for, _)| *asks_for = own).or_insert((own, 0));
         *attempts += 1;
-        // Earlier programs do not say who votes.
-        let is_hopeless =
-            profile.voters.is_empty() || profile.kind == Kind::Tab && *attempts >= TAB_ATTEMPTS_MAX;
+        // An observer has no data to lose, and earlier programs do not say who votes.
+        let is_hopeless = profile.observer
+            || profile.voters.is_empty()
+            || profile.kind == Kind::Tab && *attempts >= TAB_ATTEMPTS_MAX;
         Err(if is_hopeless {
             Refusal::OtherCluster { node: own, room }
         } else {

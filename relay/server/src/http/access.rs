@@ -166,12 +166,10 @@ impl FromRequestParts<Shared> for MetricsReader {
 async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<(NodeHandle, Permission)> {
     let permission = check(state, room, headers)?;
     let node = match &state.other_rooms {
-        Some(other_rooms) if *room != state.room => node_of_other(other_rooms, room).await?,
-        _ => node(state).await,
+        Some(other_rooms) if *room != state.room => node_of_other(other_rooms, room).await,
+        _ => node(state).await.ok_or_else(|| no_member(room)),
     };
-    node.map(|node| (node, permission)).ok_or_else(|| {
-        let error = no_node(format!("no member is in room \"{room}\" to answer"))
-            .hint("open its link in a browser, or start `wordraft node --relay LINK`");
+    node.map(|node| (node, permission)).map_err(|error| {
         let cluster = state.hub.as_ref().and_then(|hub| hub.cluster_of(room));
         match cluster.and_then(|cluster| HeaderValue::from_str(&cluster.to_string()).ok()) {
             Some(cluster) => error.header(CLUSTER_HEADER, cluster),
@@ -189,13 +187,18 @@ async fn node(state: &AppState) -> Option<NodeHandle> {
     }
 }
 
-async fn node_of_other(other_rooms: &OtherRooms, room: &RoomName) -> ApiResult<Option<NodeHandle>> {
+async fn node_of_other(other_rooms: &OtherRooms, room: &RoomName) -> ApiResult<NodeHandle> {
     match other_rooms.observer(room).await {
-        Ok(observer) => Ok(observer.node().await),
-        Err(Unserved::Empty) => Ok(None),
+        Ok(observer) => observer.node().await.ok_or_else(|| no_member(room)),
+        Err(Unserved::Empty) => Err(no_member(room)),
         Err(error) => Err(no_node(format!("room \"{room}\" cannot be served: {error}"))
             .hint("try again later, or start `wordraft node --relay LINK --http ADDRESS` and ask there")),
     }
+}
+
+fn no_member(room: &RoomName) -> ApiError {
+    no_node(format!("no member is in room \"{room}\" to answer"))
+        .hint("open its link in a browser, or start `wordraft node --relay LINK`")
 }
 
 fn no_node(message: String) -> ApiError {
@@ -203,14 +206,23 @@ fn no_node(message: String) -> ApiError {
 }
 
 fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
-    if *room != state.room && !state.other_rooms.as_ref().is_some_and(|rooms| rooms.exists(room)) {
+    if *room != state.room && !is_other_room(state, room, headers) {
         return Err(ApiError::not_found(format!("this address does not serve room \"{room}\""))
-            .hint(format!("check the link; this address serves room \"{}\"", state.room)));
+            .hint(format!("check the link; the main room here is \"{}\"", state.room)));
     }
     match &state.token {
         Some(token) => check_permission(token, &shown(headers)?, room, state),
         None => Ok(Permission::Manage),
     }
+}
+
+/// Clients without a link to the room do not learn that it exists.
+fn is_other_room(state: &AppState, room: &RoomName, headers: &HeaderMap) -> bool {
+    let has_link = |token: &RoomToken| {
+        shown(headers).is_ok_and(|shown| token.permission_of(&shown, room, os::now()) != Err(Denial::Wrong))
+    };
+    state.other_rooms.as_ref().is_some_and(|rooms| rooms.exists(room))
+        && state.token.as_ref().is_none_or(has_link)
 }
 
 /// The credential in the `Authorization` header.
