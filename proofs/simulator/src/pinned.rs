@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "36bd72d01fed53961639392658758a54b880808d3d53d0bb4abbb14546cf983c";
+pub const DIGEST: &str = "bb1cdc7f647fdcfcf5d06da7270d38f169c6d6596a9cda1748014349df1c7554";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -30,6 +30,8 @@ struct EventLog {
     available_at: Option<Instant>,
     /// Online members whose clocks were reported as wrong.
     clocks: BTreeSet<NodeId>,
+    /// The previous event announced a handover.
+    is_handing_over: bool,
 }
 
 /// The clock skew to allow when telling new events from those that a starting node replays.
@@ -60,6 +62,7 @@ impl EventLog {
             full: false,
             available_at: None,
             clocks: BTreeSet::new(),
+            is_handing_over: false,
         }
     }
 
@@ -121,8 +124,10 @@ impl EventLog {
         self.before.iter().all(NodeHandle::has_ended)
     }
 
-    fn log(&self, Happening { at, what }: &Happening) {
-        if is_news(self.started_at, *at) && self.logs_for_all() {
+    fn log(&mut self, Happening { at, what }: &Happening) {
+        let is_planned = self.is_handing_over && matches!(what, What::LeaderLost { .. });
+        self.is_handing_over = matches!(what, What::LeaderHandsOver { .. });
+        if !is_planned && is_news(self.started_at, *at) && self.logs_for_all() {
             log(what, self.node.room(), self.hosted);
         }
     }
@@ -171,6 +176,9 @@ fn log(what: &What, room: &RoomName, hosted: bool) {
         }
         What::MemberPardoned { node, name } => {
             tracing::info!(target: LOG, %room, %node, name, "member counts again")
+        }
+        What::LeaderHandsOver { node, name } => {
+            tracing::info!(target: LOG, %room, %node, name, "leader hands over")
         }
         What::LeaderLost { node, name, term } => {
             tracing::warn!(target: LOG, %room, %node, name, term, "leader lost")

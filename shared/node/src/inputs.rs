@@ -142,13 +142,13 @@ impl Node {
 
     fn left(&mut self, node: NodeId, ready: &mut Ready) {
         let name = names::name_of(&self.env, node);
-        if self.env.peers.remove(&node).is_none() {
-            return;
-        }
+        let Some(profile) = self.env.peers.remove(&node) else { return };
         self.env.present_since.remove(&node);
         self.view_publisher.touch();
         self.duties.run_soon(self.env.now);
-        self.timeline.left(&self.env, node, name, ready);
+        if !profile.observer {
+            self.timeline.left(&self.env, node, name, ready);
+        }
         self.consensus.raft.peer_lost(self.env.now, node);
         self.proposals.peer_left(node, self.env.now);
         self.data.peer_left(&mut self.env.context(ready), node);
@@ -172,6 +172,8 @@ impl Node {
                 self.frames_ignored += 1;
             }
             PeerMessage::Raft(message) => {
+                self.gossip.votes.see(&self.env, self.consensus.raft.role(), from, &message);
+                self.timeline.see(&self.env, &message);
                 let _refused = self.consensus.step(self.env.now, from, message);
             }
             PeerMessage::Proposal(proposal) => self.proposal(from, proposal),

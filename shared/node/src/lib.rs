@@ -70,6 +70,7 @@ use observe::diagnosis::{self, CommitWatchdog};
 use observe::gossip::{self, Gossip};
 use observe::inquiries::Inquiries;
 use observe::names::LoggedMembers;
+use observe::terms::Terms;
 use observe::timeline::Timeline;
 use observe::view::{self, ViewInputs, ViewPublisher};
 use proposals::Proposals;
@@ -100,6 +101,7 @@ pub struct Node {
     takeover: Takeover,
     gossip: Gossip,
     inquiries: Inquiries,
+    terms: Terms,
     timeline: Timeline,
     watchdog: CommitWatchdog,
     view_publisher: ViewPublisher,
@@ -187,6 +189,7 @@ impl Node {
             takeover: Takeover::default(),
             gossip: Gossip::default(),
             inquiries: Inquiries::default(),
+            terms: Terms::default(),
             timeline: Timeline::new(membership),
             watchdog: CommitWatchdog::default(),
             view_publisher: ViewPublisher::default(),
@@ -294,10 +297,12 @@ impl Node {
 
     /// The cluster as this node sees it, for another member.
     fn own_view(&self) -> OwnView {
+        let trouble = self.diagnosis();
         OwnView {
             leader: self.env.leader,
             status: gossip::own_status(&self.env, &self.consensus, &self.data),
-            trouble: self.diagnosis().map(|trouble| trouble.to_string()).unwrap_or_default(),
+            trouble: trouble.as_ref().map(Trouble::to_string).unwrap_or_default(),
+            missing: if let Some(Trouble::NoMajority(lack)) = trouble { lack.missing } else { Vec::new() },
         }
     }
 
@@ -314,6 +319,8 @@ impl Node {
             own: gossip::own_status(&self.env, &self.consensus, &self.data),
             statuses: self.gossip.statuses(),
             machines: self.gossip.machines(),
+            votes: self.gossip.votes.current(&self.env),
+            terms: self.terms.starts(),
             stuck_since: self.watchdog.stuck_since(),
             busy_since: self.proposals.busy_since(),
             incomplete: self.data.incomplete(),

@@ -113,6 +113,7 @@ impl Node {
     fn install(&mut self, snapshot: &Snapshot, ready: &mut Ready) -> Result<(), ReplicaError> {
         let changes = apply::install(&mut self.env.machine, &self.env.profile.program, snapshot)?;
         self.env.applied = snapshot.meta.last.index;
+        self.terms.installed(snapshot.meta.last);
         self.takeover.installed();
         timeline::applied(&self.env, None, None, &changes, ready);
         self.data.restored(&mut self.env.context(ready));
@@ -122,6 +123,7 @@ impl Node {
 
     fn applied(&mut self, applied: Applied, ready: &mut Ready) -> Vec<Change> {
         self.env.applied = applied.position.index;
+        self.terms.applied(applied.position);
         let by = applied.by.as_deref();
         timeline::applied(&self.env, Some(applied.at), by, &applied.changes, ready);
         self.timeline.keys_changed(&self.env, applied.at, by, &applied.changes, ready);

@@ -1,7 +1,16 @@
-//! A table of counts with a bar in each row.
+//! Tables with a bar or strip in each row, and the pictures that they are saved as.
 
-use super::format::count;
+use super::export;
+use super::format::{count, shorten};
 use yew::prelude::*;
+
+/// More rows are not legible on a slide.
+const PICTURE_ROWS_MAX: usize = 40;
+const LABEL_CHARS_MAX: usize = 36;
+
+/// In a picture: the height of a row, and the width of a full bar or strip.
+const ROW_HEIGHT: usize = 24;
+const BAR_WIDTH: f64 = 560.0;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bar {
@@ -52,5 +61,81 @@ pub fn BarTable(props: &Props) -> Html {
             </thead>
             <tbody>{ for props.bars.iter().map(row) }</tbody>
         </table>
+    }
+}
+
+#[derive(Clone, PartialEq)]
+pub enum Shape {
+    /// The longest bar is for the largest value.
+    Bar(f64),
+    /// Marks at positions from 0 to 1.
+    Strip(Vec<f64>),
+}
+
+#[derive(Clone, PartialEq)]
+pub struct Row {
+    pub label: String,
+    pub figure: String,
+    pub shape: Shape,
+}
+
+impl From<&Bar> for Row {
+    fn from(bar: &Bar) -> Row {
+        Row { label: bar.label.clone(), figure: count(bar.value), shape: Shape::Bar(bar.value as f64) }
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct PictureProps {
+    /// Also the name of the file.
+    pub title: String,
+    pub caption: AttrValue,
+    pub rows: Vec<Row>,
+}
+
+/// The buttons that save the first rows of a table as a picture. The picture itself is hidden, since the page shows the table.
+#[component]
+pub fn RowsPicture(PictureProps { title, caption, rows }: &PictureProps) -> Html {
+    let (chart, shown) = (use_node_ref(), &rows[..rows.len().min(PICTURE_ROWS_MAX)]);
+    let caption = match shown.len() < rows.len() {
+        true => format!("{caption} The first {PICTURE_ROWS_MAX} of {} rows.", count(rows.len() as u64)),
+        false => caption.to_string(),
+    };
+    let longest =
+        |text: fn(&Row) -> &str| shown.iter().map(|row| text(row).chars().count()).max().unwrap_or_default();
+    let left =
+        8.5 * (longest(|row| &row.label).min(LABEL_CHARS_MAX) + longest(|row| &row.figure)) as f64 + 32.0;
+    let largest = shown.iter().fold(f64::MIN_POSITIVE, |largest, row| match row.shape {
+        Shape::Bar(value) => largest.max(value),
+        Shape::Strip(_) => largest,
+    });
+    let row = |(at, row): (usize, &Row)| {
+        let shape = match &row.shape {
+            Shape::Bar(value) => {
+                html! { <rect class="bar" x={left.to_string()} y="6" width={format!("{:.1}", value / largest * BAR_WIDTH)} height="14" /> }
+            }
+            Shape::Strip(places) => {
+                let marks: Vec<String> =
+                    places.iter().map(|place| format!("M{:.1} 4V22", left + place * BAR_WIDTH)).collect();
+                html! { <><path d={format!("M{left} 13h{BAR_WIDTH}")} /><path class="marks" d={marks.concat()} /></> }
+            }
+        };
+        html! {
+            <g transform={format!("translate(0 {})", at * ROW_HEIGHT)}>
+                <text y="18">{ shorten(&row.label, LABEL_CHARS_MAX) }</text>
+                <text class="figure" x={(left - 10.0).to_string()} y="18">{ row.figure.clone() }</text>
+                { shape }
+            </g>
+        }
+    };
+    html! {
+        <>
+            { export::picture(title, &chart, title, &caption) }
+            <span hidden=true>
+                <svg class="rows" ref={chart} viewBox={format!("0 0 {} {}", left + BAR_WIDTH, shown.len() * ROW_HEIGHT)}>
+                    { for shown.iter().enumerate().map(row) }
+                </svg>
+            </span>
+        </>
     }
 }

@@ -10,6 +10,7 @@ use crate::bridge::{Client, ClientError, Connection, Notice, Start};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
 use futures_util::future::{join3, select};
+use gloo_timers::callback::Timeout;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{Reply, Request, RequestError};
 use node::state_machine::{Job, JobKind, JobOptions, MemberPolicy, TextFields, check_fields};
@@ -36,6 +37,9 @@ const LOADING_PAUSE_MS: u32 = 500;
 /// How long actions are collected for one render.
 const BATCH_MS: u32 = 50;
 
+/// The same while several files are being added. Rendering the list after each one would take longer than storing them.
+const ADDING_BATCH_MS: u32 = 300;
+
 /// Clones are the same controller.
 #[derive(Clone)]
 pub struct Controller(Rc<Inner>);
@@ -44,7 +48,9 @@ struct Inner {
     client: RefCell<Option<Client>>,
     dispatch: UseReducerDispatcher<Model>,
     queued: RefCell<Vec<Action>>,
-    is_flush_due: Cell<bool>,
+    flush_timer: RefCell<Option<Timeout>>,
+    /// The number of files that are being added.
+    adding: Cell<usize>,
     next_key: Cell<u32>,
     watch: RefCell<Option<Watch>>,
     /// The key of the [`Controller::load`] call in progress.
@@ -64,7 +70,8 @@ impl Controller {
             client: RefCell::default(),
             dispatch,
             queued: RefCell::default(),
-            is_flush_due: Cell::default(),
+            flush_timer: RefCell::default(),
+            adding: Cell::default(),
             next_key: Cell::new(0),
             watch: RefCell::default(),
             loading: Cell::default(),
@@ -318,25 +325,31 @@ impl Controller {
             action,
             Action::Notice(_)
                 | Action::ReadingStarted { .. }
-                | Action::FilesRead(_)
+                | Action::FilesDone(_)
                 | Action::UploadStarted { .. }
                 | Action::UploadProgress { .. }
                 | Action::UploadEnded { .. }
         );
+        match action {
+            Action::FilesAdded(files) => self.0.adding.update(|adding| adding + files),
+            Action::FilesDone(files) => self.0.adding.update(|adding| adding - files),
+            _ => {}
+        }
         self.0.queued.borrow_mut().push(action);
-        if !is_background {
-            self.flush();
-        } else if !self.0.is_flush_due.replace(true) {
+        if is_background {
+            let delay = if self.0.adding.get() > 1 { ADDING_BATCH_MS } else { BATCH_MS };
             let controller = self.clone();
-            spawn_local(async move {
-                TimeoutFuture::new(BATCH_MS).await;
-                controller.0.is_flush_due.set(false);
-                controller.flush();
-            });
+            self.0
+                .flush_timer
+                .borrow_mut()
+                .get_or_insert_with(|| Timeout::new(delay, move || controller.flush()));
+        } else {
+            self.flush();
         }
     }
 
     fn flush(&self) {
+        self.0.flush_timer.take();
         let actions = self.0.queued.take();
         if !actions.is_empty() {
             self.0.dispatch.dispatch(Action::Batch(actions));

@@ -22,10 +22,11 @@ const UNDO_TIME_MS: u32 = 8000;
 pub type Timers = BTreeMap<DocumentId, Timeout>;
 
 impl Controller {
-    pub fn delete(&self, document: DocumentId) {
+    /// Deletes the `copies` that the row of `document` stands for.
+    pub fn delete(&self, document: DocumentId, copies: Vec<DocumentId>) {
         self.dispatch(Action::Deleting { document, deletion: Deletion::Waiting });
         let controller = self.clone();
-        let timer = Timeout::new(UNDO_TIME_MS, move || controller.request_deletion(document));
+        let timer = Timeout::new(UNDO_TIME_MS, move || controller.request_deletion(document, copies));
         self.deletions().insert(document, timer);
     }
 
@@ -35,20 +36,20 @@ impl Controller {
         }
     }
 
-    fn request_deletion(&self, document: DocumentId) {
+    fn request_deletion(&self, document: DocumentId, copies: Vec<DocumentId>) {
         self.dispatch(Action::Deleting { document, deletion: Deletion::Requested });
         let controller = self.clone();
         spawn_local(async move {
             controller.deletions().remove(&document);
-            match controller.ask(Request::DeleteDocument { document }).await {
-                Some(Ok(_)) => {}
-                // Another member was faster.
-                Some(Err(error)) if error.code == ErrorCode::NotFound => {}
-                Some(Err(error)) => {
-                    controller.dispatch(Action::Kept { document });
-                    controller.complain(&error);
+            for copy in copies {
+                match controller.ask(Request::DeleteDocument { document: copy }).await {
+                    Some(Ok(_)) => continue,
+                    // Another member was faster.
+                    Some(Err(error)) if error.code == ErrorCode::NotFound => continue,
+                    Some(Err(error)) => controller.complain(&error),
+                    None => {}
                 }
-                None => controller.dispatch(Action::Kept { document }),
+                return controller.dispatch(Action::Kept { document });
             }
         });
     }

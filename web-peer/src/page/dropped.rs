@@ -1,8 +1,10 @@
 //! Collects the files of a drag and drop, including those in folders.
+//!
+//! Until the application has loaded, `index.html` shows a shell of the empty view, whose script queues the files that it is given.
 
 use super::reading::BroughtFile;
 use crate::failure::text_of;
-use js_sys::{Array, Function, Promise};
+use js_sys::{Array, Function, Promise, Reflect, global};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{DataTransfer, File, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
@@ -15,6 +17,31 @@ pub struct Dropped {
 
 pub fn brought(file: File) -> BroughtFile {
     BroughtFile { name: file.name(), blob: Ok(file.into()), encoding: None }
+}
+
+/// The shell's queue. Each item is a list of files, or of entries of the file system.
+fn shell_queue() -> Option<Array> {
+    Reflect::get(&global(), &"earlyFiles".into()).ok()?.dyn_into().ok()
+}
+
+pub fn is_shell_shown() -> bool {
+    shell_queue().is_some()
+}
+
+/// Passes on the shell's files, including those from a dialog that is still open.
+pub fn take_from_shell(add: impl Fn(Dropped) + 'static) {
+    let Some(queue) = shell_queue() else { return };
+    let add = move |items: JsValue| {
+        let (files, entries): (Vec<_>, Vec<_>) =
+            Array::from(&items).iter().partition(JsCast::has_type::<File>);
+        add(Dropped {
+            files: files.into_iter().map(|file| brought(file.unchecked_into())).collect(),
+            entries: entries.into_iter().map(JsCast::unchecked_into).collect(),
+        });
+    };
+    queue.iter().for_each(&add);
+    queue.set_length(0);
+    _ = Reflect::set(&queue, &"push".into(), &Closure::<dyn Fn(JsValue)>::new(add).into_js_value());
 }
 
 impl Dropped {

@@ -71,7 +71,7 @@ fn Menu(props: &Props) -> Html {
             <Theme />
             if let Some(new_room) = new_room.as_ref().clone() {
                 <a href={new_room} target="_blank">
-                    { "New room" }<small>{ "Only browsers: for elections, counts and keys, but no questions" }</small>
+                    { "New room" }<small>{ "Empty, and only browsers store and vote" }</small>
                 </a>
             }
             { outside("/manual/page", "Manual") }

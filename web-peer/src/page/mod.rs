@@ -80,9 +80,14 @@ fn App() -> Html {
         }
         _ => None,
     };
-    // All views stay in the document, so that each keeps its input, answers and uploads.
+    // A view stays in the document once it was opened, so that it keeps its input, answers and uploads.
+    let opened = use_mut_ref(|| vec![View::Cluster]);
+    if !opened.borrow().contains(&view) {
+        opened.borrow_mut().push(*view);
+    }
     let is_usable = model.end.is_none() && refusal.is_none();
     let section = |of: View, content: Html| {
+        let content = opened.borrow().contains(&of).then_some(content);
         html! { <section id={of.title().to_lowercase()} class="view" aria-label={of.title()} hidden={*view != of || !is_usable}>{ content }</section> }
     };
     html! {

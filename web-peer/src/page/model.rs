@@ -8,7 +8,7 @@ use super::reading::BroughtFile;
 use crate::bridge::{Connection, Notice, SelfView, StorageView, UploadProgress};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
-use node::api::{ClusterView, Event, Happening, MemberView};
+use node::api::{ClusterView, Event, Happening, MemberView, What};
 use node::state_machine::{Document, Job, JobKind, JobState};
 use node::wire::peer::JobProgress;
 use std::cell::OnceCell;
@@ -20,6 +20,9 @@ use yew::Reducible;
 
 /// The number of timeline entries kept.
 const HAPPENINGS_MAX: usize = 200;
+
+/// The key of the notice about deleted texts. The controller numbers other problems from zero.
+const DELETED_KEY: u32 = u32::MAX;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Model {
@@ -36,6 +39,8 @@ pub struct Model {
     pub changed: Option<Changed>,
     /// Whether the full lists of texts and jobs have been loaded.
     pub is_loaded: bool,
+    /// Deleted texts that this tab had added.
+    pub own_deleted: BTreeSet<DocumentId>,
     pub fields: AllFields,
     pub jobs: BTreeMap<JobId, Rc<Job>>,
     /// Jobs started implicitly by questions: see [`Job::is_common`].
@@ -47,7 +52,7 @@ pub struct Model {
     /// The number of events so far, including those that were dropped.
     pub happened: usize,
     pub uploads: Vec<Upload>,
-    /// Of the files that are being added: how many have been read, and how many there are.
+    /// Of the files that are being added: how many are done, and how many there are.
     pub files: [usize; 2],
     /// The question whose answer is on show. Without one, the page shows a count.
     pub asked: Option<ask::Question>,
@@ -174,8 +179,8 @@ pub enum Action {
     },
     /// The user added this many files.
     FilesAdded(usize),
-    /// This many of them have been read, or given up.
-    FilesRead(usize),
+    /// This many of them have been stored, or given up.
+    FilesDone(usize),
     Open(Option<ask::Question>),
     Select(JobId),
     Deleting {
@@ -206,11 +211,12 @@ impl Model {
         self.me.as_ref().is_some_and(|me| me.node == node)
     }
 
-    /// Returns the selected job, or else the newest explicit one. Other users' questions do not affect it.
+    /// Returns the selected job, or else the newest explicit one, preferring this tab's own. Other users' questions do not affect it.
     pub fn shown_job(&self) -> Option<&Rc<Job>> {
         (self.selected.and_then(|id| self.jobs.get(&id))).or_else(|| {
             let ordered = self.jobs.values().filter(|job| !self.common.contains(&job.id));
-            ordered.max_by_key(|job| (job.submitted_at, job.id))
+            let is_own = |job: &Job| job.by.as_ref().is_some_and(|by| self.is_me(by.id));
+            ordered.max_by_key(|job| (is_own(job), job.submitted_at, job.id))
         })
     }
 
@@ -232,6 +238,25 @@ impl Model {
         texts.dedup_by(|one, other| is_copy(one, other));
         texts.sort_by(|one, other| (&one.name, one.id).cmp(&(&other.name, other.id)));
         texts
+    }
+
+    /// The rows of the list of texts. A text that someone has added again has one row, for the copy that questions use.
+    pub fn listed(&self) -> Vec<Rc<Document>> {
+        let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
+        // As spreadsheets sort, so that pasted columns match.
+        texts.sort_by_cached_key(|text| {
+            let (by, is_bare) = (text.by.as_ref().map(|by| by.id), !self.fields.contains_key(&text.id));
+            let preference = (text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id);
+            (text.name.to_lowercase(), text.name.clone(), text.blocks.clone(), by, preference)
+        });
+        texts.dedup_by(|one, other| is_repeated(one, other));
+        texts
+    }
+
+    /// The texts that share a row of the list with this one, which comes last.
+    pub fn row_of(&self, text: &Document) -> Vec<DocumentId> {
+        let others = self.documents.values().filter(|other| other.id != text.id && is_repeated(text, other));
+        others.map(|other| other.id).chain([text.id]).collect()
     }
 
     /// Includes the text itself.
@@ -264,6 +289,26 @@ impl Model {
             words_by_space: job.documents.iter().map(|id| origin(id)?.words_by_space).sum(),
             characters: job.documents.iter().map(|id| origin(id)?.characters).collect(),
         }
+    }
+
+    /// Reports that someone else has deleted one of this tab's texts. Further deletions join the same notice.
+    fn note_deletion(&mut self, what: &What) {
+        let What::DocumentRemoved { document, by: Some(by) } = what else { return };
+        if !self.own_deleted.remove(document) || self.me.as_ref().is_some_and(|me| me.name == *by) {
+            return;
+        }
+        let mut notice =
+            self.problems.extract_if(.., |problem| problem.key == DELETED_KEY).next().unwrap_or_else(|| {
+                Problem {
+                    key: DELETED_KEY,
+                    message: "Someone deleted what you added:".to_owned(),
+                    details: Vec::new(),
+                }
+            });
+        notice
+            .details
+            .push(format!("{by} deleted {}", self.deleted.get(document).map_or("a text", String::as_str)));
+        self.problems.push(notice);
     }
 
     pub fn document_name(&self, id: DocumentId) -> String {
@@ -320,12 +365,17 @@ impl Model {
             }
             Event::DocumentRemoved(id) => {
                 let document = self.documents.remove(&id);
+                let is_own = |text: &Document| text.by.as_ref().is_some_and(|by| self.is_me(by.id));
+                if document.as_deref().is_some_and(is_own) {
+                    self.own_deleted.insert(id);
+                }
                 self.deleted.extend(document.map(|document| (id, document.name.clone())));
                 self.deletions.remove(&id);
                 self.notes.remove(&id);
                 self.fields.remove(&id);
             }
             Event::Happened(happening) => {
+                self.note_deletion(&happening.what);
                 self.happened += 1;
                 self.happenings.push_front(happening);
                 self.happenings.truncate(HAPPENINGS_MAX);
@@ -354,6 +404,12 @@ impl Model {
     fn upload(&mut self, key: u32) -> Option<&mut Upload> {
         self.uploads.iter_mut().find(|upload| upload.key == key)
     }
+}
+
+/// Whether one person has added the same text twice.
+fn is_repeated(one: &Document, other: &Document) -> bool {
+    let author = |text: &Document| text.by.as_ref().map(|by| by.id);
+    one.name == other.name && is_copy(one, other) && author(one) == author(other)
 }
 
 /// Whether two texts differ only in the leading folders of their names.
@@ -407,9 +463,9 @@ impl Reducible for Model {
                 model.notes.insert(document, notes);
             }
             Action::FilesAdded(files) => model.files[1] += files,
-            Action::FilesRead(files) => {
-                let [read, all] = model.files;
-                model.files = if read + files < all { [read + files, all] } else { [0, 0] };
+            Action::FilesDone(files) => {
+                let [done, all] = model.files;
+                model.files = if done + files < all { [done + files, all] } else { [0, 0] };
             }
             Action::Open(question) => {
                 model.repeats += u32::from(question == model.asked || question.is_none());

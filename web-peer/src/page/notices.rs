@@ -5,10 +5,11 @@ use super::model::{Model, Problem};
 use super::place::RoomAddress;
 use super::{format, text};
 use crate::bridge::Connection;
-use gloo_timers::callback::Timeout;
-use node::api::{ClusterView, TroubleCode};
+use gloo_timers::callback::{Interval, Timeout};
+use node::api::{ClusterView, Reply, Request, TroubleCode};
 use node::wire::session::Kind;
 use std::rc::Rc;
+use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// A healthy cluster admits a new tab and elects leaders in less time: until then nothing is wrong.
@@ -77,9 +78,10 @@ struct TroubleProps {
 fn Trouble(props: &TroubleProps) -> Html {
     let view = &props.view;
     let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    let missing = use_missing(view.trouble_code == Some(TroubleCode::NotLetIn));
     let (trouble, remedy) = match view.trouble_code {
         Some(TroubleCode::NotLetIn) => {
-            (Some(text::not_admitted(view).to_owned()), Some(text::UNTIL_ADMITTED.to_owned()))
+            (Some(text::not_admitted(view, &missing)), Some(text::UNTIL_ADMITTED.to_owned()))
         }
         _ => (view.trouble.clone(), view.remedy.clone()),
     };
@@ -100,6 +102,33 @@ fn Trouble(props: &TroubleProps) -> Html {
             }
         </div>
     }
+}
+
+/// The names of the voters that a newcomer waits for. It has no log yet, so it asks the members that are online.
+#[hook]
+fn use_missing(is_waiting: bool) -> Vec<String> {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let missing = use_state_eq(Vec::new);
+    use_effect_with(is_waiting, {
+        let missing = missing.setter();
+        move |is_waiting| {
+            let ask = move || {
+                let (controller, missing) = (controller.clone(), missing.clone());
+                spawn_local(async move {
+                    if let Some(Ok(Reply::Answers(answers))) = controller.ask(Request::AskMembers).await {
+                        let mut lists = answers.into_iter().map(|answer| answer.view.missing);
+                        missing.set(lists.find(|names| !names.is_empty()).unwrap_or_default());
+                    }
+                });
+            };
+            let timer = is_waiting.then(|| {
+                ask();
+                Interval::new(SHOWN_AFTER_MS, ask)
+            });
+            move || drop(timer)
+        }
+    });
+    (*missing).clone()
 }
 
 /// Whether a condition has held for this long.

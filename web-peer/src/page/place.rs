@@ -142,15 +142,11 @@ impl RoomAddress {
 
     pub async fn links_of_relay(&self) -> Result<LinksOfRelay, JsValue> {
         let response = self.fetch("links", None).await?;
-        if response.status() == 404 {
-            return Ok(LinksOfRelay { is_other_room: true, ..LinksOfRelay::default() });
-        }
         let answer = JsFuture::from(response.json()?).await?;
         let links: Array = Reflect::get(&answer, &"links".into())?.dyn_into()?;
         Ok(LinksOfRelay {
             links: links.iter().filter_map(|link| link.as_string()).collect(),
             public: Reflect::get(&answer, &"public".into())?.is_truthy(),
-            is_other_room: false,
         })
     }
 }
@@ -160,8 +156,6 @@ pub struct LinksOfRelay {
     links: Vec<String>,
     /// The relay has a public URL, which is the only one to share.
     public: bool,
-    /// The relay's API is for another room, so it answers no questions here.
-    pub is_other_room: bool,
 }
 
 /// The URL of a room's page, with its pinned certificate authority.

@@ -21,10 +21,13 @@ pub struct Props {
 }
 
 /// It closes on Escape, when the focus moves elsewhere, and on a click outside: the style sheet stretches the open summary
-/// over the page.
+/// over the page. Except for menus, the content is rendered when it is first opened, which shortens the page's first render.
 #[component]
 pub fn Popover(props: &Props) -> Html {
     let (details, summary) = (use_node_ref(), use_node_ref());
+    let was_opened = use_state_eq(|| props.is_menu);
+    let (content, open) =
+        (was_opened.then(|| props.children.clone()), move |_: MouseEvent| was_opened.set(true));
     let close = {
         let details = details.clone();
         move || _ = details.cast::<Element>().map(|details| details.remove_attribute("open"))
@@ -60,8 +63,8 @@ pub fn Popover(props: &Props) -> Html {
     };
     html! {
         <details id={props.id.clone()} class={classes!("popover", props.class.clone())} ref={details} onkeydown={on_key} onfocusout={on_focus_out}>
-            <summary ref={summary} aria-label={props.name.clone()}>{ props.label.clone() }</summary>
-            <div class="panel" tabindex="-1" onclick={on_click}>{ props.children.clone() }</div>
+            <summary ref={summary} aria-label={props.name.clone()} onclick={open}>{ props.label.clone() }</summary>
+            <div class="panel" tabindex="-1" onclick={on_click}>{ content }</div>
         </details>
     }
 }

@@ -17,6 +17,8 @@ const FILES_SCRIPT: &str = "/files_loader.js";
 
 const SLICE_BYTES: usize = 1 << 20;
 
+pub const SMALL_FILE_BYTES: f64 = 100e3;
+
 const UTF_8_MARK: &[u8] = b"\xEF\xBB\xBF";
 
 #[derive(Clone, Debug, PartialEq)]
@@ -45,21 +47,16 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// All texts of a file: one, or those of an archive.
-    pub async fn read(&mut self, file: &BroughtFile) -> Vec<Result<ReadText, RefusedFile>> {
-        let unreadable = |why: &str| {
-            let hint = "it may have been changed or deleted: choose it again";
-            vec![Err(refused(&file.name, format!("it cannot be read: {why}"), hint))]
+    /// All texts of a file: one, or those of an archive. `plain` is the result of [`as_plain_text`].
+    pub async fn read(&mut self, file: &BroughtFile, plain: Plain) -> Vec<Result<ReadText, RefusedFile>> {
+        let blob = match plain {
+            Plain::Text(text) => return vec![Ok(*text)],
+            Plain::Other(blob) => blob,
+            Plain::Unreadable(why) => {
+                let hint = "it may have been changed or deleted: choose it again";
+                return vec![Err(refused(&file.name, format!("it cannot be read: {why}"), hint))];
+            }
         };
-        let blob = match &file.blob {
-            Ok(blob) => blob,
-            Err(why) => return unreadable(why),
-        };
-        match as_it_is(file, blob).await {
-            Ok(Some(text)) => return vec![Ok(text)],
-            Ok(None) => {}
-            Err(thrown) => return unreadable(&text_of(&thrown)),
-        }
         let mut files = match self.files.take() {
             Some(files) => files,
             None => match Files::start().await {
@@ -67,7 +64,7 @@ impl Reading {
                 Err(why) => return vec![Err(not_loaded(&file.name, &why))],
             },
         };
-        match read(&mut files, file, blob).await {
+        match read(&mut files, file, &blob).await {
             Some(texts) => {
                 self.files = Some(files);
                 texts
@@ -82,10 +79,37 @@ impl Reading {
     }
 }
 
+/// Whether a file can be stored without the worker.
+pub enum Plain {
+    Text(Box<ReadText>),
+    Other(Blob),
+    Unreadable(String),
+}
+
+/// This mostly waits for the browser, so it can run for many files at once.
+pub async fn as_plain_text(file: &BroughtFile) -> Plain {
+    let blob = match &file.blob {
+        Ok(blob) => blob,
+        Err(why) => return Plain::Unreadable(why.clone()),
+    };
+    match as_it_is(file, blob).await {
+        Ok(Some(text)) => Plain::Text(Box::new(text)),
+        Ok(None) => Plain::Other(blob.clone()),
+        Err(thrown) => Plain::Unreadable(text_of(&thrown)),
+    }
+}
+
 /// The text of a file whose bytes are UTF-8 already.
 async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, JsValue> {
     let BroughtFile { name, encoding, .. } = file;
-    let head = slice(blob, 0.0, HEAD_BYTES).await?;
+    // Each read of a blob is a round trip to another process, so a small file is read only once.
+    let whole =
+        if blob.size() <= SMALL_FILE_BYTES { Some(slice(blob, 0.0, SLICE_BYTES).await?) } else { None };
+    let slice = async |from: f64, bytes: usize| match &whole {
+        Some(whole) => Ok(whole.iter().skip(from as usize).take(bytes).copied().collect()),
+        None => slice(blob, from, bytes).await,
+    };
+    let head = slice(0.0, HEAD_BYTES).await?;
     let mark = if head.starts_with(UTF_8_MARK) { UTF_8_MARK.len() } else { 0 };
     if encoding.is_some() || !texts::is_plain(name, &head[mark..]) {
         return Ok(None);
@@ -93,10 +117,10 @@ async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, J
     let mut at = mark as f64;
     let mut encoding = None;
     while at < blob.size() && encoding.is_none() {
-        let piece = slice(blob, at, SLICE_BYTES).await?;
+        let piece = slice(at, SLICE_BYTES).await?;
         if let Some(first) = piece.iter().position(|byte| !byte.is_ascii()) {
             // As in the file worker, the window that starts at the first non-ASCII byte determines the encoding.
-            let window = slice(blob, at + first as f64, WINDOW_BYTES).await?;
+            let window = slice(at + first as f64, WINDOW_BYTES).await?;
             match std::str::from_utf8(&window) {
                 Err(error) if error.error_len().is_some() || window.len() < WINDOW_BYTES => return Ok(None),
                 _ => encoding = Some("UTF-8".to_owned()),

@@ -10,6 +10,7 @@ use node::api::trouble::NOTHING_SURVIVES;
 use node::api::{ClusterView, IncompleteView, MemberView, QuorumView};
 use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::fragment::Pass;
+use node::wire::invitation::Permission;
 use node::wire::peer::{JobProgress, Stage};
 use node::{NoVote, VotingStatus};
 use questions::dispersion::SpreadList;
@@ -38,11 +39,16 @@ pub fn tolerance(QuorumView { voters, online, can_lose, .. }: QuorumView) -> Str
 }
 
 /// Why a newcomer waits.
-pub fn not_admitted(view: &ClusterView) -> &'static str {
-    match view.members.iter().any(|member| member.online && member.node != view.node) {
-        true => "Waiting for the others: too few members of this room are online.",
-        false => "Waiting for the others: everyone who has this room’s texts is offline.",
-    }
+pub fn not_admitted(view: &ClusterView, missing: &[String]) -> String {
+    let why = match missing {
+        [] if view.members.iter().any(|member| member.online && member.node != view.node) => {
+            "too few members of this room are online".to_owned()
+        }
+        [] => "everyone who has this room’s texts is offline".to_owned(),
+        [name] => format!("{name} is offline"),
+        names => format!("{} are offline", super::format::list(names)),
+    };
+    format!("Waiting for the others: {why}.")
 }
 
 pub const UNTIL_ADMITTED: &str =
@@ -54,7 +60,10 @@ pub const READERS: &str = "Everyone with this link can read your texts.";
 pub fn lifetime(view: Option<&ClusterView>) -> &'static str {
     match view.and_then(|view| view.warning.as_deref()) {
         Some(NOTHING_SURVIVES) => "They’re lost when everyone has closed this page.",
-        _ => "They stay until someone deletes them.",
+        _ if place::permission() == Permission::Manage => {
+            "They stay until deleted, and everyone with this link can delete them."
+        }
+        _ => "They stay until you delete them, or someone who manages the room does.",
     }
 }
 
@@ -87,7 +96,7 @@ pub fn standing(model: &Model, place: &RoomAddress) -> String {
                 .map_or_else(String::new, |end| format!(" The link expires on {}.", end.in_words()));
             format!("You see results and figures, but not the texts.{until}")
         }
-        (Some(Connection::Connected), None, Some((view, me))) => part_of(me, view),
+        (Some(Connection::Connected), None, Some((view, me))) if view.quorum.voters > 0 => part_of(me, view),
         _ => "This tab is joining.".to_owned(),
     }
 }

@@ -3,7 +3,7 @@
 use super::controller::{Controller, counting};
 use super::model::{Action, Problem, Question};
 use super::place;
-use super::reading::{BroughtFile, ReadText, Reading};
+use super::reading::{BroughtFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
 use crate::bridge::{Client, UploadOptions};
 use crate::files::RefusedFile;
 use base::ids::{DocumentId, JobId};
@@ -22,7 +22,6 @@ const UPLOADS_AT_ONCE: usize = 4;
 
 /// Small uploads mostly wait for round trips and syncs, which concurrent uploads share.
 const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
-const SMALL_FILE_BYTES: f64 = 100e3;
 
 const SAMPLE_BYTES: u64 = 5_000_000;
 
@@ -47,13 +46,16 @@ impl Controller {
 
     /// Like [`Controller::count`], and gives the texts of each file its `fields`.
     pub async fn count_with_fields(&self, files: Vec<BroughtFile>, fields: Vec<TextFields>, mode: Mode) {
+        if place::only_watches() && !files.is_empty() {
+            return self.report("No files were added, because this link is view-only.".to_owned());
+        }
         let Some(client) = self.client().filter(|_| !files.is_empty()) else { return };
         place::ask_to_keep_storage();
         self.open(None);
         self.dispatch(Action::FilesAdded(files.len()));
-        let read = Cell::new(0);
-        let taken = self.take(&client, &files, &read).await;
-        self.dispatch(Action::FilesRead(files.len() - read.get()));
+        let done = Cell::new(0);
+        let taken = self.take(&client, &files, &done).await;
+        self.dispatch(Action::FilesDone(files.len() - done.get()));
         let taken = match taken {
             Ok(taken) => taken,
             Err(error) => return self.complain(&error),
@@ -92,7 +94,7 @@ impl Controller {
         });
     }
 
-    /// Reads and uploads all texts, in the order of their files. `done` counts the files that have been read.
+    /// Reads and uploads all texts, in the order of their files. `done` counts the files that are reported as done.
     async fn take(
         &self,
         client: &Client,
@@ -102,23 +104,27 @@ impl Controller {
         let is_small =
             |file: &BroughtFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
         let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
-        let read = stream::unfold((Reading::default(), 0), |(mut reading, at)| async move {
-            let (file, key) = (files.get(at)?, self.next_key());
-            self.dispatch(Action::ReadingStarted { key, name: file.name.clone() });
-            let texts = reading.read(file).await;
-            self.dispatch(Action::UploadEnded { key });
-            done.set(at + 1);
-            self.dispatch(Action::FilesRead(1));
-            let texts = texts.into_iter().map(move |text| (at, text));
-            Some((stream::iter(texts), (reading, at + 1)))
-        });
+        let plain = stream::iter(files).map(as_plain_text).buffered(at_once);
+        let read =
+            stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
+                let (file, key) = (files.get(at)?, self.next_key());
+                self.dispatch(Action::ReadingStarted { key, name: file.name.clone() });
+                let texts = reading.read(file, plain.next().await?).await;
+                self.dispatch(Action::UploadEnded { key });
+                let texts = texts.into_iter().map(move |text| (at, text));
+                Some((stream::iter(texts), (reading, plain, at + 1)))
+            });
         let stored = read.flatten().map(|(file, text)| async move {
             match text {
                 Ok(text) => self.store(client, file, text).await,
                 Err(why) => Ok(Taken::Refused { why, file }),
             }
         });
-        stored.buffered(at_once).try_collect().await
+        // Results come in order, so all earlier files are done.
+        let advance = |(Taken::Stored { file, .. } | Taken::Refused { file, .. }): &Taken| {
+            self.dispatch(Action::FilesDone(file - done.replace(*file)));
+        };
+        stored.buffered(at_once).inspect_ok(advance).try_collect().await
     }
 
     async fn store(

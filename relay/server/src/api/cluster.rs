@@ -262,6 +262,8 @@ impl From<api::ClusterView> for ClusterView {
             level,
             incomplete,
             blocked,
+            votes: _,
+            terms: _,
         } = view;
         let api::QuorumView { voters, online, needed, can_lose, machines, machines_can_lose, healthy } =
             quorum;

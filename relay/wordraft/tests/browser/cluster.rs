@@ -282,6 +282,12 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
     left.tab.click("#to-cluster").await;
     assert_eq!(left.tab.text(".lead h2").await, "Waiting for 1 more member");
     left.tab.has_no_barriers("majority-lost").await;
+    let other_device = Browser::start().await;
+    let newcomer = other_device.open(&relay.link()).await;
+    let is_named =
+        |name: &String| format!("document.querySelector('#trouble')?.innerText.includes('{name}')");
+    newcomer.until(&gone.iter().map(is_named).collect::<Vec<_>>().join(" && "), PATIENCE).await;
+    newcomer.close().await;
     // A new tab takes up what a closed one left, so it is that voter again.
     let returned = Member::join(&browser, &relay).await;
     left.tab.until("!document.querySelector('#trouble')", PATIENCE).await;

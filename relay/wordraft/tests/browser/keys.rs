@@ -20,8 +20,9 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     tab.click("#tree details button").await;
     see(&tab, "#key-value", r#"  "tag": "<b>""#).await;
     see(&tab, "#keys .copyable", "wordraft kv get class/room").await;
+    assert_eq!(tab.run("return document.querySelectorAll('#key-value mark').length").await, 0);
     room.put("kv/class/room", "attic").await.unwrap().ok();
-    see(&tab, "#key-value", "attic").await;
+    see(&tab, "#key-value mark", "attic").await;
     see(&tab, "#changes", "set to “attic”").await;
     tab.has_no_barriers("keys").await;
 

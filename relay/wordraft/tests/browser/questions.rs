@@ -251,10 +251,10 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     let browser = Browser::start().await;
     let (tab, other) = (browser.open(&relay.link()).await, browser.open(&relay.link()).await);
     tab.joined().await;
+    tab.click("#describe summary").await;
     tab.until("document.querySelectorAll('#describe input[type=checkbox]').length == 3", PATIENCE).await;
     assert_eq!(tab.run("return document.querySelectorAll('#ask-texts select').length").await, 0);
 
-    tab.click("#describe summary").await;
     tab.type_into("#field", "author").await;
     for (value, ticked) in [("Ada <b>", vec!["island", "voyage"]), ("Bo", vec!["garden"])] {
         tab.run_with(

@@ -45,20 +45,26 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     let png = tab.download("#trend [data-format=PNG]").await;
     assert_eq!((&png[1..4], &png[16..20]), (&b"PNG"[..], &2400_u32.to_be_bytes()[..]));
     std::fs::write(testkit::screenshots().join("saved-trend.png"), png).unwrap();
+    tab.click("#trend .series-1 .clickable:nth-of-type(3) circle").await;
+    tab.until("document.querySelectorAll('#point .place').length == 4", PATIENCE).await;
+    assert!(tab.text("#point .name").await.contains("Elm 1903"));
+    tab.has_no_barriers("passages-of-a-point").await;
     tab.click("#trend details summary").await;
-    let csv = String::from_utf8(tab.download("#trend [data-format=CSV]").await).unwrap();
+    let csv = String::from_utf8(tab.download("#trend details [data-format=CSV]").await).unwrap();
     assert_eq!(
         csv,
         "\u{feff}word,1901,1902,1903\r\nsea,100000,800000,400000\r\nship,900000,200000,600000\r\n"
     );
     let workbook = folder.path().join("trend.xlsx");
-    std::fs::write(&workbook, tab.download("#trend [data-format=Excel]").await).unwrap();
+    std::fs::write(&workbook, tab.download("#trend details [data-format=Excel]").await).unwrap();
     let counted =
         testkit::wordraft(&["count", "--local", "--json", workbook.to_str().unwrap()], b"").await.output();
     assert!(counted.contains("\"total\":12,") && counted.contains("\"200000\""), "{counted}");
 
     // Typing changes one cell. Columns from a spreadsheet fill the cells below and to the right.
     tab.type_into("[aria-label='author of Ash 1901.txt']", "by\u{e007}").await;
+    // Escape (U+E00C) discards, and Tab (U+E004) leaves the cell.
+    tab.type_into("[aria-label='year of Ash 1901.txt']", "9\u{e00c}\u{e004}").await;
     let paste = "const data = new DataTransfer();
         data.setData('text/plain', 'Oak\\t1950\\r\\n=Yew\\t1960\\r\\nno such row\\r\\n');
         document.querySelector(`[aria-label='author of Ash 1902.txt']`)
@@ -72,13 +78,74 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
 }
 
 #[tokio::test]
-async fn another_room_counts_and_says_why_it_has_no_answers() {
+async fn a_new_room_answers_questions_and_only_browsers_are_its_members() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = browser.open(&relay.link().replace("lobby", "other")).await;
     tab.click("#example-words").await;
-    tab.until(&format!("{WORDS}[0] == 'the'"), PATIENCE).await;
+    tab.until(&format!("{WORDS}[0] == 'herring'"), PATIENCE).await;
     tab.click("#most-frequent tbody button").await;
-    assert!(tab.text("#other-room").await.contains("only in its main room"));
+    assert_eq!(tab.text("#concordance .place").await.to_lowercase(), "herring");
+    tab.click("#to-cluster").await;
+    tab.until("document.querySelectorAll('#voters li, #helpers li').length == 1", PATIENCE).await;
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}
+
+#[tokio::test]
+async fn a_text_added_twice_is_listed_once_and_its_bars_become_a_picture() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("rose.txt");
+    std::fs::write(&file, "rose <thorn> rose").unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    let stored = async |texts: usize| {
+        testkit::until("stored texts", PATIENCE, async || {
+            let list = relay.room().get("documents").await.unwrap().ok().text();
+            if list.matches("rose.txt").count() == texts { Ok(()) } else { Err(list) }
+        })
+        .await;
+    };
+    tab.drop_files("#drop", &[&file, &file]).await;
+    stored(2).await;
+    let svg =
+        String::from_utf8(tab.download("#most-frequent .bars + .saves [data-format=SVG]").await).unwrap();
+    let parts = [">rose<", ">thorn<", r#"width="560.0""#, r#"width="280.0""#];
+    assert!(parts.iter().all(|part| svg.contains(part)), "{svg}");
+    assert_eq!(tab.text(".side h2").await, "1 text");
+    tab.click("#documents .name").await;
+    tab.click("[aria-label='Delete rose.txt']").await;
+    stored(0).await;
+}
+
+#[tokio::test]
+async fn files_are_taken_before_the_application_has_loaded() {
+    const BOXES: &str =
+        "return ['h2', '.lede', '.drop', '.drop h3', '.drop .quiet', 'strong'].map((part) => {
+        const element = document.querySelector('.welcome ' + part);
+        return [element.innerText.split('\\n')[0], element.getBoundingClientRect()];
+    })";
+    let folder = tempfile::tempdir().unwrap();
+    let [dropped, chosen] = ["dropped.txt", "chosen.txt"].map(|name| folder.path().join(name));
+    for file in [&dropped, &chosen] {
+        std::fs::write(file, "a rose is a rose").unwrap();
+    }
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    let loaded = tab.run(BOXES).await;
+
+    // The application's module arrives when the test says so.
+    let source = "const arrival = new Promise((resolve) => (self.arrive = resolve)), original = fetch;
+        self.fetch = async (...request) => (await arrival, original(...request));";
+    tab.dev_tools("Page.addScriptToEvaluateOnNewDocument", serde_json::json!({ "source": source })).await;
+    tab.goto(&format!("{}/", relay.link())).await;
+    assert_eq!(tab.run(BOXES).await, loaded, "nothing moves when the application replaces the shell");
+    tab.has_no_barriers("shell").await;
+    tab.drop_files("#shell .drop", &[&dropped]).await;
+    tab.choose_files("#shell input", &[&chosen]).await;
+    assert!(tab.text("#shell [role=status]").await.starts_with("Your files will be added"));
+    tab.run("arrive()").await;
+    let names = "[...document.querySelectorAll('#documents .name')].map((name) => name.innerText).join()";
+    tab.until(&format!("{names} == 'chosen.txt,dropped.txt'"), PATIENCE).await;
 }
 
 #[tokio::test]
@@ -134,4 +201,46 @@ async fn the_example_answers_questions_without_its_common_words() {
         .await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
+}
+
+#[tokio::test]
+async fn a_room_in_memory_starts_over_with_answers_about_its_new_texts() {
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start_without_disk().await);
+    let link = relay.link().replace("lobby", "other");
+    for word in ["earlier", "later"] {
+        let tab = browser.open(&link).await;
+        tab.click("#paste").await;
+        tab.type_into("#pasted", word).await;
+        tab.click(".paste button").await;
+        tab.element("#job[data-state=done]").await;
+        tab.click("#tab-words").await;
+        let words =
+            "[...document.querySelectorAll('#frequent tbody th')].map((word) => word.innerText).join()";
+        tab.until(&format!("{words} == '{word}'"), PATIENCE).await;
+        tab.close().await;
+    }
+}
+
+#[tokio::test]
+async fn people_see_their_own_count_and_who_deleted_their_text() {
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    relay.cluster().see("authors", |view| view["level"].as_u64() >= Some(4)).await;
+    tab.click("#paste").await;
+    tab.type_into("#pasted", "my own essay").await;
+    tab.click(".paste button").await;
+    tab.element("#job[data-state=done]").await;
+    relay.room().post("count", "a later count of someone else").await.unwrap().ok();
+    tab.reload().await;
+    assert_eq!(tab.text("#total-words").await, "3");
+
+    tab.run("document.querySelector('.skip').focus()").await;
+    tab.type_into(".skip", "\u{e007}").await;
+    assert_eq!(tab.run("return document.activeElement.id").await, "phrase");
+
+    let listed = relay.room().get("documents").await.unwrap().ok().json();
+    let is_essay = |text: &&serde_json::Value| text["name"].as_str().unwrap().starts_with("my own");
+    let essay = listed["documents"].as_array().unwrap().iter().find(is_essay).unwrap();
+    relay.room().delete(&format!("documents/{}", essay["id"].as_str().unwrap())).await.unwrap().ok();
+    assert!(tab.text(".problem li").await.ends_with("deleted my own essay …"));
 }

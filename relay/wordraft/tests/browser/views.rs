@@ -40,7 +40,7 @@ async fn each_view_has_an_address_and_the_tab_stays_a_member() {
 
 #[tokio::test]
 async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
-    let relay = TestRelay::start(3).await;
+    let mut relay = TestRelay::start(3).await;
     let cluster = relay.cluster();
     let mut server = TestNode::start(&relay.link(), "Outpost");
     cluster.see_member("Outpost").await;
@@ -61,6 +61,7 @@ async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
     tab.until(&step(1, "hands over to Outpost."), PATIENCE).await;
     tab.until("document.querySelector('.lead h2').innerText == '★ Outpost leads'", PATIENCE).await;
     assert!(!tab.text("#timeline").await.contains("lost"));
+    assert!(!relay.process().log().concat().contains("leader lost"));
     let names = tab
         .run("return [...document.querySelectorAll('#voters .who > span')].map((name) => name.innerText)")
         .await;
@@ -72,6 +73,10 @@ async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
     assert!(tab.text("#timeline").await.contains("Leader Outpost was lost"));
     let announced = "const now = document.querySelector('#announcer p'); return [now != announced, now.textContent.includes('leads in term')]";
     assert_eq!(tab.run(announced).await, json!([true, true]));
+    // Two of the three other voters are needed, and the page names them.
+    tab.until(&step(3, "has 3 of 5."), PATIENCE).await;
+    tab.until("document.querySelectorAll('#diagram .yes').length == 2", PATIENCE).await;
+    tab.screenshot("election").await;
     tab.click("#replay").await;
     tab.until("document.querySelector('#voters .marked')?.innerText.includes('Vote for me')", PATIENCE).await;
     tab.click("[aria-label='Next step']").await;

@@ -1,6 +1,9 @@
 //! In a room where it has no nodes, a relay answers through those that are connected.
 
+use node::wire::identity::RoomToken;
+use node::wire::invitation::{Invitation, Permission};
 use serde_json::Value;
+use testkit::cluster::members;
 use testkit::wait::PATIENCE;
 use testkit::{Answer, Cluster, Http, TestNode, TestRelay, until};
 
@@ -57,4 +60,34 @@ async fn another_room_is_served_while_it_has_members() {
     let nobody = attic.get("cluster").await.unwrap();
     assert_eq!((nobody.status, &nobody.json()["error"]["code"]), (503, &"no_node".into()));
     assert!(!folder.exists(), "an empty room gets no observer");
+
+    // The former observer is still in the configuration.
+    member.restart();
+    Cluster::new(attic.clone()).see_voters(1).await;
+    attic.put("kv/greeting", "again").await.unwrap().ok();
+    assert_eq!(members(&attic.get("cluster").await.unwrap().json()).len(), 1);
+}
+
+#[tokio::test]
+async fn another_room_needs_a_link_of_its_own() {
+    const SECRET: &str = "a secret of some length";
+    let secret = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&secret, SECRET).unwrap();
+    let relay = TestRelay::start_with(0, &["--secret-file", secret.path().to_str().unwrap()]).await;
+    let origin = format!("http://127.0.0.1:{}", relay.port());
+    let _member = TestNode::start(&format!("{origin}/r/attic#{SECRET}"), "Ada");
+    let (token, attic) = (RoomToken::member(SECRET), format!("{origin}/api/v1/rooms/attic"));
+    Cluster::new(Http::with_token(&attic, &token.to_text())).see_voters(1).await;
+    let invited = |room: &str, permission| {
+        Http::with_token(
+            &attic,
+            &Invitation::new(&token, &room.parse().unwrap(), permission, None).to_string(),
+        )
+    };
+    let status = async |client: Http, path: &str| client.get(path).await.unwrap().status;
+    assert_eq!(status(Http::new(&attic), "cluster").await, 404, "as for a room that does not exist");
+    assert_eq!(status(invited("lobby", Permission::Manage), "cluster").await, 404);
+    assert_eq!(status(invited("attic", Permission::View), "cluster").await, 200);
+    assert_eq!(status(invited("attic", Permission::View), "kv").await, 403);
+    assert_eq!(status(invited("attic", Permission::Contribute), "kv").await, 200);
 }

@@ -153,4 +153,9 @@ pub enum What {
         deleted: u64,
         by: Option<String>,
     },
+    /// The `leader_lost` that follows is a planned handover. Only voters see this.
+    LeaderHandsOver {
+        node: NodeId,
+        name: String,
+    },
 }

@@ -11,6 +11,7 @@ pub use happening::{Happening, What};
 pub use trouble::{Trouble, TroubleCode};
 pub use view::{
     BlockedView, ClusterView, IncompleteView, MemberView, Problem, ProblemCode, QuorumView, RoleView,
+    TermStart,
 };
 
 use crate::state_machine::{

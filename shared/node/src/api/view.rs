@@ -3,7 +3,7 @@
 use super::TroubleCode;
 use crate::program::{Level, Program};
 use crate::state_machine::{Job, JobState, MemberPolicy, Quarantine};
-use crate::wire::peer::{LostEntries, StoreStatus};
+use crate::wire::peer::{LostEntries, StoreStatus, Votes};
 use crate::wire::session::Eligibility;
 use base::ids::{ClusterId, DocumentId, Kind, NodeId};
 use base::limits;
@@ -40,6 +40,19 @@ pub struct ClusterView {
     pub incomplete: Vec<IncompleteView>,
     #[serde(default)]
     pub blocked: Vec<BlockedView>,
+    /// Who voted for the leader, if this node was connected at the time.
+    #[serde(default)]
+    pub votes: Option<Votes>,
+    /// The latest terms among the entries that this node has applied, oldest first.
+    #[serde(default)]
+    pub terms: Vec<TermStart>,
+}
+
+/// The first entry of a term that this node has seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TermStart {
+    pub index: u64,
+    pub term: u64,
 }
 
 /// A member that a manager has removed and blocked from rejoining.
@@ -67,6 +80,13 @@ pub struct IncompleteView {
 }
 
 impl ClusterView {
+    /// The term of a recent entry, if this node has applied it.
+    pub fn term_at(&self, index: u64) -> Option<u64> {
+        let me = self.members.iter().find(|member| member.node == self.node);
+        let start = self.terms.iter().rfind(|start| start.index <= index)?;
+        me.is_none_or(|me| index <= me.applied).then_some(start.term)
+    }
+
     /// The offline members that hold input which this job still needs.
     pub fn waiting_for(&self, job: &Job) -> Vec<String> {
         let is_of_job = |text: &&IncompleteView| {

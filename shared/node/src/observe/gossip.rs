@@ -1,6 +1,7 @@
 //! Status dissemination: members report to the leader, which broadcasts to all, so messages grow linearly with members.
 
 use super::clocks::Clocks;
+use super::votes::VoteRecord;
 use super::{lost_entries, timeline};
 use crate::api::Event;
 use crate::consensus::Consensus;
@@ -22,6 +23,7 @@ pub(crate) struct Gossip {
     machines: BTreeMap<NodeId, MachineView>,
     clocks: Clocks,
     pub disk_free: Option<u64>,
+    pub votes: VoteRecord,
     /// The last update, and when it was sent.
     sent: Option<(Update, Time)>,
     progress_sent: Vec<JobProgress>,
@@ -60,6 +62,7 @@ impl Gossip {
             }
             Message::Progress(progress) if is_from_leader => ready.events.push(Event::Progress(progress)),
             Message::LostEntries(lost) if is_from_leader => lost_entries::heard(env, lost, ready),
+            Message::Votes(votes) if is_from_leader => self.votes.heard(votes),
             Message::Machine(MachineStatus { time, disk_free }) => {
                 if env.leader == Some(env.me) && env.peers.contains_key(&from) {
                     self.clocks.read(env, from, time);
@@ -70,7 +73,11 @@ impl Gossip {
                 self.machines = machines.into_iter().take(limits::ROOM_MEMBERS_MAX).collect();
             }
             // From a former leader.
-            Message::Statuses(_) | Message::Progress(_) | Message::Machines(_) | Message::LostEntries(_) => {}
+            Message::Statuses(_)
+            | Message::Progress(_)
+            | Message::Machines(_)
+            | Message::LostEntries(_)
+            | Message::Votes(_) => {}
             // The node answers these itself.
             Message::Ask(_) | Message::Answer(..) => {}
         }
@@ -105,6 +112,12 @@ impl Gossip {
         self.send_progress(env, data, ready);
         self.update_machines(env);
         self.send_lost_entries(env, ready);
+        // Members ignore the report until they have heard from the new leader.
+        if consensus.status().ready
+            && let Some(votes) = self.votes.take_unsent(env)
+        {
+            broadcast(env, Message::Votes(votes), knows_machines, ready);
+        }
         let Some(update) = self.update(env) else { return };
         let idle = env.config.gossip_idle_interval;
         let is_due =

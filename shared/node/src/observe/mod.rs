@@ -8,6 +8,8 @@ mod key_changes;
 pub(super) mod lost_entries;
 pub(super) mod names;
 pub(super) mod problems;
+pub(super) mod terms;
 pub(super) mod timeline;
 pub(super) mod view;
+mod votes;
 pub(super) mod voting_status;

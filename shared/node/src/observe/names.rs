@@ -36,6 +36,14 @@ pub(crate) fn record_of(env: &Env, node: NodeId) -> Option<&MemberRecord> {
     env.machine.state().members.get(&node).or_else(logged)
 }
 
+/// Observers are the only members without a record, which identifies them once they are offline.
+pub(crate) fn is_observer(env: &Env, node: NodeId) -> bool {
+    match env.profile_of(node) {
+        Some(profile) => profile.observer,
+        None => !env.membership.is_voter(node) && record_of(env, node).is_none(),
+    }
+}
+
 pub(crate) fn kind_of(env: &Env, node: NodeId) -> Kind {
     let said = env.profile_of(node).map(|profile| profile.kind);
     said.or_else(|| record_of(env, node).map(|record| record.kind)).unwrap_or(Kind::Tab)

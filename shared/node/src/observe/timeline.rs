@@ -1,7 +1,7 @@
 //! Derives timeline events from changes of membership, leadership and the replicated state.
 
 use super::key_changes::KeyChanges;
-use super::names::{kind_of, name_of};
+use super::names::{is_observer, kind_of, name_of};
 use super::view::quorum;
 use crate::api::{Event, Happening, What};
 use crate::context::Env;
@@ -10,7 +10,7 @@ use crate::state_machine::{Action, Change, Job, JobState, Quarantine};
 use crate::wire::peer::{LostEntries, StoreStatus};
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
-use raft::{Membership, Term};
+use raft::{Membership, Message, Term};
 use std::sync::Arc;
 use words::Totals;
 
@@ -21,6 +21,8 @@ pub(crate) struct Timeline {
     leader_lost_at: Option<Time>,
     /// When the leader's connection closed: the earliest sign of its loss.
     leader_left_at: Option<Time>,
+    /// The term whose leader is known to be handing over.
+    handover: Option<Term>,
     membership: Arc<Membership>,
     quorum_lost: bool,
     key_changes: KeyChanges,
@@ -35,7 +37,7 @@ impl Timeline {
         if env.leader == Some(node) {
             self.leader_left_at = None;
         }
-        if env.profile_of(node).is_some_and(|profile| profile.observer) {
+        if is_observer(env, node) {
             return;
         }
         let (name, kind) = (name_of(env, node), kind_of(env, node));
@@ -47,6 +49,15 @@ impl Timeline {
             self.leader_left_at = Some(env.now);
         }
         report(env.now, What::MemberLeft { node, name }, ready);
+    }
+
+    /// Notes a message before Raft processes it.
+    pub fn see(&mut self, env: &Env, message: &Message) {
+        match *message {
+            Message::TimeoutNow { term } if term == env.term => self.handover = Some(term),
+            Message::Vote { term, transfer: true, .. } if term > env.term => self.handover = Some(env.term),
+            _ => {}
+        }
     }
 
     /// Reports the changes since the last call.
@@ -80,6 +91,9 @@ impl Timeline {
         if let (Some((node, term)), None) = (self.led_by, self.leader_lost_at) {
             self.leader_lost_at = Some(self.leader_left_at.take().unwrap_or(env.now));
             let name = name_of(env, node);
+            if self.handover == Some(term) {
+                report(env.now, What::LeaderHandsOver { node, name: name.clone() }, ready);
+            }
             report(env.now, What::LeaderLost { node, name, term: term.get() }, ready);
         }
         if let Some((node, term)) = now {
@@ -107,6 +121,7 @@ impl Timeline {
             let what = match (before.is_voter(node), after.is_voter(node)) {
                 (false, true) => What::MemberPromoted { node, name: name() },
                 (true, false) if after.contains(node) => What::MemberDemoted { node, name: name() },
+                (false, _) if is_observer(env, node) => continue,
                 _ if !after.contains(node) => What::MemberRemoved { node, name: name() },
                 _ => continue,
             };

@@ -2,16 +2,18 @@
 
 use super::diagnosis::{self, diagnose};
 use super::lost_entries;
-use super::names::{kind_of, name_of, names_of, record_of};
+use super::names::{is_observer, kind_of, name_of, names_of, record_of};
 use super::problems::problems;
 use crate::api::trouble::Trouble;
-use crate::api::{BlockedView, ClusterView, Event, IncompleteView, MemberView, QuorumView, RoleView};
+use crate::api::{
+    BlockedView, ClusterView, Event, IncompleteView, MemberView, QuorumView, RoleView, TermStart,
+};
 use crate::context::Env;
 use crate::contract::Ready;
 use crate::membership::autopilot::majority;
 use crate::membership::machines::{self, Machine};
 use crate::state_machine::PolicyRecord;
-use crate::wire::peer::{IncompleteText, MachineView, NodeStatus};
+use crate::wire::peer::{IncompleteText, MachineView, NodeStatus, Votes};
 use base::ids::{ClusterId, NodeId};
 use base::time::Time;
 use raft::{Role, Status};
@@ -28,6 +30,8 @@ pub(crate) struct ViewInputs<'a> {
     pub own: NodeStatus,
     pub statuses: &'a BTreeMap<NodeId, NodeStatus>,
     pub machines: &'a BTreeMap<NodeId, MachineView>,
+    pub votes: Option<&'a Votes>,
+    pub terms: &'a [TermStart],
     /// Since when no pending entry has been committed.
     pub stuck_since: Option<Time>,
     /// Since when the leader has been rejecting this node's requests as busy.
@@ -92,6 +96,8 @@ pub(crate) fn cluster_view(env: &Env, view_inputs: &ViewInputs<'_>) -> ClusterVi
         level: env.machine.state().programs.level(),
         incomplete: view_inputs.incomplete.iter().map(|text| incomplete(env, text)).collect(),
         blocked: env.machine.state().policies.blocked().map(blocked).collect(),
+        votes: view_inputs.votes.cloned(),
+        terms: view_inputs.terms.to_vec(),
     }
 }
 
@@ -145,7 +151,7 @@ fn members(env: &Env, view_inputs: &ViewInputs<'_>) -> Vec<MemberView> {
     let mut nodes = env.membership.members();
     nodes.extend(env.peers.keys().copied());
     nodes.insert(env.me);
-    nodes.retain(|node| !env.profile_of(*node).is_some_and(|profile| profile.observer));
+    nodes.retain(|node| !is_observer(env, *node));
     let leader_last = env.leader.map_or(0, |leader| view_inputs.status_of(leader, env.me).last);
     let names = names_of(env, &nodes).into_iter();
     names.map(|(node, name)| member(node, name, env, view_inputs, leader_last)).collect()

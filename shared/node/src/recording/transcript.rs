@@ -247,6 +247,7 @@ impl Transcriber {
                     Gossip::Machines(_) => "all clocks and disks",
                     Gossip::Ask(_) => "asks how this node sees the cluster",
                     Gossip::Answer(..) => "how it sees the cluster",
+                    Gossip::Votes(_) => "who voted for it",
                     Gossip::LostEntries(_) => "members that have lost log entries",
                 };
                 routine(Topic::Gossip, text)

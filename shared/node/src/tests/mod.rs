@@ -9,6 +9,7 @@ mod cluster;
 mod counts;
 mod damage;
 mod disk_space;
+mod elections;
 mod founding;
 mod keys;
 mod leaving;

@@ -249,6 +249,20 @@ pub enum Gossip {
     Answer(Ticket, OwnView),
     /// From the leader to all members: members that have lost entries of their logs.
     LostEntries(Vec<(NodeId, LostEntries)>),
+    /// From a new leader to all members, and again when more votes arrive.
+    Votes(Votes),
+}
+
+/// How a leader was elected. It also voted for itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Votes {
+    pub term: u64,
+    /// The other voters at that time.
+    pub asked: Vec<NodeId>,
+    /// The votes that made the majority, in the order of their arrival.
+    pub granted: Vec<NodeId>,
+    /// Votes that arrived after the election was won.
+    pub late: Vec<NodeId>,
 }
 
 /// The cluster as one member sees it.
@@ -258,6 +272,8 @@ pub struct OwnView {
     pub status: NodeStatus,
     /// Why there is no leader or no progress, in plain words; empty while all is well.
     pub trouble: String,
+    /// The names of the offline voters, if there is no majority without them.
+    pub missing: Vec<String>,
 }
 
 /// A member's report on its machine.

@@ -1,6 +1,7 @@
 //! The dispersion plot: a strip for each text, with a mark for each hit.
 
 use super::super::answer::Answer;
+use super::super::chart::{Row, RowsPicture, Shape};
 use super::super::export;
 use super::super::folder::use_folder;
 use super::super::format::count;
@@ -27,7 +28,7 @@ pub struct Props {
 pub fn Dispersion(props: &Props) -> Html {
     let Props { model, phrase, answer } = props;
     // Which text, and which of its places.
-    let opened = use_state(|| None::<(DocumentId, usize)>);
+    let (opened, folder) = (use_state(|| None::<(DocumentId, usize)>), use_folder());
     let Ok(spread) = &**answer else { return Html::default() };
     let export = export::table(&format!("dispersion of {phrase}"), spread.sheet());
     let open = |document: DocumentId| {
@@ -35,6 +36,11 @@ pub fn Dispersion(props: &Props) -> Html {
         Callback::from(move |place: usize| opened.set(Some((document, place))))
     };
     let may_read = !place::only_watches();
+    let row = |text: &SpreadView| Row {
+        label: folder.shorten(&text.name),
+        figure: count(text.hits),
+        shape: Shape::Strip(text.places.clone()),
+    };
     let passage = opened.and_then(|(id, place)| {
         let text = spread.texts.iter().find(|text| text.document == id.to_string())?;
         let (document, share) = (model.documents.get(&id)?, text.places.get(place)?);
@@ -85,6 +91,10 @@ pub fn Dispersion(props: &Props) -> Html {
             { passage }
             <div class="saves">
                 { export }
+                if may_read {
+                    <RowsPicture title={format!("Dispersion of “{phrase}”")} caption="Each mark is a use, from the start of a text to its end."
+                        rows={spread.texts.iter().map(row).collect::<Vec<_>>()} />
+                }
                 if !spread.formulas.is_empty() {
                     <details><summary>{ "Formulas" }</summary><Formulas formulas={spread.formulas.clone()} /></details>
                 }

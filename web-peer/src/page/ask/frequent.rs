@@ -1,7 +1,7 @@
 //! The word list: frequency, range and dispersion of each word.
 
 use super::super::answer::{parameters, use_answer};
-use super::super::chart::Bar;
+use super::super::chart::{Bar, Row, RowsPicture};
 use super::super::cloud::Cloud;
 use super::super::controller::Controller;
 use super::super::export;
@@ -63,17 +63,7 @@ pub fn Frequent(props: &Props) -> Html {
         Some(Ok(answer)) if answer.words.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
         Some(Ok(answer)) => html! {
             <>
-                <div class="charts">
-                    <div>{ table(answer, on_word) }</div>
-                    <Cloud of={plural(answer.texts, "text", "texts")} {on_word}
-                        bars={answer.words.iter().map(|word| Bar { label: word.word.clone(), value: word.count }).collect::<Vec<_>>()} />
-                </div>
-                <p class="saves">
-                    if has_more && answer.cursor.is_some() {
-                        <button class="link" onclick={more}>{ "More words" }</button>
-                    }
-                    { export::table("words", answer.sheet()) }
-                </p>
+                { charts(answer, on_word, (has_more && answer.cursor.is_some()).then(|| more.into())) }
                 <details>
                     <summary>{ "Formulas" }</summary>
                     { for answer.formulas.iter().map(|formula| html! { <p>{ formula.clone() }</p> }) }
@@ -91,6 +81,27 @@ pub fn Frequent(props: &Props) -> Html {
                 <Hiding />
             </div>
             { words }
+        </div>
+    }
+}
+
+fn charts(answer: &FrequencyList, on_word: &Callback<String>, on_more: Option<Callback<MouseEvent>>) -> Html {
+    let bars: Vec<Bar> =
+        answer.words.iter().map(|word| Bar { label: word.word.clone(), value: word.count }).collect();
+    let of = plural(answer.texts, "text", "texts");
+    html! {
+        <div class="charts">
+            <div>
+                { table(answer, on_word) }
+                <p class="saves">
+                    if let Some(onclick) = on_more {
+                        <button class="link" {onclick}>{ "More words" }</button>
+                    }
+                    { export::table("words", answer.sheet()) }
+                    <RowsPicture title={format!("Frequent words in {of}")} caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
+                </p>
+            </div>
+            <Cloud {of} {on_word} {bars} />
         </div>
     }
 }

@@ -1,6 +1,7 @@
 //! The frequency of a word by text, or by a field such as year or author.
 
 use super::super::answer::{Answer, parameters, use_answer};
+use super::super::chart::{Row, RowsPicture, Shape};
 use super::super::export;
 use super::super::fields::{Field, fields_of};
 use super::super::folder::use_folder;
@@ -129,9 +130,17 @@ fn Groups(props: &GroupsProps) -> Html {
             </table>
         </div>
     };
+    let pictured = |group: &GroupView| {
+        let label = group.value.as_ref().map_or_else(|| text::unsaid(by), |value| folder.shorten(value));
+        Row { label, figure: rate(group.per_million), shape: Shape::Bar(group.per_million) }
+    };
+    let points = points(groups).filter(|_| !by.is_empty());
+    let picture = points.is_none().then(|| html! {
+        <RowsPicture title={format!("Frequency of “{phrase}”")} caption="Uses per million words." rows={groups.iter().map(pictured).collect::<Vec<_>>()} />
+    });
     html! {
         <>
-            if let Some(points) = points(groups).filter(|_| !by.is_empty()) {
+            if let Some(points) = points {
                 <Plot title={format!("Frequency of “{phrase}” per million words, by {by}")} drawn={drawn(groups, &points)} {points}
                     x={Axis { label: by.clone().into(), scale: Scale::Even { from_zero: false } }}
                     y={Axis { label: "per million words".into(), scale: Scale::Even { from_zero: true } }} />
@@ -139,7 +148,7 @@ fn Groups(props: &GroupsProps) -> Html {
             } else {
                 { table }
             }
-            <p class="saves">{ export }</p>
+            <p class="saves">{ export }{ picture }</p>
         </>
     }
 }

@@ -77,8 +77,7 @@ pub fn Ask(props: &Props) -> Html {
     let (model, mode, hidden) = (&props.model, use_mode(), use_hidden());
     // A view-only page does not know them, and passes on its own.
     let links = use_links(props.connected && !place::only_watches());
-    let open = Callback::from(move |asked| controller.open(asked));
-    let (on_ask, show_count) = (open.reform(Some), open.reform(|_: MouseEvent| None));
+    let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
     let query = model.asked.as_ref().map(|question| question.query(*mode, &hidden.parameters()[0]));
     let query = query.filter(|query| query.len() <= ADDRESS_BYTES_MAX);
     let link = RoomAddress::here().ok().zip(query).and_then(|(place, query)| {
@@ -105,12 +104,7 @@ pub fn Ask(props: &Props) -> Html {
                 if let Some(link) = link {
                     <p class="share"><CopyButton text={link} what="link to this result" label="Copy link" /></p>
                 }
-                if links.is_other_room && model.asked.is_some() {
-                    <p class="hint" id="other-room">
-                        { "This room can store and count texts, but the relay answers questions only in its main room. " }
-                        <button class="link" onclick={show_count}>{ "Show the last count" }</button>
-                    </p>
-                } else if let Some(question) = &model.asked {
+                if let Some(question) = &model.asked {
                     <Answers key={model.repeats.to_string()} model={model.clone()} question={question.clone()} {on_ask} />
                 } else {
                     <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
@@ -192,7 +186,7 @@ fn Answers(props: &AnswersProps) -> Html {
             html! { <p class="hint">{ text::WILDCARDS }</p> }
         }
         Question::Trend { words, by, .. } => {
-            html! { <trend::Trend stored={known.len()} {words} {by} {texts} {fields} {among} {on_ask} /> }
+            html! { <trend::Trend model={model.clone()} stored={known.len()} {words} {by} {texts} {fields} {among} {on_ask} /> }
         }
         Question::Word { phrase, by, .. } => {
             let on_by = on_ask.reform({

@@ -1,6 +1,7 @@
 //! The list of n-grams, from a finished count. If there is none, a member starts one.
 
 use super::super::answer::{Answer, parameters, use_answer};
+use super::super::chart::{Bar, Row, RowsPicture};
 use super::super::controller::Controller;
 use super::super::export;
 use super::super::format::{count, percent, rate};
@@ -162,7 +163,7 @@ fn Table(props: &TableProps) -> Html {
             });
             let rows: Html = rows.collect();
             let export = {
-                let row = |phrase: &super::super::chart::Bar| {
+                let row = |phrase: &Bar| {
                     vec![
                         phrase.label.as_str().into(),
                         phrase.value.into(),
@@ -191,6 +192,7 @@ fn Table(props: &TableProps) -> Html {
                             <button class="link" onclick={more}>{ "More phrases" }</button>
                         }
                         { export }
+                        <RowsPicture title="Frequent phrases" caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
                         if !place::only_watches() {
                             <button class="link" onclick={download}>{ "All as CSV" }</button>
                         }

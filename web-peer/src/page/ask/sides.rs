@@ -86,13 +86,14 @@ pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field]) -> Question {
     Question::Typical { a, b }
 }
 
-/// The first two groups of a field that has several, such as two authors.
+/// The first group of a field that has several, such as an author, compared with the second or with all others.
 fn first_groups(fields: &[Field]) -> Option<(String, String)> {
     let mut groups =
         fields.iter().map(|field| if field.spans.is_empty() { &field.values } else { &field.spans });
     let is_group = |value: &Value| value.texts.len() > 1;
     match groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?.as_slice() {
-        [one, other, ..] => Some((one.written(), other.written())),
+        [one, other] => Some((one.written(), other.written())),
+        [one, ..] => Some((one.written(), String::new())),
         _ => None,
     }
 }

@@ -16,7 +16,7 @@ use yew::prelude::*;
 pub const TABLES: &[Table] = &[Table {
     route: "frequencies",
     tab: "Table",
-    title: "Word frequencies by text",
+    title: "Word frequencies",
     inputs: &[
         ("words", Input::List("sea, ship*, love")),
         ("by", Input::Field),

@@ -4,10 +4,13 @@ use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::fields::Field;
 use super::super::folder::{Folder, use_folder};
-use super::super::format::{plural, rate, sentence};
+use super::super::format::{plural, rate, sentence, shorten};
 use super::super::lifecycle::Listener;
+use super::super::model::Model;
+use super::super::place;
 use super::super::plot::{Range, Scale, label};
 use super::super::rules::use_mode;
+use super::concordance::Concordance;
 use super::figures::without;
 use super::question::{BY_TEXT, Question};
 use super::tabular;
@@ -30,6 +33,7 @@ const LABEL_CHARS_MAX: usize = 14;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
+    pub model: UseReducerHandle<Model>,
     pub words: String,
     pub by: String,
     pub texts: String,
@@ -43,7 +47,7 @@ pub struct Props {
 
 #[component]
 pub fn Trend(props: &Props) -> Html {
-    let Props { words, by, texts, fields, stored, among, on_ask } = props;
+    let Props { model, words, by, texts, fields, stored, among, on_ask } = props;
     let folder = use_folder();
     let by = match by.as_str() {
         "" => timeline(fields, *stored).unwrap_or_default(),
@@ -57,6 +61,7 @@ pub fn Trend(props: &Props) -> Html {
     } else {
         format!("frequencies?{asked}")
     });
+    let point = use_state_eq(|| None::<Point>);
     if words.is_empty() {
         return html! { <p class="hint">{ "Type one or more words into the search field, with commas between them: sail, steam." }</p> };
     }
@@ -83,12 +88,65 @@ pub fn Trend(props: &Props) -> Html {
         return html! { <><div class="choices">{ menu }</div>{ without(answer.as_deref()) }</> };
     };
     let charts = Series::of(table, &folder);
+    let on_point = (!place::only_watches()).then(|| {
+        let point = point.setter();
+        Callback::from(move |selected| point.set(selected))
+    });
     html! {
         <div id="trend">
             { for charts.into_iter().enumerate().map(|(at, series)| html! {
-                <Chart {series} among={among.clone()}>{ if at == 0 { menu.clone() } else { Html::default() } }</Chart>
+                <Chart {series} among={among.clone()} point={(*point).clone()} on_point={on_point.clone()}>{ if at == 0 { menu.clone() } else { Html::default() } }</Chart>
             }) }
+            { on_point.as_ref().map(|on_point| passages(model, table, &folder, point.as_ref(), on_point)) }
             <details><summary>{ "As a table, for Excel or R" }</summary>{ tabular::view("trend", table.sheet()) }</details>
+        </div>
+    }
+}
+
+/// A word, and the texts of a column as a parameter. Names would not do: two texts can have the same.
+type Point = (String, String);
+
+fn name_of(table: &FrequencyTable, column: &str, folder: &Folder) -> String {
+    if table.by.is_some() { column.to_owned() } else { folder.shorten(column) }
+}
+
+/// The concordance of the selected point, and a menu of all points with hits for those who cannot click one.
+fn passages(
+    model: &UseReducerHandle<Model>,
+    table: &FrequencyTable,
+    folder: &Folder,
+    selected: Option<&Point>,
+    on_point: &Callback<Option<Point>>,
+) -> Html {
+    let mut points: Vec<(Point, String, u64)> = Vec::new();
+    for row in &table.rows {
+        for (column, hits) in table.columns.iter().zip(&row.hits).filter(|(_, hits)| **hits > 0) {
+            let name = column.name.as_deref().map(|name| name_of(table, name, folder));
+            points.extend(name.map(|name| ((row.word.clone(), column.documents.join(",")), name, *hits)));
+        }
+    }
+    let shown = points.iter().position(|(point, ..)| Some(point) == selected);
+    let choose = on_point.reform({
+        let points: Vec<Point> = points.iter().map(|(point, ..)| point.clone()).collect();
+        move |event: Event| {
+            let value = event.target_unchecked_into::<HtmlSelectElement>().value();
+            points.get(value.parse::<usize>().ok()?).cloned()
+        }
+    });
+    html! {
+        <div id="point">
+            <label class="pair">
+                { "Passages" }
+                <select id="trend-point" ~value={shown.map(|at| at.to_string()).unwrap_or_default()} onchange={choose} autocomplete="off">
+                    <option value="" selected={shown.is_none()}>{ "Click a point, or choose one" }</option>
+                    { for points.iter().enumerate().map(|(at, ((word, _), name, hits))| html! {
+                        <option value={at.to_string()} selected={shown == Some(at)}>{ format!("{word} in {name}: {}", plural(*hits, "use", "uses")) }</option>
+                    }) }
+                </select>
+            </label>
+            if let Some(((word, texts), ..)) = shown.map(|at| &points[at]) {
+                <Concordance model={model.clone()} phrase={word.clone()} texts={texts.clone()} />
+            }
         </div>
     }
 }
@@ -123,6 +181,8 @@ struct Series {
     is_numeric: bool,
     /// The name, position and number of words of each column.
     columns: Vec<(String, f64, f64)>,
+    /// The texts of each column, as a parameter.
+    texts: Vec<String>,
     /// Each word with its frequency per million in each column.
     lines: Vec<(String, Vec<f64>)>,
 }
@@ -141,7 +201,7 @@ impl Series {
             .sum();
         let is_numeric = table.by.is_some() && columns.iter().all(|(_, name, _)| number(name).is_some());
         let placed = columns.iter().enumerate().map(|(order, (_, name, total))| {
-            let short = if table.by.is_some() { (*name).to_owned() } else { folder.shorten(name) };
+            let short = name_of(table, name, folder);
             (short, number(name).filter(|_| is_numeric).unwrap_or(order as f64), *total as f64)
         });
         let chart = |rows: &[questions::frequencies::FrequencyRow]| {
@@ -156,6 +216,7 @@ impl Series {
                 left_out,
                 is_numeric,
                 columns: placed.clone().collect(),
+                texts: columns.iter().map(|(at, ..)| table.columns[*at].documents.join(",")).collect(),
                 lines: lines.collect(),
             }
         };
@@ -219,6 +280,9 @@ impl Series {
 struct ChartProps {
     series: Series,
     among: Html,
+    point: Option<Point>,
+    /// `None` for view-only links, which show no passages.
+    on_point: Option<Callback<Option<Point>>>,
     children: Html,
 }
 
@@ -258,7 +322,7 @@ fn Chart(props: &ChartProps) -> Html {
             </div>
             <svg class="trend" ref={chart} viewBox={format!("0 0 {width} {HEIGHT}")} role="img" aria-label={heading}>
                 if !series.columns.is_empty() {
-                    { drawing(series, width) }
+                    { drawing(props, width) }
                 }
             </svg>
         </figure>
@@ -266,13 +330,10 @@ fn Chart(props: &ChartProps) -> Html {
 }
 
 fn short(text: &str) -> String {
-    match text.char_indices().nth(LABEL_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    shorten(text, LABEL_CHARS_MAX)
 }
 
-fn drawing(series: &Series, width: f64) -> Html {
+fn drawing(ChartProps { series, point, on_point, .. }: &ChartProps, width: f64) -> Html {
     let [across, up] = [Scale::Even { from_zero: false }, Scale::Even { from_zero: true }];
     let longest = series.lines.iter().map(|(word, _)| short(word).chars().count()).max().unwrap_or_default();
     let right = width - 16.0 - 9.0 * longest as f64;
@@ -313,10 +374,17 @@ fn drawing(series: &Series, width: f64) -> Html {
                 if series.is_numeric || series.by.is_none() {
                     <path class="line" d={format!("M{}", path.join("L"))} />
                 }
-                { for series.columns.iter().zip(rates).map(|((name, at, _), value)| html! {
-                    <path class="mark" d={format!("M{:.1} {:.1}{mark}", x(*at), y(*value))}>
-                        <title>{ format!("{word}, {name}: {} per million", rate(*value)) }</title>
-                    </path>
+                { for series.columns.iter().zip(rates).zip(&series.texts).map(|(((name, at, _), value), texts)| {
+                    let this = Some((word.clone(), texts.clone()));
+                    let class = classes!("mark", (*point == this).then_some("selected"));
+                    let onclick = on_point.as_ref().filter(|_| *value > 0.0).map(|on_point| on_point.reform(move |_: MouseEvent| this.clone()));
+                    html! {
+                        <g class={onclick.is_some().then_some("clickable")} {onclick}>
+                            <title>{ format!("{word}, {name}: {} per million", rate(*value)) }</title>
+                            <circle cx={format!("{:.1}", x(*at))} cy={format!("{:.1}", y(*value))} r="10" />
+                            <path {class} d={format!("M{:.1} {:.1}{mark}", x(*at), y(*value))} />
+                        </g>
+                    }
                 }) }
                 <text x={(right + 10.0).to_string()} y={format!("{:.1}", end + 4.0)}>{ short(word) }</text>
             </g>
@@ -343,6 +411,7 @@ mod tests {
             left_out: 0,
             is_numeric: true,
             columns: (1900..1900 + years).map(|year| (year.to_string(), f64::from(year), 100.0)).collect(),
+            texts: Vec::new(),
             lines: lines
                 .iter()
                 .map(|(word, rate)| ((*word).to_owned(), (0..years).map(rate).collect()))

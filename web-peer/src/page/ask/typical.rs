@@ -40,6 +40,9 @@ pub fn Typical(props: &Props) -> Html {
     ];
     let answer = use_answer::<ComparisonReport>(format!("compare?{}", parameters(&asked)));
     let found = match answer.as_deref() {
+        _ if a == b => {
+            html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
+        }
         Some(Ok(report)) => html! {
             <>
                 if report.mode != *mode {

@@ -1,12 +1,14 @@
 //! The last change of leader, told in steps from the timeline, with a slow replay.
 //!
-//! Members do not report how each of them voted, so the story names only what this node has seen or what Raft guarantees.
+//! The winner reports who voted for it. Without that report, the story names only what Raft guarantees.
 
 use super::super::format::{self, seconds};
+use super::super::model::Model;
 use base::ids::NodeId;
-use base::time::Time;
+use base::time::{Duration, Time};
 use gloo_timers::callback::Timeout;
-use node::api::{Happening, MemberView, What};
+use node::api::{ClusterView, Happening, MemberView, RoleView, What};
+use node::wire::peer::Votes;
 use std::collections::VecDeque;
 use yew::prelude::*;
 
@@ -15,11 +17,14 @@ const STEPS: usize = 4;
 /// Enough to read one step aloud.
 const STEP_MS: u32 = 3000;
 
+/// A leader that is closed or stopped disconnects within this time of its handover.
+const LEAVING_TIME_MAX: Duration = Duration::from_secs(2);
+
 /// Why a leader stopped leading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
     Disconnected,
-    /// A manager asked for another leader.
+    /// It handed over, by itself or on request.
     Transfer,
     /// It stepped down, or its heartbeats stopped.
     Other,
@@ -37,7 +42,9 @@ impl Cause {
             }
             _ => None,
         });
+        let before = happenings.get(index + 1).map(|happening| &happening.what);
         match has_left {
+            _ if matches!(before, Some(What::LeaderHandsOver { .. })) => Cause::Transfer,
             Some(true) => Cause::Disconnected,
             // A transfer is logged once it has succeeded.
             _ if newer.any(|what| matches!(what, What::LeadershipTransferred { .. })) => Cause::Transfer,
@@ -49,16 +56,30 @@ impl Cause {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Election {
     at: Time,
-    former: (NodeId, String),
-    cause: Cause,
-    winner: (NodeId, String),
-    term: u64,
+    pub former: (NodeId, String),
+    pub cause: Cause,
+    pub winner: (NodeId, String),
+    pub term: u64,
     micros: u64,
+    /// The former leader disconnected at about the time of the election.
+    was_leaving: bool,
+    /// With the names of those whose votes made the majority.
+    pub votes: Option<(Votes, Vec<String>)>,
 }
 
 impl Election {
     /// `None` if this page has not seen a leader change.
-    pub fn last(happenings: &VecDeque<Happening>) -> Option<Election> {
+    pub fn last(model: &Model) -> Option<Election> {
+        let election = Election::of_events(&model.happenings)?;
+        let votes = model.cluster.as_ref()?.votes.clone().filter(|votes| votes.term == election.term);
+        let named = |votes: Votes| {
+            let names = votes.granted.iter().map(|node| model.name_of(*node)).collect();
+            (votes, names)
+        };
+        Some(Election { votes: votes.map(named), ..election })
+    }
+
+    fn of_events(happenings: &VecDeque<Happening>) -> Option<Election> {
         let mut events = happenings.iter().enumerate();
         let (winner, term, micros) = events.find_map(|(_, happening)| match &happening.what {
             What::LeaderElected { node, name, term, after_micros } => {
@@ -69,7 +90,20 @@ impl Election {
         events.find_map(|(index, Happening { at, what })| {
             let What::LeaderLost { node, name, .. } = what else { return None };
             let (former, cause) = ((*node, name.clone()), Cause::of(happenings, index, *node));
-            Some(Election { at: *at, former, cause, winner: winner.clone(), term, micros })
+            let was_leaving = happenings.iter().any(|other| {
+                matches!(other.what, What::MemberLeft { node, .. } if node == former.0)
+                    && other.at.since(*at).max(at.since(other.at)) < LEAVING_TIME_MAX
+            });
+            Some(Election {
+                at: *at,
+                former,
+                cause,
+                winner: winner.clone(),
+                term,
+                micros,
+                was_leaving,
+                votes: None,
+            })
         })
     }
 
@@ -78,11 +112,26 @@ impl Election {
         [
             match self.cause {
                 Cause::Disconnected => format!("{former}, the leader, disconnects."),
+                Cause::Transfer | Cause::Other if self.was_leaving => {
+                    format!("{former} is closing, and first hands over to {winner}.")
+                }
                 Cause::Transfer => format!("{former} hands over to {winner}."),
                 Cause::Other => format!("{former} stops leading."),
             },
-            format!("{winner} votes for itself, and asks the others for their votes."),
-            "A majority says yes. Each voter has one vote per term, and refuses a candidate with an older log.".to_owned(),
+            match self.cause {
+                Cause::Transfer => format!("{winner} votes for itself, and asks the others for their votes."),
+                _ => format!("{winner} notices, votes for itself, and asks the others for their votes."),
+            },
+            match &self.votes {
+                Some((votes, names)) => format!(
+                    "{} {} yes. With its own vote, {winner} has {} of {}.",
+                    format::list(names),
+                    if names.len() == 1 { "says" } else { "say" },
+                    names.len() + 1,
+                    votes.asked.len() + 1
+                ),
+                None => "A majority says yes. Each voter has one vote per term.".to_owned(),
+            },
             // A member may learn of both leaders at once, and then cannot time the election.
             match self.micros {
                 ..1000 => format!("{winner} leads. Term {term} has begun."),
@@ -91,17 +140,45 @@ impl Election {
         ]
     }
 
+    pub fn had_voter(&self, node: NodeId) -> bool {
+        node == self.former.0 || self.votes.as_ref().is_some_and(|(votes, _)| votes.asked.contains(&node))
+    }
+
     /// What a voter did in a step, or nothing.
     pub fn part_of(&self, member: &MemberView, step: usize) -> String {
+        let votes = self.votes.as_ref().map(|(votes, _)| votes);
         let part = match (step, member.node == self.former.0, member.node == self.winner.0) {
             (0, true, _) if self.cause == Cause::Disconnected => "Disconnects.",
             (0, true, _) => "Stops leading.",
             (1, _, true) => "Asks: “Vote for me!”",
             (2, _, true) => "Counts a majority of votes.",
+            (2, ..) if votes.is_some_and(|votes| votes.granted.contains(&member.node)) => "Says yes.",
+            (2, ..) if votes.is_some_and(|votes| votes.late.contains(&member.node)) => {
+                "Says yes, too late to matter."
+            }
             (3, _, true) => "Leads, and sends heartbeats.",
             _ => "",
         };
         part.to_owned()
+    }
+}
+
+/// The cluster's members, and the former voters of the election on show. The cluster removes those soon after they have left, but
+/// the diagram needs their rows.
+#[derive(Default)]
+pub struct KnownMembers(Vec<MemberView>);
+
+impl KnownMembers {
+    pub fn update(&mut self, view: &ClusterView, election: Option<&Election>) -> Vec<MemberView> {
+        self.0.retain(|known| {
+            election.is_some_and(|election| election.had_voter(known.node))
+                && view.members.iter().all(|member| member.node != known.node)
+        });
+        for removed in &mut self.0 {
+            (removed.online, removed.role) = (false, RoleView::Learner);
+        }
+        self.0.extend_from_slice(&view.members);
+        self.0.clone()
     }
 }
 
@@ -125,7 +202,8 @@ pub fn Replay(props: &Props) -> Html {
         }
     });
     let Some(election) = &props.election else {
-        let hint = "To see an election, make another voter the leader, or close the leader’s tab.";
+        let hint = "To see an election, make another voter the leader, or close the leader’s tab. A closing tab hands over first: to \
+            see a failure, cut off its network.";
         return html! { <div id="election"><p class="quiet">{ hint }</p></div> };
     };
     let go = |to: Option<usize>, plays: bool| {
@@ -171,11 +249,16 @@ mod tests {
         let cause = |oldest_first: &[&What]| {
             let events =
                 oldest_first.iter().rev().map(|what| Happening { at: Time::ZERO, what: (*what).clone() });
-            Election::last(&events.collect()).map(|election| election.cause)
+            Election::of_events(&events.collect()).map(|election| election.cause)
         };
         assert_eq!(cause(&[&elected(ash)]), None);
         assert_eq!(cause(&[&elected(ash), &left, &lost, &elected(birch)]), Some(Cause::Disconnected));
         assert_eq!(cause(&[&elected(ash), &lost, &elected(birch), &transferred]), Some(Cause::Transfer));
+        let hands_over = What::LeaderHandsOver { node: ash, name: String::new() };
+        assert_eq!(
+            cause(&[&elected(ash), &hands_over, &lost, &left, &elected(birch)]),
+            Some(Cause::Transfer)
+        );
         assert_eq!(cause(&[&left, &elected(ash), &transferred, &lost, &elected(birch)]), Some(Cause::Other));
     }
 }

@@ -1,6 +1,7 @@
 //! The view *Cluster*: who leads, who votes, how far each log is, and the last election. It is sized for a projector; the
 //! figures are under *Details*.
 
+mod diagram;
 mod election;
 mod table;
 mod timeline;
@@ -12,12 +13,13 @@ use super::controller::Controller;
 use super::format::{self, count, plural};
 use super::model::Model;
 use super::navigation::{View, ViewLink};
+use super::notices::use_lasting;
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
 use super::rules::use_mode;
 use super::text;
 use crate::bridge::Connection;
-use election::{Election, Replay};
+use election::{Election, KnownMembers, Replay};
 use node::api::{ClusterView, MemberView, RoleView};
 use node::wire::invitation::Permission;
 use node::wire::session::Kind;
@@ -25,6 +27,9 @@ use yew::prelude::*;
 
 /// The number of log entries shown for each voter.
 const ENTRIES: u64 = 8;
+
+/// A healthy cluster admits a tab in less time.
+const JOINING_MS: u32 = 2000;
 
 const TERM: &str = "A term is a numbered period with at most one leader. Each election starts a new term, so members can tell \
     an old leader from the current one.";
@@ -43,11 +48,19 @@ pub fn Cluster(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (model, step, mode) = (&props.model, use_state_eq(|| None::<usize>), use_mode());
     let standing = RoomAddress::here().map(|place| text::standing(model, &place)).unwrap_or_default();
-    let Some(view) = &model.cluster else { return html! { <p id="standing">{ standing }</p> } };
-    let (voters, others): (Vec<&MemberView>, Vec<&MemberView>) =
-        in_order(model, view).into_iter().partition(|member| votes(member));
-    let others: Vec<&MemberView> = others.into_iter().filter(|member| member.online).collect();
-    let election = Election::last(&model.happenings);
+    // Rows that arrive while the tab joins would push everything else down.
+    let (has_waited, known) = (use_lasting(true, JOINING_MS), use_mut_ref(KnownMembers::default));
+    let Some(view) = model.cluster.as_ref().filter(|_| has_waited || model.is_loaded) else {
+        return html! { <p id="standing" key="joining">{ standing }</p> };
+    };
+    let election = Election::last(model);
+    // While something is wrong, the rows say what each voter does instead.
+    let drawn = election.as_ref().filter(|election| view.quorum.healthy && view.term == election.term);
+    let members = known.borrow_mut().update(view, drawn);
+    let has_row =
+        |member: &&MemberView| votes(member) || drawn.is_some_and(|election| election.had_voter(member.node));
+    let (voters, mut others): (Vec<_>, Vec<_>) = in_order(model, &members).into_iter().partition(has_row);
+    others.retain(|member| member.online);
     let last = voters.iter().map(|voter| voter.last).max().unwrap_or_default();
     let indexes = last.saturating_sub(ENTRIES) + 1..=last;
     let row = |member: &&MemberView| {
@@ -55,10 +68,10 @@ pub fn Cluster(props: &Props) -> Html {
         let is_marked = replayed.as_ref().is_some_and(|part| !part.is_empty());
         html! {
             <li key={member.node.to_string()} class={classes!((!member.online).then_some("gone"), is_marked.then_some("marked"))}>
-                <div class="who">{ name(model, member) }<small>{ about(member) }</small></div>
-                <div class="doing">{ replayed.map_or_else(|| doing(&controller, view, member), Html::from) }</div>
+                <div class="who">{ name(model, member) }<small>{ about(member) }{ make_leader(&controller, view, member) }</small></div>
+                <div class="doing"><span>{ replayed.unwrap_or_else(|| doing(view, member)) }</span></div>
                 <div class="log" role="img" aria-label={format!("Log written up to {}, committed up to {}", member.last, member.commit)}>
-                    { for indexes.clone().map(|index| entry(member, index)) }
+                    { for indexes.clone().map(|index| entry(view, member, index)) }
                 </div>
             </li>
         }
@@ -72,11 +85,18 @@ pub fn Cluster(props: &Props) -> Html {
             { headline(model, view) }
             <div class="columns-of-voters">
                 <div>{ "Voting members" }{ term("voting members", VOTERS) }</div>
-                <div class="doing" />
-                <div>{ "Log" }{ term("log", LOG) }</div>
+                <div class="doing">{ drawn.map(|_| "Last election, from left to right") }</div>
+                <div>{ "Log, each entry with its term" }{ term("log", LOG) }</div>
+                <div class="log indexes" aria-hidden="true">{ for indexes.clone().map(|index| html! { <span>{ short(index) }</span> }) }</div>
             </div>
-            <ul id="voters" class={(voters.len() > 5).then_some("many")}>{ for voters.iter().map(row) }</ul>
+            <div class={classes!("board", drawn.map(|_| "drawn"))}>
+                <ul id="voters" class={(voters.len() > 5).then_some("many")}>{ for voters.iter().map(row) }</ul>
+                { drawn.map(|election| diagram::draw(election, &voters, *step)) }
+            </div>
             <p class="legend">
+                if voters.iter().any(|member| member.online && !votes(member)) {
+                    <span>{ "The leader has chosen the voters again since. It keeps their number odd." }</span>
+                }
                 <span><i class="entry committed" />{ "committed: safe on a majority" }</span>
                 <span><i class="entry written" />{ "written only" }</span>
                 <span>{ "– not there yet" }</span>
@@ -84,7 +104,7 @@ pub fn Cluster(props: &Props) -> Html {
             <Replay {election} {step} />
             <div id="helpers">
                 <h3>{ match others.len() as u64 {
-                    0 => "Every member that is online votes".to_owned(),
+                    0 => "All members that are online are listed above".to_owned(),
                     more => format!("{} with counting", plural(more, "more member helps", "more members help")),
                 } }</h3>
                 <ul>{ for others.iter().map(|member| html! { <li key={member.node.to_string()}>{ name(model, member) }</li> }) }</ul>
@@ -106,8 +126,8 @@ pub fn Cluster(props: &Props) -> Html {
 }
 
 /// The leader first, then this tab, then the others by name.
-fn in_order<'a>(model: &Model, view: &'a ClusterView) -> Vec<&'a MemberView> {
-    let mut members: Vec<&MemberView> = view.members.iter().collect();
+fn in_order<'a>(model: &Model, members: &'a [MemberView]) -> Vec<&'a MemberView> {
+    let mut members: Vec<&MemberView> = members.iter().collect();
     members.sort_by_key(|member| (member.role != RoleView::Leader, !model.is_me(member.node), &member.name));
     members
 }
@@ -175,13 +195,14 @@ fn about(member: &MemberView) -> String {
         _ if !member.online => "offline",
         RoleView::Leader => "leads",
         RoleView::Candidate => "asks for votes",
-        _ => "follows",
+        RoleView::Follower => "follows",
+        _ => "no longer votes",
     };
     format!("{role}, {}", if member.kind == Kind::Tab { "browser" } else { "server" })
 }
 
-fn doing(controller: &Controller, view: &ClusterView, member: &MemberView) -> Html {
-    let doing = match member {
+fn doing(view: &ClusterView, member: &MemberView) -> String {
+    match member {
         MemberView { online: false, kind: Kind::Tab, .. } => {
             "Returns when the link is opened on that device.".to_owned()
         }
@@ -191,26 +212,30 @@ fn doing(controller: &Controller, view: &ClusterView, member: &MemberView) -> Ht
         MemberView { role: RoleView::Leader, .. } => "Puts all changes in order.".to_owned(),
         MemberView { lag: 0, .. } => "Is up to date.".to_owned(),
         MemberView { lag, .. } => format!("Is {} behind.", plural(*lag, "entry", "entries")),
-    };
-    let may_lead = member.role == RoleView::Follower && member.online && view.leader.is_some();
-    let (controller, node) = (controller.clone(), member.node);
-    html! {
-        <>
-            <span>{ doing }</span>
-            if may_lead && place::permission() == Permission::Manage {
-                <button class="link" onclick={move |_: MouseEvent| controller.transfer(node)}
-                    aria-label={format!("Make leader: {}", member.name)}>{ "Make leader" }</button>
-            }
-        </>
     }
 }
 
-fn entry(member: &MemberView, index: u64) -> Html {
-    // Only the last digits fit.
-    let label = if index < 1000 { count(index) } else { format!("…{:02}", index % 100) };
+fn make_leader(controller: &Controller, view: &ClusterView, member: &MemberView) -> Html {
+    let may_lead = member.role == RoleView::Follower && member.online && view.leader.is_some();
+    let (controller, node) = (controller.clone(), member.node);
+    html! {
+        if may_lead && place::permission() == Permission::Manage {
+            <button class="link" onclick={move |_: MouseEvent| controller.transfer(node)}
+                aria-label={format!("Make leader: {}", member.name)}>{ "Make leader" }</button>
+        }
+    }
+}
+
+/// Only committed entries show a term: one that is just written may differ from the entry in this tab's log.
+fn entry(view: &ClusterView, member: &MemberView, index: u64) -> Html {
     match (index <= member.commit, index <= member.last) {
-        (true, _) => html! { <i class="entry committed">{ label }</i> },
-        (_, true) => html! { <i class="entry written">{ label }</i> },
+        (true, _) => html! { <i class="entry committed">{ view.term_at(index).map(short) }</i> },
+        (_, true) => html! { <i class="entry written" /> },
         _ => html! { <i class="entry">{ "–" }</i> },
     }
+}
+
+/// Only the last digits fit into an entry.
+fn short(number: u64) -> String {
+    if number < 1000 { count(number) } else { format!("…{:02}", number % 100) }
 }

@@ -153,6 +153,7 @@ fn describe(model: &Model, what: &What) -> String {
             format!("Most voters were lost, so {name} rebuilt the cluster from the remaining data")
         }
         What::LevelRaised { level } => format!("The cluster upgraded to protocol level {level}"),
+        What::LeaderHandsOver { name, .. } => format!("{name} hands over"),
         What::LeaderLost { name, .. } => format!("Leader {name} was lost"),
         What::LeaderElected { name, term, after_micros: 0, .. } => format!("{name} leads in term {term}"),
         What::LeaderElected { name, term, after_micros, .. } => {

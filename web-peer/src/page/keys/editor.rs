@@ -10,6 +10,7 @@ use base::time::Duration;
 use node::api::{Consistency, ErrorCode, KeyView, Reply, Request};
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation, Version};
 use node::wire::invitation::Permission;
+use std::collections::HashSet;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -127,7 +128,7 @@ pub fn Editor(props: &Props) -> Html {
             { content }
             <h3>{ "The same in a terminal" }</h3>
             { for commands(key).map(|command| html! { <Copyable text={command} what="command" /> }) }
-            <p class="quiet">{ "For another room or relay, set WORDRAFT_RELAY to its link." }</p>
+            <p class="quiet">{ "First set WORDRAFT_RELAY to this room’s link, which is under Invite." }</p>
         </>
     }
 }
@@ -147,9 +148,30 @@ fn value(view: &KeyView, controls: Html) -> Html {
                 { view.by.clone().map(|by| fact("Changed by", by)) }
                 { fact("Expires", expiry.unwrap_or_else(|| "never".to_owned())) }
             </dl>
-            <pre id="key-value" tabindex="0" role="region" aria-label="Value">{ text_of(view).map_or_else(|| "This value is not text. The command below prints it.".to_owned(), indented) }</pre>
+            <Value text={text_of(view).map_or_else(|| "This value is not text. The command below prints it.".to_owned(), indented)} />
             <p class="choices">{ controls }</p>
         </>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ValueProps {
+    text: String,
+}
+
+/// Marks the lines that the previous value did not have.
+#[component]
+fn Value(ValueProps { text }: &ValueProps) -> Html {
+    let previous = use_mut_ref(|| text.clone());
+    let before = use_memo(text.clone(), |text| previous.replace(text.clone()));
+    let known: HashSet<&str> = before.lines().map(|line| line.trim_end_matches(',')).collect();
+    let lines: Vec<&str> = text.split_inclusive('\n').collect();
+    let is_known = |line: &str| known.contains(line.trim_end_matches(['\r', '\n']).trim_end_matches(','));
+    let runs = lines.chunk_by(|one, other| is_known(one) == is_known(other));
+    html! {
+        <pre id="key-value" tabindex="0" role="region" aria-label="Value">
+            { for runs.map(|run| if is_known(run[0]) { run.concat().into() } else { html! { <mark>{ run.concat() }</mark> } }) }
+        </pre>
     }
 }
 

@@ -19,12 +19,9 @@ pub struct Props {
 
 #[component]
 pub fn Keys(props: &Props) -> Html {
-    let was_opened = use_mut_ref(|| false);
-    *was_opened.borrow_mut() |= props.is_open;
-    match (super::place::only_watches(), *was_opened.borrow()) {
-        (true, _) => html! { <p class="notice">{ "View-only links show no keys." }</p> },
-        (_, true) => html! { <Store is_open={props.is_open} /> },
-        _ => Html::default(),
+    match super::place::only_watches() {
+        true => html! { <p class="notice">{ "View-only links show no keys." }</p> },
+        false => html! { <Store is_open={props.is_open} /> },
     }
 }
 
@@ -63,7 +60,9 @@ fn Store(props: &Props) -> Html {
                     <p class="warning" role="status">{ trouble }</p>
                 } else if store.has_more {
                     <p class="quiet">{ format!("These are the first {} keys. To find others, type how they begin.", count(store.keys.len() as u64)) }</p>
-                } else if keys.is_empty() && store.is_loaded {
+                } else if !store.is_loaded {
+                    <p class="quiet">{ "Loading …" }</p>
+                } else if keys.is_empty() {
                     <p class="quiet">{ if search.is_empty() { "No keys yet." } else { "No key matches." } }</p>
                 }
             </div>

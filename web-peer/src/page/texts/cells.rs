@@ -32,6 +32,13 @@ pub fn Cell(Props { document, field, value }: &Props) -> Html {
     }
 }
 
+/// Escape discards what was typed into a cell, as in a spreadsheet.
+pub fn cancel(event: &KeyboardEvent) -> Option<()> {
+    let cell: HtmlInputElement = event.target_dyn_into().filter(|_| event.key() == "Escape")?;
+    cell.set_value(&cell.get_attribute("data-saved")?);
+    Some(())
+}
+
 /// Contributors can change only the texts that they added.
 pub fn may_change(model: &Model, text: &Document, permission: Permission) -> bool {
     permission == Permission::Manage || text.by.as_ref().is_some_and(|by| model.is_me(by.id))

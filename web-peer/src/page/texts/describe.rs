@@ -23,6 +23,18 @@ pub struct Props {
 
 #[component]
 pub fn Describe(props: &Props) -> Html {
+    let was_opened = use_state_eq(|| false);
+    let form = was_opened.then(|| html! { <Form model={props.model.clone()} /> });
+    html! {
+        <details id="describe">
+            <summary onclick={move |_: MouseEvent| was_opened.set(true)}>{ "Set a field for several texts" }</summary>
+            { form }
+        </details>
+    }
+}
+
+#[component]
+fn Form(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (name, value) = (use_state(String::new), use_state(String::new));
     let ticked = use_state(BTreeSet::<DocumentId>::new);
@@ -67,37 +79,34 @@ pub fn Describe(props: &Props) -> Html {
         move |event: InputEvent| into.set(event.target_unchecked_into::<HtmlInputElement>().value())
     };
     html! {
-        <details id="describe">
-            <summary>{ "Set a field for several texts" }</summary>
-            <form onsubmit={submit}>
-                <p class="quiet">{ "Fields select and group texts. You can also paste columns from a spreadsheet into the table." }</p>
-                if texts.len() > 1 {
-                    <Ticks legend="Selected texts" {texts} ticked={(*ticked).clone()} on_change={move |now| ticked.set(now)} />
-                }
-                <div class="choices">
-                    <label class="pair">
-                        { "Field" }
-                        <input id="field" type="search" list="fields" required=true autocomplete="off" placeholder="for example author"
-                            value={(*name).clone()} oninput={write(&name)} />
-                    </label>
-                    <datalist id="fields">{ for names.iter().map(|name| html! { <option value={(*name).to_owned()} /> }) }</datalist>
-                    <label class="pair">
-                        { "Value" }
-                        <input id="value" type="search" list="values" autocomplete="off" placeholder="for example Jane Austen"
-                            value={(*value).clone()} oninput={write(&value)} />
-                    </label>
-                    <datalist id="values">
-                        { for same.iter().flat_map(|field| &field.values).map(|value| html! { <option value={value.label.clone()} /> }) }
-                    </datalist>
-                    <button type="submit">{ "Save" }</button>
-                </div>
-                <p class="quiet">{ "Clear the value to remove the field." }</p>
-                { match &*outcome {
-                    None => Html::default(),
-                    Some(Ok(saved)) => html! { <p role="status">{ saved.clone() }</p> },
-                    Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },
-                } }
-            </form>
-        </details>
+        <form onsubmit={submit}>
+            <p class="quiet">{ "Fields select and group texts. You can also paste columns from a spreadsheet into the table." }</p>
+            if texts.len() > 1 {
+                <Ticks legend="Selected texts" {texts} ticked={(*ticked).clone()} on_change={move |now| ticked.set(now)} />
+            }
+            <div class="choices">
+                <label class="pair">
+                    { "Field" }
+                    <input id="field" type="search" list="fields" required=true autocomplete="off" placeholder="for example author"
+                        value={(*name).clone()} oninput={write(&name)} />
+                </label>
+                <datalist id="fields">{ for names.iter().map(|name| html! { <option value={(*name).to_owned()} /> }) }</datalist>
+                <label class="pair">
+                    { "Value" }
+                    <input id="value" type="search" list="values" autocomplete="off" placeholder="for example Jane Austen"
+                        value={(*value).clone()} oninput={write(&value)} />
+                </label>
+                <datalist id="values">
+                    { for same.iter().flat_map(|field| &field.values).map(|value| html! { <option value={value.label.clone()} /> }) }
+                </datalist>
+                <button type="submit">{ "Save" }</button>
+            </div>
+            <p class="quiet">{ "Clear the value to remove the field." }</p>
+            { match &*outcome {
+                None => Html::default(),
+                Some(Ok(saved)) => html! { <p role="status">{ saved.clone() }</p> },
+                Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },
+            } }
+        </form>
     }
 }

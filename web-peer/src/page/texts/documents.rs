@@ -8,8 +8,9 @@ use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::top::use_typed;
 use super::super::{place, text};
-use super::cells::{Cell, Grid, may_change};
+use super::cells::{Cell, Grid, cancel, may_change};
 use super::describe::Describe;
+use base::ids::DocumentId;
 use node::state_machine::{Document, TextFields};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -31,16 +32,12 @@ pub fn Documents(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (model, (wanted, on_search)) = (&props.model, use_typed());
     let (folder, is_long, permission) = (use_folder(), model.documents.len() > ROWS_MAX, place::permission());
-    let texts = use_memo(
-        (model.documents.clone(), if is_long { wanted.to_lowercase() } else { String::new() }),
-        |(texts, wanted)| {
-            let mut texts: Vec<Rc<Document>> =
-                texts.values().filter(|text| text.name.to_lowercase().contains(wanted)).cloned().collect();
-            // As spreadsheets sort, so that pasted columns match.
-            texts.sort_by_cached_key(|text| text.name.to_lowercase());
-            texts
-        },
-    );
+    let wanted = if is_long { wanted.to_lowercase() } else { String::new() };
+    let texts = use_memo((model.documents.clone(), model.fields.clone(), wanted), |(.., wanted)| {
+        let mut texts = model.listed();
+        texts.retain(|text| text.name.to_lowercase().contains(wanted));
+        texts
+    });
     let more = texts.len().saturating_sub(ROWS_MAX);
     let (columns, words) = (Rc::new(columns(model)), model.words());
     let row = |text: &Rc<Document>| {
@@ -55,7 +52,8 @@ pub fn Documents(props: &Props) -> Html {
         html! {
             <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
                 columns={columns.clone()} fields={model.fields.get(&text.id).cloned().unwrap_or_default()}
-                may_change={may_change(model, text, permission)} />
+                may_change={may_change(model, text, permission)} copies={model.row_of(text)}
+                is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
     };
     let typed = Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone() };
@@ -66,7 +64,8 @@ pub fn Documents(props: &Props) -> Html {
                 <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
             }
             <div class="scroll" tabindex="0" role="region" aria-label="Stored texts">
-                <table id="documents" onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}>
+                <table id="documents" onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}
+                    onkeydown={|event| _ = cancel(&event)}>
                     <thead>
                         <tr>
                             <th scope="col"><bdi>{ folder.name().unwrap_or("name") }</bdi></th>
@@ -103,12 +102,16 @@ struct RowProps {
     columns: Rc<Vec<String>>,
     fields: TextFields,
     may_change: bool,
+    is_own: bool,
+    /// All texts that this row stands for.
+    copies: Vec<DocumentId>,
 }
 
 #[component]
 fn Row(props: &RowProps) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let RowProps { document, words, notes, columns, fields, may_change } = props;
+    let RowProps { document, words, notes, columns, fields, may_change, is_own, copies } = props;
+    let copies = copies.clone();
     let (id, mode, folder, is_open) = (document.id, use_mode(), use_folder(), use_state(|| false));
     let cell = |name: &String| {
         let value = fields
@@ -139,12 +142,12 @@ fn Row(props: &RowProps) -> Html {
             { for notes.iter().map(|note| html! { <tr><td class="warning" colspan={span.clone()}>{ note }</td></tr> }) }
             <tr hidden={!open}>
                 <td class="about" colspan={span}>
-                    { about(document, *words) }
+                    { about(document, *words, *is_own) }
                     if !place::only_watches() {
                         <span class="actions">
                             <button class="link" onclick={again} aria-label={format!("Count {}", document.name)}>{ "Count" }</button>
                             if *may_change {
-                                <button class="link" onclick={move |_: MouseEvent| controller.delete(id)} aria-label={format!("Delete {}", document.name)}>
+                                <button class="link" onclick={move |_: MouseEvent| controller.delete(id, copies.clone())} aria-label={format!("Delete {}", document.name)}>
                                     { "Delete" }
                                 </button>
                             }
@@ -157,10 +160,10 @@ fn Row(props: &RowProps) -> Html {
 }
 
 /// `Word document, 57 words, 1.2 kB`.
-fn about(document: &Document, words: Option<u64>) -> String {
+fn about(document: &Document, words: Option<u64>, is_own: bool) -> String {
     let kind = document.origin.as_ref().map(|origin| origin.kind.clone());
     let words = words.map(|words| plural(words, "word", "words"));
-    let by = document.by.as_ref().map(|by| format!("added by {}", by.name));
+    let by = document.by.as_ref().map(|by| format!("added by {}", if is_own { "you" } else { &by.name }));
     let expiry = document.expires_at.map(|_| "kept for a day".to_owned());
     let parts = kind.into_iter().chain(words).chain([bytes(document.bytes)]).chain(by).chain(expiry);
     parts.collect::<Vec<String>>().join(", ")

@@ -98,13 +98,13 @@ pub struct UploadsProps {
 /// Floats above the view, so that nothing moves while files arrive.
 #[component]
 pub fn Uploads(props: &UploadsProps) -> Html {
-    let Model { uploads, questions, files: [read, all], .. } = &*props.model;
+    let Model { uploads, questions, files: [done, all], .. } = &*props.model;
     html! {
         <div class="uploads">
             if *all > 1 {
                 <div class="progress">
-                    <label for="files-progress">{ format!("Adding file {} of {}", count(*read as u64 + 1), count(*all as u64)) }</label>
-                    <progress id="files-progress" max={all.to_string()} value={read.to_string()} />
+                    <label for="files-progress">{ format!("Adding file {} of {}", count(*done as u64 + 1), count(*all as u64)) }</label>
+                    <progress id="files-progress" max={all.to_string()} value={done.to_string()} />
                 </div>
             }
             { for uploads.iter().take(1).map(upload) }

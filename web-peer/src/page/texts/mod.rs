@@ -13,7 +13,7 @@ pub use job::Jobs;
 
 use super::ask::{Ask, use_question_in_address};
 use super::controller::Controller;
-use super::dropped::Dropped;
+use super::dropped::{self, Dropped};
 use super::folder::Folder;
 use super::format::plural;
 use super::model::Model;
@@ -21,11 +21,12 @@ use super::navigation::{View, ViewLink};
 use super::notices::use_lasting;
 use super::rules::{Rules, use_mode};
 use super::{place, text};
-use web_sys::DragEvent;
+use wasm_bindgen::JsCast as _;
+use web_sys::{DragEvent, HtmlElement, window};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// A room with texts usually loads in less time, and then never appears empty.
+/// A room with texts usually loads in less time, and then does not appear empty, unless the shell has shown it so already.
 const LOADING_MS: u32 = 600;
 
 #[derive(PartialEq, Properties)]
@@ -41,6 +42,16 @@ pub fn Texts(props: &Props) -> Html {
     let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
     use_question_in_address(model.asked.clone());
     let (has_waited, is_listed) = (use_lasting(true, LOADING_MS), use_state(|| false));
+    let has_shell = *use_memo((), |()| dropped::is_shell_shown());
+    use_effect_with((), {
+        let (controller, mode) = (controller.clone(), *mode);
+        move |()| {
+            dropped::take_from_shell(move |dropped| {
+                let controller = controller.clone();
+                spawn_local(async move { controller.count(dropped.into_files().await, mode) });
+            });
+        }
+    });
     let hover = |over: bool| {
         let hovered = hovered.clone();
         move |event: DragEvent| {
@@ -63,12 +74,15 @@ pub fn Texts(props: &Props) -> Html {
         }
     };
     let (over, leave) = (hover(true), hover(false));
+    let listed = use_memo(model.documents.clone(), |_| model.listed().len());
     let content = if !model.documents.is_empty() || !model.jobs.is_empty() && place::only_watches() {
-        let texts = plural(model.documents.len() as u64, "text", "texts");
+        let texts = plural(*listed as u64, "text", "texts");
         let (expanded, toggle) = (*is_listed, move |_: MouseEvent| is_listed.set(!*is_listed));
+        // The key keeps Yew from reusing the elements of the empty room, which would slide across the page.
         html! {
-            <div class="split">
+            <div key="split" class="split">
                 <div class={classes!("side", expanded.then_some("expanded"))}>
+                    <button class="skip" onclick={|_| _ = focus_search()}>{ "Skip to the search field" }</button>
                     <div class="title">
                         <h2>{ texts.clone() }</h2>
                         <button class="link unfold" aria-expanded={expanded.to_string()} onclick={toggle}>{ texts }</button>
@@ -89,7 +103,7 @@ pub fn Texts(props: &Props) -> Html {
                 </div>
             </div>
         }
-    } else if model.is_loaded || has_waited {
+    } else if model.is_loaded || has_waited || has_shell {
         welcome(model)
     } else {
         Html::default()
@@ -101,6 +115,11 @@ pub fn Texts(props: &Props) -> Html {
             <intake::Uploads model={model.clone()} />
         </div>
     }
+}
+
+/// Each text in the list has several tab stops.
+fn focus_search() -> Option<()> {
+    window()?.document()?.get_element_by_id("phrase")?.dyn_ref::<HtmlElement>()?.focus().ok()
 }
 
 fn welcome(model: &UseReducerHandle<Model>) -> Html {

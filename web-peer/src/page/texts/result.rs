@@ -1,6 +1,6 @@
 //! The result of a count.
 
-use super::super::chart::{Bar, BarTable};
+use super::super::chart::{Bar, BarTable, Row, RowsPicture};
 use super::super::cloud::Cloud;
 use super::super::controller::Controller;
 use super::super::folder::use_folder;
@@ -54,14 +54,14 @@ pub fn ResultView(props: &Props) -> Html {
             <dl class="totals">
                 { total("words", entries, &count(summary.totals.total)) }
                 if let Some(words) = props.texts.words_by_space {
-                    { total("by-space", "By spaces", &count(words)) }
+                    { total("by-space", "Words between spaces", &count(words)) }
                 }
                 { total("unique", "Different", &count(summary.totals.unique)) }
                 if let Some(characters) = characters {
                     { total("characters", "Characters", &count(characters.with_spaces)) }
                     { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
                 }
-                { total("lines", "Lines", &count(summary.totals.lines)) }
+                { total("lines", "Line breaks", &count(summary.totals.lines)) }
                 { total("bytes", "Size", &bytes(summary.totals.bytes)) }
             </dl>
             if summary.totals.total == 0 {
@@ -128,10 +128,13 @@ fn MostFrequent(props: &TableProps) -> Html {
             html! {
                 <div class="charts">
                     <div>
-                        <BarTable title="Most frequent" bars={listed} on_word={props.on_word.clone()} />
-                        if has_more {
-                            <button class="link" onclick={move |_: MouseEvent| limit.set(*limit * 5)}>{ "More words" }</button>
-                        }
+                        <BarTable title="Most frequent" bars={listed.clone()} on_word={props.on_word.clone()} />
+                        <p class="saves">
+                            if has_more {
+                                <button class="link" onclick={move |_: MouseEvent| limit.set(*limit * 5)}>{ "More words" }</button>
+                            }
+                            <RowsPicture title={format!("Frequent words in {}", props.name)} caption="Number of uses." rows={listed.iter().map(Row::from).collect::<Vec<_>>()} />
+                        </p>
                     </div>
                     <Cloud {bars} of={props.name.clone()} on_word={props.on_word.clone()} />
                 </div>
@@ -179,7 +182,7 @@ fn Documents(props: &DocumentsProps) -> Html {
                             <th scope="col" class="number">{ "Characters" }</th>
                             <th scope="col" class="number">{ "No spaces" }</th>
                         }
-                        <th scope="col" class="number">{ "Lines" }</th>
+                        <th scope="col" class="number">{ "Line breaks" }</th>
                         <th scope="col" class="number">{ "Size" }</th>
                     </tr>
                 </thead>

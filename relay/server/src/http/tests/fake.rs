@@ -185,6 +185,8 @@ impl FakeCluster {
             level: Level::FIRST,
             incomplete: Vec::new(),
             blocked: Vec::new(),
+            votes: None,
+            terms: Vec::new(),
         }
     }
 
