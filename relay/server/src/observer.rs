@@ -1,4 +1,4 @@
-//! The node that answers HTTP requests in a room where the relay has no nodes of its own: an observer. It joins the room's cluster, but stores no
+//! The node that answers HTTP requests in a room where the relay hosts no nodes: an observer. It joins the room's cluster, but stores no
 //! copies, counts nothing and never votes.
 
 use crate::driver::{

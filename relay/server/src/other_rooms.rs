@@ -1,7 +1,7 @@
 //! Serves the API of rooms other than the relay's own.
 //!
 //! The relay hosts no nodes there, so a room gets an [observer](crate::observer) with its first request. The observer stops when
-//! the room has been empty for a while, so the relay keeps nothing of a room that nobody uses.
+//! the room has been empty for a while, so the relay keeps nothing of an unused room.
 
 use crate::driver::DataError;
 use crate::observer::{ObserverConfig, ObserverNode, OnDemandNode};
@@ -17,7 +17,7 @@ use tokio::sync::Mutex;
 
 const LOG: &str = "relay::server::other_rooms";
 
-/// An observer stops if its room is empty at two checks in a row, so a reload of the only tab does not restart it.
+/// An observer stops if its room is empty at two consecutive checks, so a reload of the only tab does not restart it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The observers of a relay's other rooms. Clones share them.

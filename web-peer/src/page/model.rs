@@ -65,9 +65,8 @@ pub struct Model {
     pub questions: Vec<Question>,
     /// Warnings about the texts that this tab has read.
     pub notes: BTreeMap<DocumentId, Vec<String>>,
+    /// The job that the user selected, or whose texts the user added.
     pub selected: Option<JobId>,
-    /// The user selected the job or added its texts, so other users' counts do not replace it.
-    pub is_chosen: bool,
     pub end: Option<End>,
 }
 
@@ -395,8 +394,6 @@ impl Model {
         }
         if job.state != JobState::Running {
             self.progress.remove(&job.id);
-        } else if !self.is_chosen && !self.common.contains(&job.id) {
-            self.selected = Some(job.id);
         }
         self.jobs.insert(job.id, Rc::new(job));
     }
@@ -471,7 +468,7 @@ impl Reducible for Model {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;
             }
-            Action::Select(job) => (model.selected, model.is_chosen) = (Some(job), true),
+            Action::Select(job) => model.selected = Some(job),
             Action::Deleting { document, deletion } => {
                 model.deletions.insert(document, deletion);
             }

@@ -120,7 +120,7 @@ impl Controller {
                 Err(why) => Ok(Taken::Refused { why, file }),
             }
         });
-        // Results come in order, so all earlier files are done.
+        // Results arrive in order, so all earlier files are done.
         let advance = |(Taken::Stored { file, .. } | Taken::Refused { file, .. }): &Taken| {
             self.dispatch(Action::FilesDone(file - done.replace(*file)));
         };

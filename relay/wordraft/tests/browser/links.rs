@@ -35,6 +35,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     let link = format!("{here}/r/lobby#correct-horse");
     let browser = Browser::start().await;
     let tab = browser.open(&link).await;
+    tab.click("#invite > summary").await;
     tab.until("document.querySelectorAll('svg.qr').length == 2", PATIENCE).await;
     let contribute = scanned(&tab, 0).await;
     assert!(contribute.starts_with(&format!("{PUBLIC}/r/lobby#contribute.20")), "it expires: {contribute}");
@@ -44,7 +45,6 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     // As on a page that came without TLS.
     tab.run("Object.defineProperty(navigator, 'clipboard', { value: undefined })").await;
     let button = "[aria-label$='view-only link']";
-    tab.click("#invite > summary").await;
     tab.click(button).await;
     tab.until(&format!("document.querySelector(\"{button}\").textContent == 'Copied'"), PATIENCE).await;
     tab.screenshot("links").await;

@@ -1,4 +1,4 @@
-//! What members know about an election: who voted, whether the leader handed over, and the terms in the log.
+//! The report of an election: who voted, whether the leader handed over, and the terms in the log.
 
 use super::keys::put;
 use crate::api::{Reply, Request, What};

@@ -1,6 +1,7 @@
 //! A live copy of the names and versions of keys: a list, then a watch from the version of that list.
 
 use super::super::controller::{Controller, describe};
+use super::super::format::shorten;
 use base::limits;
 use base::time::Time;
 use futures_util::future::abortable;
@@ -67,8 +68,7 @@ impl Store {
 
 fn preview(value: &[u8]) -> String {
     let Ok(text) = str::from_utf8(value) else { return format!("{} bytes", value.len()) };
-    let start: String = text.chars().take(PREVIEW_CHARS).collect();
-    format!("“{start}{}”", if start.len() < text.len() { "…" } else { "" })
+    format!("“{}”", shorten(text, PREVIEW_CHARS))
 }
 
 /// If the store is too large to load, `search` is taken as a prefix.

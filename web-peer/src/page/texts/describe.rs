@@ -28,7 +28,8 @@ pub fn Describe(props: &Props) -> Html {
     html! {
         <details id="describe">
             <summary onclick={move |_: MouseEvent| was_opened.set(true)}>{ "Set a field for several texts" }</summary>
-            { form }
+            // Without this element, Yew would replace the summary during its click, and nothing would open.
+            <div>{ form }</div>
         </details>
     }
 }
