@@ -198,8 +198,8 @@ pub(crate) struct World {
     steps: u64,
     faults: u64,
     troubled: bool,
-    /// One disk is lost in a run, at most.
-    replaced: bool,
+    /// The member whose disk was lost. A run has one at most.
+    lost: Option<NodeId>,
     disk_latency_max: Duration,
     /// Whether this run injects bit rot.
     rots: bool,
@@ -336,7 +336,7 @@ impl World {
             steps: 0,
             faults: 0,
             troubled: true,
-            replaced: false,
+            lost: None,
             disk_latency_max,
             rots,
             verifies_reads: options.sabotage.is_none_or(Sabotage::verifies_reads),

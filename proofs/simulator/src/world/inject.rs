@@ -146,10 +146,10 @@ impl World {
     fn replace(&mut self, node: NodeId) {
         let has_disk = self.members.get(&node).filter(|member| member.profile.durable);
         let Some(kind) = has_disk.map(|member| member.profile.kind) else { return };
-        if self.replaced || self.members.len() < 4 || !self.can_spare(node) {
+        if self.lost.is_some() || self.members.len() < 4 || !self.can_spare(node) {
             return;
         }
-        self.replaced = true;
+        self.lost = Some(node);
         self.note(node, || "loses its disk".to_owned());
         self.kill(node);
         self.members.remove(&node);

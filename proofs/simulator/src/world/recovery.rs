@@ -3,7 +3,7 @@
 use super::{Due, World};
 use crate::checker::Violation;
 use crate::member::Member;
-use base::ids::{Hash, NodeId};
+use base::ids::{Hash, Kind, NodeId};
 use base::limits;
 use base::time::Duration;
 use node::program::{Level, Program};
@@ -71,6 +71,15 @@ impl World {
         self.transcript.line(self.now, || format!("== {}", self.network));
     }
 
+    /// A lost voter with an old program holds the level back until a third member with a disk takes its place. If there is none,
+    /// this starts a server, as the manual tells operators to.
+    fn replace_lost_voter(&mut self, membership: &Membership) {
+        let may_vote = self.members.values().filter(|member| member.profile.durable && !member.is_guest());
+        if may_vote.count() < 3 && self.lost.is_some_and(|lost| membership.is_voter(lost)) {
+            self.newcomer(Kind::Server);
+        }
+    }
+
     /// The first unmet condition of recovery, if any.
     pub(super) fn what_is_missing(&mut self) -> Result<Option<String>, Violation> {
         let seen: Vec<_> = (self.members.values())
@@ -92,8 +101,9 @@ impl World {
                 .as_ref()
                 .is_some_and(|process| process.node.state().programs.level() < Level::NEWEST)
         };
-        if let Some(behind) = self.members.values().find(behind) {
-            return Ok(Some(format!("{} at the newest level", behind.id)));
+        if let Some(behind) = self.members.values().find(behind).map(|member| member.id) {
+            self.replace_lost_voter(&top.raft.membership);
+            return Ok(Some(format!("{behind} at the newest level")));
         }
         let leader = *leader;
         let Some(process) = self.members.get(&leader).and_then(|member| member.process.as_ref()) else {
