@@ -82,7 +82,9 @@ pub fn Texts(props: &Props) -> Html {
         html! {
             <div key="split" class="split">
                 <div class={classes!("side", expanded.then_some("expanded"))}>
-                    <button class="skip" onclick={|_| _ = focus_search()}>{ "Skip to the search field" }</button>
+                    if !place::only_watches() {
+                        <button class="skip" onclick={|_| _ = focus_search()}>{ "Skip to the search field" }</button>
+                    }
                     <div class="title">
                         <h2>{ texts.clone() }</h2>
                         <button class="link unfold" aria-expanded={expanded.to_string()} onclick={toggle}>{ texts }</button>
@@ -117,7 +119,7 @@ pub fn Texts(props: &Props) -> Html {
     }
 }
 
-/// Each text in the list has several tab stops.
+/// Each text in an editable list has several tab stops.
 fn focus_search() -> Option<()> {
     window()?.document()?.get_element_by_id("phrase")?.dyn_ref::<HtmlElement>()?.focus().ok()
 }
