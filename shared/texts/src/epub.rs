@@ -5,6 +5,7 @@ use crate::package::Package;
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
 use crate::xml::{self, XmlEvent};
+use percent_encoding::percent_decode_str;
 use std::collections::BTreeMap;
 
 const WHAT: &str = "e-book";
@@ -75,7 +76,7 @@ fn is_encrypted(package: &mut Package, chapters: &[String], folder: &str) -> Res
 
 /// Resolves a relative URL, which may contain percent escapes and `..`, to the name of a zip entry.
 fn path(folder: &str, name: &str) -> String {
-    let name = percent_decode(name.split('#').next().unwrap_or_default());
+    let name = percent_decode_str(name.split('#').next().unwrap_or_default()).decode_utf8_lossy();
     let mut path: Vec<&str> = folder.split('/').filter(|part| !part.is_empty()).collect();
     for part in name.split('/') {
         match part {
@@ -85,26 +86,6 @@ fn path(folder: &str, name: &str) -> String {
         }
     }
     path.join("/")
-}
-
-fn percent_decode(name: &str) -> String {
-    let mut bytes = Vec::with_capacity(name.len());
-    let mut rest = name.as_bytes();
-    while let Some((&byte, after)) = rest.split_first() {
-        let digits =
-            after.get(..2).filter(|_| byte == b'%').and_then(|digits| std::str::from_utf8(digits).ok());
-        match digits.and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(escaped) => {
-                bytes.push(escaped);
-                rest = &after[2..];
-            }
-            None => {
-                bytes.push(byte);
-                rest = after;
-            }
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 #[cfg(test)]

@@ -52,7 +52,7 @@ impl<'a> Names<'a> {
         let far = wanted.len() / 4;
         let distance = |name: &str| {
             let is_near = wanted.len() <= COMPARED_BYTES_MAX && name.len().abs_diff(wanted.len()) <= far;
-            if is_near { distance(&wanted, name) } else { usize::MAX }
+            if is_near { strsim::levenshtein(&wanted, name) } else { usize::MAX }
         };
         let all = self.0.iter().map(|(end, texts)| {
             let end = end.to_lowercase();
@@ -125,20 +125,6 @@ fn number(text: &[u8]) -> (usize, &[u8]) {
     let digits = text.iter().take_while(|byte| byte.is_ascii_digit()).count();
     let zeros = text[..digits].iter().take_while(|digit| **digit == b'0').count();
     (digits, &text[zeros..digits])
-}
-
-/// The Levenshtein distance.
-fn distance(one: &str, other: &str) -> usize {
-    let mut row: Vec<usize> = (0..=other.chars().count()).collect();
-    for (above, letter) in one.chars().enumerate() {
-        let mut corner = std::mem::replace(&mut row[0], above + 1);
-        for (at, other) in other.chars().enumerate() {
-            let changed = corner + usize::from(letter != other);
-            corner = row[at + 1];
-            row[at + 1] = changed.min(corner + 1).min(row[at] + 1);
-        }
-    }
-    row.last().copied().unwrap_or_default()
 }
 
 /// An index for finding copies: texts with the same content and, apart from leading folders, the same name.

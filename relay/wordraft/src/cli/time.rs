@@ -3,7 +3,7 @@
 use base::time::{Duration, Time};
 use node::wire::minute::Minute;
 use server::api::Ttl;
-use std::time::SystemTime;
+use wordraft_relay::os::now;
 
 /// `7d`, `2027-01-31T18:00Z`, or with another offset from UTC and with seconds, as `date -Is` writes it.
 pub fn parse(text: &str) -> Result<Minute, String> {
@@ -46,11 +46,6 @@ fn time(text: &str) -> Option<Time> {
 fn numbers<const N: usize>(text: &str, between: char) -> Option<[u32; N]> {
     let parts = text.split(between).map(|part| part.parse().ok().filter(|_| !part.starts_with('+')));
     parts.collect::<Option<Vec<u32>>>()?.try_into().ok()
-}
-
-fn now() -> Time {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    Time::from_micros(u64::try_from(since.as_micros()).unwrap_or(u64::MAX))
 }
 
 pub fn ago(at: Time) -> String {
