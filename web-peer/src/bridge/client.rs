@@ -133,7 +133,7 @@ impl Client {
 
     pub async fn upload(
         &self,
-        blob: &Blob,
+        text: Attachment,
         options: UploadOptions,
         on_progress: impl Fn(UploadProgress) + 'static,
     ) -> Result<DocumentId, RequestError> {
@@ -144,7 +144,7 @@ impl Client {
         let (done, answer) = oneshot::channel();
         self.0.uploads.borrow_mut().insert(id, PendingUpload { on_progress: Box::new(on_progress), done });
         let abandon = AbandonOnDrop { client: self, id };
-        if self.send(ToWorker::Upload { id, options }, Attachment::Blob(blob.clone())).is_err() {
+        if self.send(ToWorker::Upload { id, options }, text).is_err() {
             self.0.uploads.borrow_mut().remove(&id);
         }
         let result = answer.await.unwrap_or_else(|oneshot::Canceled| Err(stopped(true)));

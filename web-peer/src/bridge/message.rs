@@ -4,6 +4,7 @@ use base::codec::{self, DecodeError};
 use js_sys::{Array, Uint8Array};
 use serde::{Serialize, de::DeserializeOwned};
 use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::JsFuture;
 use web_sys::Blob;
 
 /// What a worker posts, as a plain string, once its Wasm runs and listens. Messages before that would be lost.
@@ -31,6 +32,30 @@ pub enum Attachment {
     Blob(Blob),
     /// Transferred without a copy. The receiver copies it into Wasm memory only if needed.
     Bytes(Uint8Array),
+}
+
+impl Attachment {
+    /// In bytes.
+    pub fn size(&self) -> u64 {
+        match self {
+            Attachment::None => 0,
+            Attachment::Blob(blob) => blob.size() as u64,
+            Attachment::Bytes(bytes) => bytes.length().into(),
+        }
+    }
+
+    /// Reads a range of bytes, or as much of it as there is.
+    pub async fn read(&self, from: u64, bytes_max: usize) -> Result<Vec<u8>, JsValue> {
+        let [from, end] = [from, from + bytes_max as u64].map(|at| at.min(self.size()));
+        let buffer = match self {
+            Attachment::None => return Ok(Vec::new()),
+            Attachment::Bytes(bytes) => return Ok(bytes.subarray(from as u32, end as u32).to_vec()),
+            // Slicing is a round trip to another process.
+            Attachment::Blob(blob) if end - from == self.size() => blob.array_buffer(),
+            Attachment::Blob(blob) => blob.slice_with_f64_and_f64(from as f64, end as f64)?.array_buffer(),
+        };
+        Ok(Uint8Array::new(&JsFuture::from(buffer).await?).to_vec())
+    }
 }
 
 /// Posts a message. Fails only when the receiver is being torn down.

@@ -1,6 +1,6 @@
 //! Tests of batching, and of requests to a stopped node.
 
-use super::{CallId, Client, Notice, Start, ToWorker, UploadOptions, fits, in_pieces};
+use super::{Attachment, CallId, Client, Notice, Start, ToWorker, UploadOptions, fits, in_pieces};
 use base::limits;
 use bytes::Bytes;
 use futures_channel::oneshot;
@@ -8,7 +8,6 @@ use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{KeyChange, Retention};
 use std::cell::Cell;
 use wasm_bindgen_test::wasm_bindgen_test;
-use web_sys::Blob;
 
 fn puts(count: usize, value_bytes: usize) -> Vec<Request> {
     let value = Bytes::from(vec![7; value_bytes]);
@@ -72,6 +71,6 @@ async fn a_node_that_has_stopped_was_not_asked_and_nobody_waits_for_it() {
     assert_eq!(codes(asked_before), [ErrorCode::UnknownOutcome; 3]);
     assert_eq!(codes(client.requests(puts(2, 1)).await), [ErrorCode::NotReady; 2]);
     let options = UploadOptions { name: String::new(), retention: Retention::Keep, origin: None };
-    let uploaded = client.upload(&Blob::new().expect("an empty blob"), options, |_| {}).await;
+    let uploaded = client.upload(Attachment::None, options, |_| {}).await;
     assert_eq!(uploaded.expect_err("no node").code, ErrorCode::NotReady);
 }

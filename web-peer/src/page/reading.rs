@@ -5,11 +5,9 @@ use crate::failure::text_of;
 use crate::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
-use js_sys::Uint8Array;
 use node::state_machine::Origin;
 use texts::{HEAD_BYTES, Kind, WINDOW_BYTES};
 use wasm_bindgen::prelude::*;
-use wasm_bindgen_futures::JsFuture;
 use web_sys::{Blob, MessageEvent, Worker};
 
 /// The script that loads the worker for files.
@@ -38,7 +36,7 @@ impl BroughtFile {
     }
 }
 
-pub type ReadText = (TextOfFile, Blob);
+pub type ReadText = (TextOfFile, Attachment);
 
 /// Reads files sequentially. Dropping it terminates the worker.
 #[derive(Default)]
@@ -103,30 +101,28 @@ pub async fn as_plain_text(file: &BroughtFile) -> Plain {
 async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, JsValue> {
     let BroughtFile { name, encoding, .. } = file;
     // Each read of a blob is a round trip to another process, so a small file is read only once.
-    let whole =
-        if blob.size() <= SMALL_FILE_BYTES { Some(slice(blob, 0.0, SLICE_BYTES).await?) } else { None };
-    let slice = async |from: f64, bytes: usize| match &whole {
-        Some(whole) => Ok(whole.iter().skip(from as usize).take(bytes).copied().collect()),
-        None => slice(blob, from, bytes).await,
-    };
-    let head = slice(0.0, HEAD_BYTES).await?;
+    let mut content = Attachment::Blob(blob.clone());
+    if blob.size() <= SMALL_FILE_BYTES {
+        content = Attachment::Bytes(content.read(0, SLICE_BYTES).await?.as_slice().into());
+    }
+    let head = content.read(0, HEAD_BYTES).await?;
     let mark = if head.starts_with(UTF_8_MARK) { UTF_8_MARK.len() } else { 0 };
     if encoding.is_some() || !texts::is_plain(name, &head[mark..]) {
         return Ok(None);
     }
-    let mut at = mark as f64;
+    let mut at = mark as u64;
     let mut encoding = None;
-    while at < blob.size() && encoding.is_none() {
-        let piece = slice(at, SLICE_BYTES).await?;
+    while at < content.size() && encoding.is_none() {
+        let piece = content.read(at, SLICE_BYTES).await?;
         if let Some(first) = piece.iter().position(|byte| !byte.is_ascii()) {
             // As in the file worker, the window that starts at the first non-ASCII byte determines the encoding.
-            let window = slice(at + first as f64, WINDOW_BYTES).await?;
+            let window = content.read(at + first as u64, WINDOW_BYTES).await?;
             match std::str::from_utf8(&window) {
                 Err(error) if error.error_len().is_some() || window.len() < WINDOW_BYTES => return Ok(None),
                 _ => encoding = Some("UTF-8".to_owned()),
             }
         }
-        at += SLICE_BYTES as f64;
+        at += SLICE_BYTES as u64;
     }
     let origin = Origin {
         kind: Kind::Plain.to_string(),
@@ -137,12 +133,11 @@ async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, J
         characters: None,
     };
     let text = TextOfFile { name: name.clone(), origin, notes: Vec::new(), foreign: Vec::new() };
-    Ok(Some((text, blob.slice_with_f64(mark as f64)?)))
-}
-
-async fn slice(blob: &Blob, from: f64, bytes: usize) -> Result<Vec<u8>, JsValue> {
-    let slice = blob.slice_with_f64_and_f64(from, from + bytes as f64)?;
-    Ok(Uint8Array::new(&JsFuture::from(slice.array_buffer()).await?).to_vec())
+    let without_mark = match content {
+        Attachment::Bytes(bytes) => Attachment::Bytes(bytes.subarray(mark as u32, bytes.length())),
+        _ => Attachment::Blob(blob.slice_with_f64(mark as f64)?),
+    };
+    Ok(Some((text, without_mark)))
 }
 
 fn refused(name: &str, message: String, hint: &str) -> RefusedFile {
@@ -214,7 +209,7 @@ async fn read(
     let mut texts = Vec::new();
     loop {
         match files.hear().await? {
-            (FromFiles::Text(text), Attachment::Blob(blob)) => texts.push(Ok((text, blob))),
+            (FromFiles::Text(text), content) => texts.push(Ok((text, content))),
             (FromFiles::Refused(refused), _) => texts.push(Err(refused)),
             (FromFiles::Done, _) => return Some(texts),
             _ => return None,

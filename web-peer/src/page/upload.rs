@@ -131,15 +131,15 @@ impl Controller {
         &self,
         client: &Client,
         file: usize,
-        (text, blob): ReadText,
+        (text, content): ReadText,
     ) -> Result<Taken, RequestError> {
         let (key, name, origin) = (self.next_key(), text.name, text.origin);
-        self.dispatch(Action::UploadStarted { key, name: name.clone(), bytes: blob.size() as u64 });
+        self.dispatch(Action::UploadStarted { key, name: name.clone(), bytes: content.size() });
         let controller = self.clone();
         let on_progress = move |to| controller.dispatch(Action::UploadProgress { key, progress: to });
         let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
         let options = UploadOptions { name, retention: Retention::Keep, origin: Some(origin) };
-        let stored = client.upload(&blob, options, on_progress).await;
+        let stored = client.upload(content, options, on_progress).await;
         self.dispatch(Action::UploadEnded { key });
         let document = stored?;
         if !text.notes.is_empty() {
@@ -173,9 +173,6 @@ impl Controller {
         }
         self.name_refused(&refused);
         let job = if documents.is_empty() { None } else { self.submit(documents.clone(), mode).await };
-        if let Some(job) = job {
-            self.select(job);
-        }
         for (encoding, (unsure, mut shown)) in questions {
             shown.truncate(NAMED_MAX);
             let (key, files, documents) = (self.next_key(), files.clone(), documents.clone());

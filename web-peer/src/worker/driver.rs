@@ -239,9 +239,7 @@ impl Driver {
                 }
             }
             ToWorker::Upload { id, options } => {
-                if let Attachment::Blob(blob) = attachment {
-                    self.uploads.insert(id, Upload::start(id, options, blob, self.signals.clone()));
-                }
+                self.uploads.insert(id, Upload::start(id, options, attachment, self.signals.clone()));
             }
             ToWorker::Rename { name } if is_name(&name) => {
                 self.files.remember_name(&name);

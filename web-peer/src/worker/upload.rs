@@ -3,7 +3,7 @@
 use super::signal::{Signal, Signals};
 use super::slots::pause;
 use super::tell_page;
-use crate::bridge::{CallId, ToPage, UploadOptions, UploadProgress};
+use crate::bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress};
 use crate::failure::text_of;
 use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
@@ -12,16 +12,15 @@ use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
-use js_sys::Uint8Array;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use std::cell::Cell;
 use std::rc::Rc;
-use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::Blob;
+use wasm_bindgen::JsValue;
+use wasm_bindgen_futures::spawn_local;
 use words::Chunker;
 
 /// The size of one read.
-const SLICE_BYTES: u64 = 1 << 20;
+const SLICE_BYTES: usize = 1 << 20;
 
 /// Retry for five minutes, in case the tab has not joined yet or the relay is restarting.
 const ATTEMPTS_MAX: u32 = 600;
@@ -33,9 +32,9 @@ pub struct Upload {
 }
 
 impl Upload {
-    pub fn start(id: CallId, options: UploadOptions, blob: Blob, signals: Signals) -> Upload {
+    pub fn start(id: CallId, options: UploadOptions, text: Attachment, signals: Signals) -> Upload {
         let cancelled = Rc::new(Cell::new(false));
-        let work = Work { id, blob, signals: signals.clone(), cancelled: cancelled.clone() };
+        let work = Work { id, text, signals: signals.clone(), cancelled: cancelled.clone() };
         spawn_local(async move {
             let result = work.carry_out(options).await;
             // Reply directly, because the node may have stopped while the page is still waiting.
@@ -52,7 +51,7 @@ impl Upload {
 
 struct Work {
     id: CallId,
-    blob: Blob,
+    text: Attachment,
     signals: Signals,
     cancelled: Rc<Cell<bool>>,
 }
@@ -80,11 +79,10 @@ impl Work {
 
     /// Returns the chunker, which has counted the text's words and characters.
     async fn send_chunks(&self, upload: UploadId) -> Result<Chunker, RequestError> {
-        let mut progress = UploadProgress { bytes: self.blob.size() as u64, bytes_stored: 0 };
-        let mut chunks = Chunks { blob: &self.blob, at: 0, chunker: Chunker::new() };
+        let mut progress = UploadProgress { bytes: self.text.size(), bytes_stored: 0 };
+        let mut chunks = Chunks { text: &self.text, at: 0, chunker: Chunker::new() };
         let mut on_their_way = FuturesUnordered::new();
         let mut positions = 0u32..;
-        self.tell(progress);
         while let Some(chunk) = chunks.next().await? {
             if self.cancelled.get() {
                 return Err(error(ErrorCode::Conflict, "the upload was cancelled", "start it again"));
@@ -154,16 +152,16 @@ impl Work {
     }
 }
 
-/// Splits a blob into chunks, with at most one slice and one chunk in memory.
+/// Splits a text into chunks, with at most one slice and one chunk in memory.
 struct Chunks<'a> {
-    blob: &'a Blob,
+    text: &'a Attachment,
     at: u64,
     chunker: Chunker,
 }
 
 impl Chunks<'_> {
     async fn next(&mut self) -> Result<Option<Bytes>, RequestError> {
-        let size = self.blob.size() as u64;
+        let size = self.text.size();
         loop {
             if let Some(chunk) = self.chunker.next_chunk() {
                 return Ok(Some(chunk));
@@ -171,21 +169,15 @@ impl Chunks<'_> {
             if self.at >= size {
                 return Ok(self.chunker.finish());
             }
-            let end = self.at.saturating_add(SLICE_BYTES).min(size);
-            self.chunker.push(&self.slice(end).await?);
-            self.at = end;
+            self.chunker.push(&self.text.read(self.at, SLICE_BYTES).await.map_err(unreadable)?);
+            self.at += SLICE_BYTES as u64;
         }
     }
+}
 
-    async fn slice(&self, end: u64) -> Result<Vec<u8>, RequestError> {
-        let unreadable = |thrown| {
-            let message = format!("the file cannot be read: {}", text_of(&thrown));
-            error(ErrorCode::BadRequest, &message, "it may have been changed or deleted: choose it again")
-        };
-        let slice = self.blob.slice_with_f64_and_f64(self.at as f64, end as f64).map_err(unreadable)?;
-        let buffer = JsFuture::from(slice.array_buffer()).await.map_err(unreadable)?;
-        Ok(Uint8Array::new(&buffer).to_vec())
-    }
+fn unreadable(thrown: JsValue) -> RequestError {
+    let message = format!("the file cannot be read: {}", text_of(&thrown));
+    error(ErrorCode::BadRequest, &message, "it may have been changed or deleted: choose it again")
 }
 
 fn too_long() -> RequestError {
