@@ -5,6 +5,7 @@
 
 use super::controller::Controller;
 use super::model::{Action, Deletion};
+use super::place;
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
 use node::api::{ErrorCode, Request};
@@ -33,6 +34,8 @@ impl Controller {
     pub fn undo_deletion(&self, document: DocumentId) {
         if self.deletions().remove(&document).is_some() {
             self.dispatch(Action::Kept { document });
+            // The row is back after the next render.
+            Timeout::new(0, move || _ = place::focus(&format!("text-{document}"))).forget();
         }
     }
 

@@ -10,6 +10,7 @@ mod cloud;
 mod cluster;
 mod controller;
 mod copyable;
+mod delay;
 mod deletion;
 mod dropped;
 mod encoding;
@@ -44,6 +45,7 @@ mod watcher;
 
 use crate::bridge::{Connection, Notice};
 use controller::Controller;
+use delay::Later;
 use futures_util::future::join;
 use model::{End, Model};
 use navigation::View;
@@ -73,7 +75,7 @@ fn App() -> Html {
         }
     });
 
-    let view = navigation::use_view_of_address();
+    let view = navigation::use_view_of_address(model.leader().is_some_and(|leader| model.is_me(leader.node)));
     let refusal = match &model.connection {
         Some(Connection::Refused { reason, outdated }) if model.end.is_none() => {
             Some(refusal(reason, *outdated))
@@ -100,7 +102,7 @@ fn App() -> Html {
                             <Ended end={model.end.clone()} />
                             { refusal }
                             { section(View::Texts, html! { <texts::Texts model={model.clone()} {connected} /> }) }
-                            { section(View::Cluster, html! { <cluster::Cluster model={model.clone()} /> }) }
+                            { section(View::Cluster, html! { <Later><cluster::Cluster model={model.clone()} /></Later> }) }
                             { section(View::Keys, html! { <keys::Keys is_open={*view == View::Keys && is_usable} /> }) }
                             <cluster::Announcer model={model.clone()} />
                         </main>

@@ -71,19 +71,20 @@ fn step() -> Option<String> {
     window()?.history().ok()?.state().ok()?.as_string()
 }
 
-/// The view on show. It follows *Back* and *Forward*, and names the browser's tab.
+/// The view on show. It follows *Back* and *Forward*, and names the browser's tab, with a star if the tab `leads`.
 #[hook]
-pub fn use_view_of_address() -> UseStateHandle<View> {
+pub fn use_view_of_address(leads: bool) -> UseStateHandle<View> {
     let view = use_state_eq(View::of_address);
     use_effect_with((), {
         let view = view.clone();
         move |()| lifecycle::on_history(move || view.set(View::of_address()))
     });
-    use_effect_with(*view, |view| {
+    use_effect_with((*view, leads), |(view, leads)| {
         // Browsers record titles in their history.
         let place = RoomAddress::here().ok().filter(|_| !link::leaves_no_history());
         if let Some((place, document)) = place.zip(window().and_then(|window| window.document())) {
-            document.set_title(&format!("{} · {} · wordraft", view.title(), place.room));
+            let star = if *leads { "★ " } else { "" };
+            document.set_title(&format!("{star}{} · {} · wordraft", view.title(), place.room));
         }
     });
     view

@@ -1,11 +1,12 @@
 //! Problems and warnings, shown at the bottom of the window so that they do not shift the layout.
 
 use super::controller::Controller;
+use super::delay::use_lasting;
 use super::model::{Model, Problem};
 use super::place::RoomAddress;
 use super::{format, text};
 use crate::bridge::Connection;
-use gloo_timers::callback::{Interval, Timeout};
+use gloo_timers::callback::Interval;
 use node::api::{ClusterView, Reply, Request, TroubleCode};
 use node::wire::session::Kind;
 use std::rc::Rc;
@@ -129,24 +130,4 @@ fn use_missing(is_waiting: bool) -> Vec<String> {
         }
     });
     (*missing).clone()
-}
-
-/// Whether a condition has held for this long.
-#[hook]
-pub fn use_lasting(is_so: bool, milliseconds: u32) -> bool {
-    let lasts = use_state_eq(|| false);
-    use_effect_with(is_so, {
-        let lasts = lasts.clone();
-        move |is_so| {
-            let timer = is_so.then(|| {
-                let lasts = lasts.clone();
-                Timeout::new(milliseconds, move || lasts.set(true))
-            });
-            move || {
-                drop(timer);
-                lasts.set(false);
-            }
-        }
-    });
-    is_so && *lasts
 }

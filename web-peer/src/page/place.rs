@@ -11,7 +11,7 @@ use node::wire::host::is_loopback;
 use node::wire::invitation::{Credential, Invitation, Permission};
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{AbortSignal, Headers, RequestInit, Response, window};
+use web_sys::{AbortSignal, Headers, HtmlElement, RequestInit, Response, window};
 
 /// Session storage: the slot that this very tab held before it was reloaded.
 const SLOT_KEY: &str = "wordraft slot";
@@ -242,6 +242,10 @@ pub fn remember_slot(slot: u32) {
         // Without session storage, a reload just takes any free slot.
         let _refused = session.set_item(SLOT_KEY, &slot.to_string());
     }
+}
+
+pub fn focus(id: &str) -> Option<()> {
+    window()?.document()?.get_element_by_id(id)?.dyn_ref::<HtmlElement>()?.focus().ok()
 }
 
 pub fn go_home() {

@@ -87,6 +87,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     assert_eq!(tab.run("return document.activeElement.textContent").await, "Undo");
     tab.click(".deleting + .actions button").await;
     see_texts(&tab, &["diary", "essay"]).await;
+    tab.until("document.activeElement.title == 'essay'", PATIENCE).await;
 
     // A page that is closed or reloaded meanwhile deletes nothing.
     tab.click(".name[title=essay]").await;

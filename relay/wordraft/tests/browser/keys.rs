@@ -30,6 +30,11 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     tab.type_into("#key-text", " 2").await;
     tab.click("#to-cluster").await;
     tab.click("#to-keys").await;
+    // The draft also outlives a look at another key.
+    tab.click("#tree > ul > li > button").await;
+    see(&tab, "#key-value", "red").await;
+    tab.click("#tree details button").await;
+    tab.element("#key-form").await;
     room.put("kv/class/room", "cellar").await.unwrap().ok();
     tab.click("#key-form [type=submit]").await;
     see(&tab, "#key-form [role=alert]", "Someone else has changed").await;
@@ -46,6 +51,9 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     tab.click("#key-form [type=submit]").await;
     see(&tab, "#key-value", "cellar 3").await;
     assert_eq!(value("class/room").await, "cellar 3");
+    tab.until("document.activeElement.id == 'key-title'", PATIENCE).await;
+    tab.reload().await;
+    see(&tab, "#key-value", "cellar 3").await;
 
     tab.click("#delete-key").await;
     tab.click("#delete-for-everyone").await;

@@ -2,7 +2,8 @@
 
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
-use super::super::format::{plural, rate};
+use super::super::folder::use_folder;
+use super::super::format::{plural, rate, shorten};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
@@ -13,6 +14,8 @@ use yew::prelude::*;
 
 /// Words of each text on the page.
 const TOP: &str = "25";
+
+const HEADING_CHARS_MAX: usize = 10;
 
 /// Where many words are compared, chance makes some differences with less evidence.
 const EVIDENCE_MIN: f64 = 15.13;
@@ -66,13 +69,14 @@ fn sides(report: &ComparisonReport, names: &[Option<String>; 2], on_word: &Callb
     let export = export::table("keywords", Sheet::from(report));
     let sides = [&report.typical.a, &report.typical.b];
     let words = || sides.into_iter().flatten();
+    let name = |side: usize| names[side].clone().unwrap_or_else(|| report.texts[side].name.clone());
     // Bars of both sides can be compared.
     let longest = [largest(words().map(|word| word.g2)), largest(words().map(|word| word.log_ratio))];
     html! {
         <>
             <div class="charts">
                 { for sides.into_iter().enumerate().map(|(side, words)| html! {
-                    <Words {side} name={names[side].clone().unwrap_or_else(|| report.texts[side].name.clone())} total={report.texts[side].total} words={words.clone()} {longest} on_word={on_word.clone()} />
+                    <Words {side} names={[name(side), name(1 - side)]} total={report.texts[side].total} words={words.clone()} {longest} on_word={on_word.clone()} />
                 }) }
             </div>
             <p class="saves">{ export }</p>
@@ -83,7 +87,8 @@ fn sides(report: &ComparisonReport, names: &[Option<String>; 2], on_word: &Callb
 #[derive(PartialEq, Properties)]
 struct WordsProps {
     side: usize,
-    name: String,
+    /// Of this side, and of the other.
+    names: [String; 2],
     total: u64,
     words: Vec<ComparedWord>,
     /// The most evidence, and the largest difference.
@@ -93,7 +98,8 @@ struct WordsProps {
 
 #[component]
 fn Words(props: &WordsProps) -> Html {
-    let WordsProps { side, name, total, words, longest: [evidence, size], on_word } = props;
+    let WordsProps { side, names, total, words, longest: [evidence, size], on_word } = props;
+    let folder = use_folder();
     let row = |word: &ComparedWord| {
         html! {
             <Row key={word.word.clone()} word={word.word.clone()} columns=5 formulas={word.formulas.clone()} on_word={on_word.clone()}>
@@ -109,7 +115,7 @@ fn Words(props: &WordsProps) -> Html {
     html! {
         <table class="figures">
             <caption>
-                { "Keywords of " }<bdi>{ name.clone() }</bdi>
+                { "Keywords of " }<bdi>{ names[0].clone() }</bdi>
                 <span class="quiet">{ format!(" {}", plural(*total, "word", "words")) }</span>
             </caption>
             <thead>
@@ -121,8 +127,9 @@ fn Words(props: &WordsProps) -> Html {
                     <td rowspan="2" />
                 </tr>
                 <tr>
-                    <th scope="col" class="number">{ "here" }</th>
-                    <th scope="col" class="number">{ "there" }</th>
+                    { for names.iter().map(|name| html! {
+                        <th scope="col" class="number" title={name.clone()}><bdi>{ shorten(&folder.shorten(name), HEADING_CHARS_MAX) }</bdi></th>
+                    }) }
                 </tr>
             </thead>
             <tbody>{ for sure.iter().map(row) }</tbody>

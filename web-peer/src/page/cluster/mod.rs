@@ -10,10 +10,10 @@ pub use table::Recording;
 pub use timeline::Announcer;
 
 use super::controller::Controller;
+use super::delay::use_lasting;
 use super::format::{self, count, plural};
 use super::model::Model;
 use super::navigation::{View, ViewLink};
-use super::notices::use_lasting;
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
 use super::rules::use_mode;

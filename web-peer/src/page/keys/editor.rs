@@ -6,12 +6,12 @@ use super::super::controller::{Controller, describe};
 use super::super::copyable::{CopyButton, Copyable};
 use super::super::format::{bytes, plural};
 use super::super::place;
-use base::time::Duration;
+use super::form::{Draft, Form};
 use node::api::{Consistency, ErrorCode, KeyView, Reply, Request};
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation, Version};
 use node::wire::invitation::Permission;
 use std::collections::HashSet;
-use web_sys::{HtmlInputElement, HtmlTextAreaElement};
+use web_sys::window;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -39,7 +39,18 @@ enum Doing {
 #[component]
 pub fn Editor(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let (read, doing) = (use_state(|| None::<Result<KeyView, String>>), use_state(|| Doing::Reading));
+    let read = use_state(|| None::<Result<KeyView, String>>);
+    let doing = use_state(|| {
+        let before = Draft::of(props.name.as_ref()).and_then(|draft| draft.before);
+        before.map_or(Doing::Reading, |before| Doing::Editing(Box::new(before)))
+    });
+    // Saving or deleting removes the button that had the focus.
+    use_effect_with(((*doing).clone(), matches!(*read, Some(Ok(_)))), |_| {
+        let focused = window().and_then(|window| window.document()?.active_element());
+        if focused.is_none_or(|focused| focused.tag_name() == "BODY") {
+            place::focus("key-title");
+        }
+    });
     use_effect_with((props.name.clone(), props.version), {
         let (controller, read) = (controller.clone(), read.setter());
         move |(key, _)| {
@@ -124,7 +135,7 @@ pub fn Editor(props: &Props) -> Html {
     };
     html! {
         <>
-            <h2 class="asked"><code>{ key.as_str() }</code></h2>
+            <h2 id="key-title" class="asked" tabindex="-1"><code>{ key.as_str() }</code></h2>
             { content }
             <h3>{ "The same in a terminal" }</h3>
             { for commands(key).map(|command| html! { <Copyable text={command} what="command" /> }) }
@@ -133,7 +144,7 @@ pub fn Editor(props: &Props) -> Html {
     }
 }
 
-fn text_of(view: &KeyView) -> Option<&str> {
+pub fn text_of(view: &KeyView) -> Option<&str> {
     str::from_utf8(view.value.as_deref().unwrap_or_default()).ok()
 }
 
@@ -216,7 +227,7 @@ fn commands(key: &Key) -> impl Iterator<Item = String> {
         .map(move |(verb, rest)| format!("wordraft kv {verb} {quoted}{rest}"))
 }
 
-async fn apply(controller: &Controller, change: KeyChange) -> Result<(), String> {
+pub async fn apply(controller: &Controller, change: KeyChange) -> Result<(), String> {
     let is_new = change.condition == Condition::Absent;
     match controller.ask(Request::ChangeKey { change }).await {
         Some(Ok(Reply::KeyConflict { .. })) if is_new => {
@@ -228,80 +239,6 @@ async fn apply(controller: &Controller, change: KeyChange) -> Result<(), String>
         Some(Ok(_)) => Ok(()),
         Some(Err(error)) => Err(describe(&error)),
         None => Err("This tab is not a member of the cluster.".to_owned()),
-    }
-}
-
-#[derive(PartialEq, Properties)]
-struct FormProps {
-    before: Option<KeyView>,
-    /// Gets the key if it was saved.
-    on_done: Callback<Option<Key>>,
-}
-
-#[component]
-fn Form(props: &FormProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let (name, value, lifetime, problem) =
-        (use_node_ref(), use_node_ref(), use_node_ref(), use_state(|| None::<String>));
-    use_effect_with((props.before.clone(), value.clone(), lifetime.clone()), |(before, value, lifetime)| {
-        if let (Some(before), Some(value), Some(lifetime)) =
-            (before, value.cast::<HtmlTextAreaElement>(), lifetime.cast::<HtmlInputElement>())
-        {
-            value.set_value(text_of(before).unwrap_or_default());
-            lifetime.set_value(&before.ttl.map(|ttl| (ttl.as_secs() + 1).to_string()).unwrap_or_default());
-            _ = value.focus();
-        }
-    });
-    let submit = {
-        let (name, value, lifetime, problem) =
-            (name.clone(), value.clone(), lifetime.clone(), problem.setter());
-        let (before, on_done) =
-            (props.before.as_ref().map(|view| (view.key.clone(), view.version)), props.on_done.clone());
-        move |event: SubmitEvent| {
-            event.prevent_default();
-            let typed = |input: &NodeRef| {
-                input.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default()
-            };
-            let (key, condition) = match (before.clone(), typed(&name).parse::<Key>()) {
-                (Some((key, version)), _) => (key, Condition::Version(version)),
-                (None, Ok(key)) => (key, Condition::Absent),
-                (None, Err(error)) => return problem.set(Some(error.to_string())),
-            };
-            let value = value
-                .cast::<HtmlTextAreaElement>()
-                .map(|area| area.value())
-                .unwrap_or_default()
-                .into_bytes()
-                .into();
-            let ttl = typed(&lifetime).parse::<f64>().ok().map(|seconds| Duration::from_secs(seconds as u64));
-            let change =
-                KeyChange { key: key.clone(), condition, operation: KeyOperation::Put { value, ttl } };
-            let (controller, problem, on_done) = (controller.clone(), problem.clone(), on_done.clone());
-            spawn_local(async move {
-                match apply(&controller, change).await {
-                    Ok(()) => on_done.emit(Some(key)),
-                    Err(reason) => problem.set(Some(reason)),
-                }
-            });
-        }
-    };
-    html! {
-        <form id="key-form" onsubmit={submit} autocomplete="off" spellcheck="false">
-            if props.before.is_none() {
-                <label>{ "Name" }<input id="key-name" ref={name} required=true placeholder="class/reading-list" autocapitalize="off" /></label>
-            }
-            <label>{ "Value" }<textarea id="key-text" ref={value} rows="8" /></label>
-            <label>{ "Expires after (seconds)" }<input id="key-ttl" ref={lifetime} type="number" min="1" max="1000000000" placeholder="never" /></label>
-            <p class="choices">
-                <button class="primary" type="submit">{ "Save" }</button>
-                if props.before.is_some() {
-                    <button type="button" onclick={props.on_done.reform(|_| None)}>{ "Cancel" }</button>
-                }
-            </p>
-            if let Some(problem) = &*problem {
-                <p class="warning" role="alert">{ problem }</p>
-            }
-        </form>
     }
 }
 

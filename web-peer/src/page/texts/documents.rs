@@ -135,7 +135,7 @@ fn Row(props: &RowProps) -> Html {
         <tbody class={open.then_some("open")}>
             <tr>
                 <th scope="row">
-                    <button class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ folder.shorten(&document.name) }</button>
+                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ folder.shorten(&document.name) }</button>
                 </th>
                 { for columns.iter().map(cell) }
             </tr>

@@ -13,21 +13,23 @@ pub use job::Jobs;
 
 use super::ask::{Ask, use_question_in_address};
 use super::controller::Controller;
+use super::delay::{Later, use_lasting};
 use super::dropped::{self, Dropped};
 use super::folder::Folder;
 use super::format::plural;
 use super::model::Model;
 use super::navigation::{View, ViewLink};
-use super::notices::use_lasting;
 use super::rules::{Rules, use_mode};
 use super::{place, text};
-use wasm_bindgen::JsCast as _;
-use web_sys::{DragEvent, HtmlElement, window};
+use web_sys::DragEvent;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// A room with texts usually loads in less time, and then does not appear empty, unless the shell has shown it so already.
 const LOADING_MS: u32 = 600;
+
+/// After this time, the page says that the room may not be as empty as it looks.
+const JOINING_MS: u32 = 3000;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -42,6 +44,7 @@ pub fn Texts(props: &Props) -> Html {
     let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
     use_question_in_address(model.asked.clone());
     let (has_waited, is_listed) = (use_lasting(true, LOADING_MS), use_state(|| false));
+    let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
         let (controller, mode) = (controller.clone(), *mode);
@@ -82,8 +85,9 @@ pub fn Texts(props: &Props) -> Html {
         html! {
             <div key="split" class="split">
                 <div class={classes!("side", expanded.then_some("expanded"))}>
+                    // Each text in an editable list has several tab stops.
                     if !place::only_watches() {
-                        <button class="skip" onclick={|_| _ = focus_search()}>{ "Skip to the search field" }</button>
+                        <button class="skip" onclick={|_| _ = place::focus("phrase")}>{ "Skip to the search field" }</button>
                     }
                     <div class="title">
                         <h2>{ texts.clone() }</h2>
@@ -95,7 +99,7 @@ pub fn Texts(props: &Props) -> Html {
                     if !place::only_watches() {
                         <p class="quiet" id="readers">{ text::READERS }{ " " }{ text::lifetime(model.cluster.as_deref()) }</p>
                     }
-                    <documents::Documents model={model.clone()} />
+                    <Later><documents::Documents model={model.clone()} /></Later>
                 </div>
                 <div class="work">
                     if !place::only_watches() {
@@ -106,7 +110,7 @@ pub fn Texts(props: &Props) -> Html {
             </div>
         }
     } else if model.is_loaded || has_waited || has_shell {
-        welcome(model)
+        welcome(model, is_joining)
     } else {
         Html::default()
     };
@@ -119,20 +123,20 @@ pub fn Texts(props: &Props) -> Html {
     }
 }
 
-/// Each text in an editable list has several tab stops.
-fn focus_search() -> Option<()> {
-    window()?.document()?.get_element_by_id("phrase")?.dyn_ref::<HtmlElement>()?.focus().ok()
-}
-
-fn welcome(model: &UseReducerHandle<Model>) -> Html {
+fn welcome(model: &UseReducerHandle<Model>, is_joining: bool) -> Html {
     if place::only_watches() {
         return html! { <div class="notice"><h2>{ "No texts yet" }</h2><p>{ "Results appear here once someone adds texts." }</p></div> };
     }
     html! {
         <div class="welcome">
             <div>
-                <h2>{ "Explore your texts" }</h2>
-                <p class="lede">{ "Add essays, books or speeches. See which words they use, read each word in context, and compare authors and years." }</p>
+                if is_joining {
+                    <h2>{ "Joining the room …" }</h2>
+                    <p class="lede">{ "Texts that others have added will appear once this tab has joined. Files that you choose now will be added then." }</p>
+                } else {
+                    <h2>{ "Explore your texts" }</h2>
+                    <p class="lede">{ "Add essays, books or speeches. See which words they use, read each word in context, and compare authors and years." }</p>
+                }
                 <div class="drop">
                     <h3>{ "Drop files or a folder here" }</h3>
                     <p class="quiet">{ "Word, PDF, EPUB and plain text all work." }</p>

@@ -3,6 +3,7 @@
 use super::super::chart::{Bar, BarTable, Row, RowsPicture};
 use super::super::cloud::Cloud;
 use super::super::controller::Controller;
+use super::super::delay::Later;
 use super::super::folder::use_folder;
 use super::super::format::{bytes, count, percent, plural, seconds};
 use super::super::hiding::{Hidden, Hiding, use_hidden};
@@ -80,16 +81,19 @@ pub fn ResultView(props: &Props) -> Html {
                 </p>
             }
             if !props.result.documents.is_empty() {
-                <Documents {entries} texts={props.texts.clone()} totals={props.result.documents.clone()} />
+                <details id="per-document">
+                    <summary>{ "Totals by text" }</summary>
+                    <Later><Documents {entries} texts={props.texts.clone()} totals={props.result.documents.clone()} /></Later>
+                </details>
             }
             <details>
                 <summary>{ format!("Counted by {} in {}", plural(props.result.workers.len() as u64, "member", "members"), seconds(props.result.micros)) }</summary>
-                <Workers result={props.result.clone()} />
+                <Later><Workers result={props.result.clone()} /></Later>
             </details>
             if !is_hidden {
                 <details>
                     <summary>{ "Words by first letter" }</summary>
-                    <BarTable title="Words by first letter" bars={letters} />
+                    <Later><BarTable title="Words by first letter" bars={letters} /></Later>
                 </details>
             }
         </div>
@@ -169,8 +173,7 @@ fn Documents(props: &DocumentsProps) -> Html {
     let has_characters = characters.iter().any(Option::is_some);
     let documents = names.iter().zip(&props.totals).zip(characters).take(DOCUMENTS_SHOWN);
     html! {
-        <details id="per-document">
-            <summary>{ "Totals by text" }</summary>
+        <>
             <div class="scroll" tabindex="0" role="region" aria-label="Totals by text">
             <table>
                 <thead>
@@ -206,7 +209,7 @@ fn Documents(props: &DocumentsProps) -> Html {
             if more > 0 {
                 <p class="quiet">{ format!("and {}", plural(more as u64, "more text", "more texts")) }</p>
             }
-        </details>
+        </>
     }
 }
 
