@@ -1,6 +1,6 @@
 //! Turns user actions into requests to the node, and its notifications into model actions.
 
-use super::deletion::Timers;
+use super::deletion::Deletions;
 use super::export::save;
 use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
@@ -55,7 +55,7 @@ struct Inner {
     watch: RefCell<Option<Watch>>,
     /// The key of the [`Controller::load`] call in progress.
     loading: Cell<Option<u32>>,
-    deletions: RefCell<Timers>,
+    deletions: RefCell<Deletions>,
 }
 
 impl PartialEq for Controller {
@@ -315,7 +315,7 @@ impl Controller {
         self.dispatch(Action::Problem(Problem { key: self.next_key(), message, details: Vec::new() }));
     }
 
-    pub(super) fn deletions(&self) -> RefMut<'_, Timers> {
+    pub(super) fn deletions(&self) -> RefMut<'_, Deletions> {
         self.0.deletions.borrow_mut()
     }
 

@@ -1,9 +1,12 @@
 //! Text with a button that copies it.
 
+use gloo_timers::callback::Timeout;
 use wasm_bindgen::JsCast as _;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{HtmlDocument, HtmlTextAreaElement, window};
 use yew::prelude::*;
+
+const CONFIRMATION_MS: u32 = 10_000;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -30,6 +33,13 @@ pub fn CopyButton(props: &Props) -> Html {
     use_effect_with(props.text.clone(), {
         let copied = copied.clone();
         move |_| copied.set(None)
+    });
+    use_effect_with(*copied == Some(true), {
+        let copied = copied.setter();
+        move |is_copied| {
+            let timer = is_copied.then(|| Timeout::new(CONFIRMATION_MS, move || copied.set(None)));
+            move || drop(timer)
+        }
     });
     let onclick = {
         let (text, copied) = (props.text.clone(), copied.clone());

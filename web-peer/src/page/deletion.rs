@@ -1,34 +1,56 @@
 //! A text is deleted some seconds after *Delete*. Until then it is hidden, and *Undo* brings it back.
 //!
-//! A page that is closed meanwhile deletes nothing: a text that is still there can be deleted again, a deleted one is lost for
-//! everyone.
+//! People who leave the page meanwhile believe that the text is gone, so leaving ends the wait.
 
 use super::controller::Controller;
+use super::lifecycle::Listener;
 use super::model::{Action, Deletion};
 use super::place;
 use base::ids::DocumentId;
-use gloo_timers::callback::Timeout;
+use gloo_timers::callback::{Interval, Timeout};
 use node::api::{ErrorCode, Request};
 use node::state_machine::Document;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use web_sys::HtmlElement;
+use web_sys::{HtmlElement, window};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// Enough to read what is being deleted, and to reach the button without a mouse.
+/// Enough to read what is being deleted. The wait is repeated while the keyboard's focus is on *Undo*.
 const UNDO_TIME_MS: u32 = 8000;
 
-/// Pending deletions. Dropping a timer cancels its deletion.
-pub type Timers = BTreeMap<DocumentId, Timeout>;
+/// A deletion that can still be undone. Dropping it cancels it.
+pub struct Pending {
+    copies: Vec<DocumentId>,
+    _timer: Interval,
+    _listeners: Option<[Listener; 2]>,
+}
+
+pub type Deletions = BTreeMap<DocumentId, Pending>;
 
 impl Controller {
     /// Deletes the `copies` that the row of `document` stands for.
     pub fn delete(&self, document: DocumentId, copies: Vec<DocumentId>) {
         self.dispatch(Action::Deleting { document, deletion: Deletion::Waiting });
         let controller = self.clone();
-        let timer = Timeout::new(UNDO_TIME_MS, move || controller.request_deletion(document, copies));
-        self.deletions().insert(document, timer);
+        let _timer = Interval::new(UNDO_TIME_MS, move || {
+            let undo =
+                window().and_then(|window| window.document()?.query_selector(".undo:focus-visible").ok()?);
+            if undo.is_none() {
+                controller.request_deletion(document);
+            }
+        });
+        // Phones hide a page before they close it. Other browsers ask first, which gives the request its time.
+        let _listeners = window().map(|window| {
+            ["visibilitychange", "beforeunload"].map(|name| {
+                let controller = self.clone();
+                Listener::new(window.clone().into(), name, move |event| {
+                    event.prevent_default();
+                    controller.request_deletion(document);
+                })
+            })
+        });
+        self.deletions().insert(document, Pending { copies, _timer, _listeners });
     }
 
     pub fn undo_deletion(&self, document: DocumentId) {
@@ -39,11 +61,11 @@ impl Controller {
         }
     }
 
-    fn request_deletion(&self, document: DocumentId, copies: Vec<DocumentId>) {
+    fn request_deletion(&self, document: DocumentId) {
+        let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
         self.dispatch(Action::Deleting { document, deletion: Deletion::Requested });
         let controller = self.clone();
         spawn_local(async move {
-            controller.deletions().remove(&document);
             for copy in copies {
                 match controller.ask(Request::DeleteDocument { document: copy }).await {
                     Some(Ok(_)) => continue,
@@ -80,15 +102,23 @@ pub fn Deleting(props: &Props) -> Html {
             }
         }
     });
+    let at_once = {
+        let controller = controller.clone();
+        move |_: MouseEvent| {
+            place::focus("stored-texts");
+            controller.request_deletion(document);
+        }
+    };
     html! {
         <tbody><tr><td class="about" colspan={props.columns.to_string()}>
             <span class="deleting" role="status">
-                { "Deleting " }<bdi>{ props.document.name.clone() }</bdi>{ " for everyone" }
+                { "Deleting " }<bdi>{ props.document.name.clone() }</bdi>{ " for everyone in a few seconds" }
             </span>
             if props.deletion == Deletion::Waiting {
                 <span class="actions">
-                    <button class="link" ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
+                    <button class="link undo" ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
                         aria-label={format!("Undo: keep {}", props.document.name)}>{ "Undo" }</button>
+                    <button class="link" onclick={at_once}>{ "Delete now" }</button>
                 </span>
             }
         </td></tr></tbody>

@@ -1,6 +1,7 @@
 //! The header of all views: the room, the views, who is here, *Invite*, and the menu.
 
 use super::controller::Controller;
+use super::delay::Later;
 use super::export::save;
 use super::invite::Invite;
 use super::model::Model;
@@ -47,7 +48,7 @@ pub fn Header(props: &Props) -> Html {
             } else {
                 <Popover id="invite" label="Invite"><Invite connected={state == "good"} /></Popover>
             }
-            <Popover id="menu" label="⋯" name="Menu" is_menu=true><Menu model={model.clone()} /></Popover>
+            <Popover id="menu" label="⋯" name="Menu" is_menu=true><Later><Menu model={model.clone()} /></Later></Popover>
         </header>
     }
 }

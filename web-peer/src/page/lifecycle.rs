@@ -8,7 +8,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{EventTarget, window};
+use web_sys::{Event, EventTarget, window};
 use yew::platform::spawn_local;
 
 /// Below this level, a discharging device may soon stop the tab.
@@ -115,11 +115,12 @@ pub fn on_history(call: impl FnMut() + 'static) {
 }
 
 /// Listens to an event until it is dropped.
-pub struct Listener(EventTarget, &'static str, Closure<dyn FnMut()>);
+pub struct Listener(EventTarget, &'static str, Closure<dyn FnMut(Event)>);
 
 impl Listener {
-    pub fn new(target: EventTarget, event: &'static str, call: impl FnMut() + 'static) -> Listener {
-        let listener = listen(&target, &[event], call);
+    pub fn new(target: EventTarget, event: &'static str, call: impl FnMut(Event) + 'static) -> Listener {
+        let listener = Closure::<dyn FnMut(Event)>::new(call);
+        let _torn_down = target.add_event_listener_with_callback(event, listener.as_ref().unchecked_ref());
         Listener(target, event, listener)
     }
 }

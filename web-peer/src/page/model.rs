@@ -212,11 +212,18 @@ impl Model {
 
     /// Returns the selected job, or else the newest explicit one, preferring this tab's own. Other users' questions do not affect it.
     pub fn shown_job(&self) -> Option<&Rc<Job>> {
-        (self.selected.and_then(|id| self.jobs.get(&id))).or_else(|| {
-            let ordered = self.jobs.values().filter(|job| !self.common.contains(&job.id));
+        let is_shown = |job: &&Rc<Job>| !self.went_with_its_text(job);
+        (self.selected.and_then(|id| self.jobs.get(&id)).filter(is_shown)).or_else(|| {
+            let ordered = self.jobs.values().filter(is_shown).filter(|job| !self.common.contains(&job.id));
             let is_own = |job: &Job| job.by.as_ref().is_some_and(|by| self.is_me(by.id));
             ordered.max_by_key(|job| (is_own(job), job.submitted_at, job.id))
         })
+    }
+
+    /// Nothing is left of such a count but the name of the deleted text.
+    pub fn went_with_its_text(&self, job: &Job) -> bool {
+        matches!(job.state, JobState::Deleted(_))
+            && job.documents.iter().any(|id| !self.documents.contains_key(id))
     }
 
     /// Returns the corpus for questions, sorted by name and without duplicates: the permanent texts, if there are any.

@@ -73,28 +73,31 @@ async fn a_room_that_somebody_tried_alone_and_left_admits_the_next_visitor() {
 #[tokio::test]
 async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let relay = TestRelay::start(1).await;
-    for name in ["diary", "essay"] {
+    for name in ["diary", "essay", "letter"] {
         relay.room().post(&format!("documents?name={name}"), "a rose").await.unwrap().ok();
     }
     let browser = Browser::start().await;
     let (tab, other) = (browser.open(&relay.link()).await, browser.open(&relay.link()).await);
-    see_texts(&tab, &["diary", "essay"]).await;
+    see_texts(&tab, &["diary", "essay", "letter"]).await;
+
+    // Leaving the page ends the wait, and the browser is told to ask first.
+    tab.click(".name[title=letter]").await;
+    tab.click("[aria-label='Delete letter']").await;
+    let leave = "return dispatchEvent(new Event('beforeunload', { cancelable: true }))";
+    tab.element(".undo").await;
+    assert_eq!(tab.run(leave).await, false);
+    assert_eq!(tab.run("return document.querySelectorAll('.undo').length").await, 0);
+    see_texts(&other, &["diary", "essay"]).await;
+    assert_eq!(tab.run(leave).await, true);
 
     tab.click(".name[title=essay]").await;
     tab.click("[aria-label='Delete essay']").await;
     see_texts(&tab, &["diary"]).await;
-    assert_eq!(tab.text(".deleting").await, "Deleting essay for everyone");
+    assert_eq!(tab.text(".deleting").await, "Deleting essay for everyone in a few seconds");
     assert_eq!(tab.run("return document.activeElement.textContent").await, "Undo");
     tab.click(".deleting + .actions button").await;
     see_texts(&tab, &["diary", "essay"]).await;
     tab.until("document.activeElement.title == 'essay'", PATIENCE).await;
-
-    // A page that is closed or reloaded meanwhile deletes nothing.
-    tab.click(".name[title=essay]").await;
-    tab.click("[aria-label='Delete essay']").await;
-    see_texts(&tab, &["diary"]).await;
-    tab.reload().await;
-    see_texts(&tab, &["diary", "essay"]).await;
 
     tab.click(".name[title=diary]").await;
     tab.click("[aria-label='Delete diary']").await;

@@ -45,7 +45,10 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     );
     assert_eq!(value("class/room").await, "cellar");
     tab.has_no_barriers("key-form").await;
-    tab.click("#key-form [type=button]").await;
+    tab.click("#replace-key").await;
+    see(&tab, "#key-value", "attic 2").await;
+    room.put("kv/class/room", "cellar").await.unwrap().ok();
+    see(&tab, "#key-value", "cellar").await;
     tab.click("#edit-key").await;
     tab.type_into("#key-text", " 3").await;
     tab.click("#key-form [type=submit]").await;
@@ -56,6 +59,7 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     see(&tab, "#key-value", "cellar 3").await;
 
     tab.click("#delete-key").await;
+    tab.until("document.activeElement.id == 'keep-key'", PATIENCE).await;
     tab.click("#delete-for-everyone").await;
     tab.until("document.querySelector('#tree').innerText.trim() == 'colour'", PATIENCE).await;
     assert_eq!(room.get("kv/class/room").await.unwrap().status, 404);

@@ -24,6 +24,7 @@ pub use question::{Question, hidden_of_address, mode_of_address};
 use super::answer::ADDRESS_BYTES_MAX;
 use super::controller::Controller;
 use super::copyable::{CopyButton, Copyable};
+use super::delay::Later;
 use super::fields::{fields_of, written};
 use super::format::plural;
 use super::hiding::{Hidden, use_hidden};
@@ -100,22 +101,24 @@ pub fn Ask(props: &Props) -> Html {
     html! {
         <div id="ask">
             <Search model={model.clone()} on_ask={&on_ask} />
-            <div class="answers">
-                if let Some(link) = link {
-                    <p class="share"><CopyButton text={link} what="link to this result" label="Copy link" /></p>
-                }
-                if let Some(question) = &model.asked {
-                    <Answers key={model.repeats.to_string()} model={model.clone()} question={question.clone()} {on_ask} />
-                } else {
-                    <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
-                        on_all={on_ask.reform(|_| Question::Frequent { texts: String::new() })} />
-                }
-            </div>
-            <details id="method">
-                <summary>{ format!("Counted with {}. Change the rules, or cite this", text::mode(counted_in)) }</summary>
-                <Rules />
-                <Copyable text={citation(model, counted_in, &hidden)} what="citation" />
-            </details>
+            <Later>
+                <div class="answers">
+                    if let Some(link) = link {
+                        <p class="share"><CopyButton text={link} what="link to this result" label="Copy link" /></p>
+                    }
+                    if let Some(question) = &model.asked {
+                        <Answers key={model.repeats.to_string()} model={model.clone()} question={question.clone()} {on_ask} />
+                    } else {
+                        <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                            on_all={on_ask.reform(|_| Question::Frequent { texts: String::new() })} />
+                    }
+                </div>
+                <details id="method">
+                    <summary>{ format!("Counted with {}. Change the rules, or cite this", text::mode(counted_in)) }</summary>
+                    <Rules />
+                    <Copyable text={citation(model, counted_in, &hidden)} what="citation" />
+                </details>
+            </Later>
         </div>
     }
 }

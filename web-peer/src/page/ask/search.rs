@@ -109,7 +109,7 @@ pub fn Search(props: &Props) -> Html {
         <>
             <div class="search">
                 <form id="ask-word" role="search" onsubmit={submit}>
-                    <input id="phrase" type="search" placeholder="Search for a word or phrase" aria-label="A word or phrase, or several with commas"
+                    <input id="phrase" type="search" placeholder="Word or phrase, or several with commas" aria-label="A word or phrase, or several with commas"
                         autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} />
                     <button type="submit" class="link">{ "Search" }</button>
                 </form>

@@ -286,6 +286,12 @@ struct ChartProps {
     children: Html,
 }
 
+/// How much larger than usual the page's text is, as on a projector. The chart grows with it.
+fn zoom() -> Option<f64> {
+    let style = window()?.get_computed_style(&window()?.document()?.document_element()?).ok()??;
+    Some(style.get_property_value("font-size").ok()?.trim_end_matches("px").parse::<f64>().ok()? / 16.0)
+}
+
 /// The width of an element, so that a chart is drawn to size and its text is never scaled down.
 #[hook]
 fn use_width(element: NodeRef) -> f64 {
@@ -297,10 +303,10 @@ fn use_width(element: NodeRef) -> f64 {
                 _ = element
                     .cast::<web_sys::Element>()
                     .filter(|it| it.client_width() > 0)
-                    .map(|it| width.set(it.client_width()))
+                    .map(|it| width.set((f64::from(it.client_width()) / zoom().unwrap_or(1.0)) as u32))
             };
             measure();
-            let listener = window().map(|window| Listener::new(window.into(), "resize", measure));
+            let listener = window().map(|window| Listener::new(window.into(), "resize", move |_| measure()));
             move || drop(listener)
         }
     });

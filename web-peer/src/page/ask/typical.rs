@@ -15,7 +15,7 @@ use yew::prelude::*;
 /// Words of each text on the page.
 const TOP: &str = "25";
 
-const HEADING_CHARS_MAX: usize = 10;
+const HEADING_CHARS_MAX: usize = 14;
 
 /// Where many words are compared, chance makes some differences with less evidence.
 const EVIDENCE_MIN: f64 = 15.13;

@@ -201,11 +201,11 @@ pub fn Replay(props: &Props) -> Html {
             move || drop(timer)
         }
     });
-    let Some(election) = &props.election else {
-        let hint = "To see an election, make another voter the leader, or close the leader’s tab. A closing tab hands over first: to \
-            see a failure, cut off its network.";
-        return html! { <div id="election"><p class="quiet">{ hint }</p></div> };
-    };
+    use_effect_with(props.election.as_ref().map(|election| election.term), {
+        let step = step.setter();
+        move |_| step.set(None)
+    });
+    let Some(election) = &props.election else { return Html::default() };
     let go = |to: Option<usize>, plays: bool| {
         let (step, is_playing) = (step.clone(), is_playing.clone());
         move |_: MouseEvent| {

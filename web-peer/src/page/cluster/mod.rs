@@ -102,6 +102,7 @@ pub fn Cluster(props: &Props) -> Html {
                 <span>{ "– not there yet" }</span>
             </p>
             <Replay {election} {step} />
+            <Experiment has_servers={voters.iter().any(|voter| voter.kind != Kind::Tab)} />
             <div id="helpers">
                 <h3>{ match others.len() as u64 {
                     0 => "All members that are online are listed above".to_owned(),
@@ -122,6 +123,28 @@ pub fn Cluster(props: &Props) -> Html {
             </details>
             <timeline::Timeline model={model.clone()} />
         </>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ExperimentProps {
+    has_servers: bool,
+}
+
+/// Says how to cause an election, and the loss of the majority.
+#[component]
+fn Experiment(props: &ExperimentProps) -> Html {
+    let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    html! {
+        <p id="experiment" class="quiet">
+            if !props.has_servers {
+                { "To see an election, close the leader’s tab, which has ★ in its title. A closing tab hands over first, and the \
+                    cluster soon stops counting on its vote. To lose the majority, close all tabs but one." }
+            } else if let Some(new_room) = new_room.as_ref().clone() {
+                { "Servers vote in this room: to see an election, choose “Make leader”. To close voters yourself, open " }
+                <a href={new_room} target="_blank">{ "a new room in which only browsers vote" }</a>{ "." }
+            }
+        </p>
     }
 }
 
@@ -204,7 +227,7 @@ fn about(member: &MemberView) -> String {
 fn doing(view: &ClusterView, member: &MemberView) -> String {
     match member {
         MemberView { online: false, kind: Kind::Tab, .. } => {
-            "Returns when the link is opened on that device.".to_owned()
+            "Returns when that device opens the link in as many tabs as before.".to_owned()
         }
         MemberView { online: false, .. } => "Returns when it is started again.".to_owned(),
         _ if view.leader.is_none() => "Waits for a leader.".to_owned(),

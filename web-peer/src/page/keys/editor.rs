@@ -1,16 +1,18 @@
 //! Shows, edits, creates and deletes one key, next to the commands that do the same.
 //!
-//! Every change is conditional on the version that the user saw, so it never overwrites another client's change.
+//! Every change is conditional on the version that the user saw, so it never overwrites another client's change unasked.
 
 use super::super::controller::{Controller, describe};
 use super::super::copyable::{CopyButton, Copyable};
-use super::super::format::{bytes, plural};
+use super::super::format::bytes;
 use super::super::place;
 use super::form::{Draft, Form};
+use base::time::Duration;
 use node::api::{Consistency, ErrorCode, KeyView, Reply, Request};
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation, Version};
 use node::wire::invitation::Permission;
 use std::collections::HashSet;
+use wasm_bindgen::JsValue;
 use web_sys::window;
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -44,11 +46,11 @@ pub fn Editor(props: &Props) -> Html {
         let before = Draft::of(props.name.as_ref()).and_then(|draft| draft.before);
         before.map_or(Doing::Reading, |before| Doing::Editing(Box::new(before)))
     });
-    // Saving or deleting removes the button that had the focus.
+    // Each step removes the button that had the focus.
     use_effect_with(((*doing).clone(), matches!(*read, Some(Ok(_)))), |_| {
         let focused = window().and_then(|window| window.document()?.active_element());
         if focused.is_none_or(|focused| focused.tag_name() == "BODY") {
-            place::focus("key-title");
+            place::focus("keep-key").or_else(|| place::focus("key-title"));
         }
     });
     use_effect_with((props.name.clone(), props.version), {
@@ -101,7 +103,13 @@ pub fn Editor(props: &Props) -> Html {
             let delete = start(Doing::Reading).reform(move |click| {
                 let (controller, change) = (controller.clone(), change.clone());
                 spawn_local(async move {
-                    _ = apply(&controller, change).await.map_err(|reason| controller.report(reason))
+                    match apply(&controller, change).await {
+                        Ok(()) => {}
+                        Err(Refusal::Conflict(_)) => controller.report(
+                            "Someone else has changed this key, so you have not deleted it.".to_owned(),
+                        ),
+                        Err(Refusal::Other(reason)) => controller.report(reason),
+                    }
                 });
                 click
             });
@@ -109,8 +117,9 @@ pub fn Editor(props: &Props) -> Html {
                 view,
                 html! {
                     <>
-                        <button onclick={start(Doing::Reading)}>{ "Keep it" }</button>
+                        <button id="keep-key" aria-describedby="sure" onclick={start(Doing::Reading)}>{ "Keep it" }</button>
                         <button id="delete-for-everyone" class="danger" onclick={delete}>{ "Delete for everyone" }</button>
+                        <span id="sure">{ "Delete this key? This cannot be undone." }</span>
                     </>
                 },
             )
@@ -133,13 +142,14 @@ pub fn Editor(props: &Props) -> Html {
             },
         ),
     };
+    let ttl = read.as_ref().and_then(|read| read.as_ref().ok()?.ttl);
     html! {
         <>
             <h2 id="key-title" class="asked" tabindex="-1"><code>{ key.as_str() }</code></h2>
             { content }
             <h3>{ "The same in a terminal" }</h3>
-            { for commands(key).map(|command| html! { <Copyable text={command} what="command" /> }) }
             <p class="quiet">{ "First set WORDRAFT_RELAY to this room’s link, which is under Invite." }</p>
+            { for commands(key, ttl).map(|command| html! { <Copyable text={command} what="command" /> }) }
         </>
     }
 }
@@ -150,19 +160,33 @@ pub fn text_of(view: &KeyView) -> Option<&str> {
 
 fn value(view: &KeyView, controls: Html) -> Html {
     let fact = |name: &'static str, value: String| html! { <div><dt>{ name }</dt><dd><bdi>{ value }</bdi></dd></div> };
-    let expiry = view.ttl.map(|ttl| format!("within {}", plural(ttl.as_secs() + 1, "second", "seconds")));
     html! {
         <>
             <dl class="totals" id="key-facts">
                 { fact("Version", view.version.get().to_string()) }
                 { fact("Size", bytes(view.bytes)) }
                 { view.by.clone().map(|by| fact("Changed by", by)) }
-                { fact("Expires", expiry.unwrap_or_else(|| "never".to_owned())) }
+                <div><dt>{ "Expires" }</dt><dd><Expiry key={view.version.get()} ttl={view.ttl} /></dd></div>
             </dl>
             <Value text={text_of(view).map_or_else(|| "This value is not text. The command below prints it.".to_owned(), indented)} />
             <p class="choices">{ controls }</p>
         </>
     }
+}
+
+#[derive(PartialEq, Properties)]
+struct ExpiryProps {
+    ttl: Option<Duration>,
+}
+
+/// A time of day stays true while the key is on show.
+#[component]
+fn Expiry(ExpiryProps { ttl }: &ExpiryProps) -> Html {
+    let at = use_memo(*ttl, |ttl| {
+        let date = js_sys::Date::new(&(js_sys::Date::now() + (*ttl)?.as_millis() as f64).into());
+        Some(String::from(date.to_locale_string("en-GB", &JsValue::UNDEFINED)))
+    });
+    at.as_deref().unwrap_or("never").into()
 }
 
 #[derive(PartialEq, Properties)]
@@ -216,29 +240,37 @@ fn indented(text: &str) -> String {
     out
 }
 
-fn commands(key: &Key) -> impl Iterator<Item = String> {
+/// `put` repeats the time to live, because it would otherwise make the key permanent.
+fn commands(key: &Key, ttl: Option<Duration>) -> impl Iterator<Item = String> {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "/._-:".contains(letter);
     let key = key.as_str();
     let quoted =
         if key.chars().all(is_plain) { key.to_owned() } else { format!("'{}'", key.replace('\'', r"'\''")) };
     let quoted = if key.starts_with('-') { format!("-- {quoted}") } else { quoted };
-    [("get", ""), ("watch", ""), ("put", " VALUE"), ("delete", "")]
-        .into_iter()
-        .map(move |(verb, rest)| format!("wordraft kv {verb} {quoted}{rest}"))
+    let ttl = ttl.map(|ttl| format!("--ttl {}s ", ttl.as_secs() + 1)).unwrap_or_default();
+    [
+        format!("get {quoted}"),
+        format!("watch {quoted}"),
+        format!("put {ttl}{quoted} VALUE"),
+        format!("delete {quoted}"),
+    ]
+    .into_iter()
+    .map(|command| format!("wordraft kv {command}"))
 }
 
-pub async fn apply(controller: &Controller, change: KeyChange) -> Result<(), String> {
-    let is_new = change.condition == Condition::Absent;
+/// Why a change was not made.
+pub enum Refusal {
+    /// The key has another version by now, or none.
+    Conflict(Option<Version>),
+    Other(String),
+}
+
+pub async fn apply(controller: &Controller, change: KeyChange) -> Result<(), Refusal> {
     match controller.ask(Request::ChangeKey { change }).await {
-        Some(Ok(Reply::KeyConflict { .. })) if is_new => {
-            Err("This key exists already. Choose another name, or edit it.".to_owned())
-        }
-        Some(Ok(Reply::KeyConflict { .. })) => {
-            Err("Someone else has changed this key in the meantime, so your change was not saved.".to_owned())
-        }
+        Some(Ok(Reply::KeyConflict { current })) => Err(Refusal::Conflict(current)),
         Some(Ok(_)) => Ok(()),
-        Some(Err(error)) => Err(describe(&error)),
-        None => Err("This tab is not a member of the cluster.".to_owned()),
+        Some(Err(error)) => Err(Refusal::Other(describe(&error))),
+        None => Err(Refusal::Other("This tab is not a member of the cluster.".to_owned())),
     }
 }
 
@@ -259,9 +291,11 @@ mod tests {
 
     #[wasm_bindgen_test]
     fn names_stay_text_in_commands() {
-        let get = |key: &str| commands(&key.parse().unwrap()).next().unwrap();
+        let get = |key: &str| commands(&key.parse().unwrap(), None).next().unwrap();
         assert_eq!(get("a/b"), "wordraft kv get a/b");
         assert_eq!(get("it's $(x)"), r"wordraft kv get 'it'\''s $(x)'");
         assert_eq!(get("--stale"), "wordraft kv get -- --stale");
+        let put = commands(&"a".parse().unwrap(), Some(Duration::from_millis(59_900))).nth(2);
+        assert_eq!(put.unwrap(), "wordraft kv put --ttl 60s a VALUE");
     }
 }

@@ -1,7 +1,7 @@
 //! The form that creates or edits a key.
 
 use super::super::controller::Controller;
-use super::editor::{apply, text_of};
+use super::editor::{Refusal, apply, text_of};
 use base::time::Duration;
 use node::api::KeyView;
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation};
@@ -9,6 +9,9 @@ use std::cell::RefCell;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::platform::spawn_local;
 use yew::prelude::*;
+
+const EXISTS: &str = "This key exists already. Choose another name, or edit it.";
+const CHANGED: &str = "Someone else has changed this key in the meantime, so your change was not saved. Cancel to see their value.";
 
 /// What was typed into a form, but not saved yet.
 #[derive(Clone)]
@@ -62,6 +65,14 @@ pub fn Form(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (name, value, lifetime, problem) =
         (use_node_ref(), use_node_ref(), use_node_ref(), use_state(|| None::<String>));
+    // After a conflict: the condition that replaces the other change.
+    let overwrite = use_state(|| None::<Condition>);
+    // It takes a button of its own, so that a double click on *Save* replaces nothing.
+    let confirmed = use_mut_ref(|| None::<Condition>);
+    let confirm = overwrite.map(|condition| {
+        let confirmed = confirmed.clone();
+        move |_: MouseEvent| _ = confirmed.replace(Some(condition))
+    });
     let inputs = [name.clone(), lifetime.clone()];
     use_effect_with((props.before.clone(), value.clone(), inputs.clone()), |(before, area, inputs)| {
         let Draft { name, value, lifetime, .. } =
@@ -96,8 +107,11 @@ pub fn Form(props: &Props) -> Html {
         move |event: SubmitEvent| {
             event.prevent_default();
             let Draft { before, name, value, lifetime } = typed();
+            let is_new = before.is_none();
             let (key, condition) = match (before, name.parse::<Key>()) {
-                (Some(before), _) => (before.key, Condition::Version(before.version)),
+                (Some(before), _) => {
+                    (before.key, confirmed.take().unwrap_or(Condition::Version(before.version)))
+                }
                 (None, Ok(key)) => (key, Condition::Absent),
                 (None, Err(error)) => return problem.set(Some(error.to_string())),
             };
@@ -106,10 +120,16 @@ pub fn Form(props: &Props) -> Html {
             let change =
                 KeyChange { key: key.clone(), condition, operation: KeyOperation::Put { value, ttl } };
             let (controller, problem, on_done) = (controller.clone(), problem.clone(), on_done.clone());
+            let overwrite = overwrite.setter();
             spawn_local(async move {
                 match apply(&controller, change).await {
                     Ok(()) => on_done.emit(Some(key)),
-                    Err(reason) => problem.set(Some(reason)),
+                    Err(Refusal::Conflict(_)) if is_new => problem.set(Some(EXISTS.to_owned())),
+                    Err(Refusal::Conflict(current)) => {
+                        overwrite.set(Some(current.map_or(Condition::Absent, Condition::Version)));
+                        problem.set(Some(CHANGED.to_owned()));
+                    }
+                    Err(Refusal::Other(reason)) => problem.set(Some(reason)),
                 }
             });
         }
@@ -125,6 +145,9 @@ pub fn Form(props: &Props) -> Html {
                 <button class="primary" type="submit">{ "Save" }</button>
                 if props.before.is_some() {
                     <button type="button" onclick={on_done.reform(|_| None)}>{ "Cancel" }</button>
+                }
+                if let Some(onclick) = confirm {
+                    <button id="replace-key" class="danger" {onclick}>{ "Replace their value" }</button>
                 }
             </p>
             if let Some(problem) = &*problem {

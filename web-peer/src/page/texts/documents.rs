@@ -19,6 +19,9 @@ use yew::prelude::*;
 /// A longer table is searched by name.
 const ROWS_MAX: usize = 200;
 
+/// Enough for a year and an extension.
+const ENDING_CHARS: usize = 9;
+
 /// The columns of texts that have no fields yet.
 const USUAL: [&str; 2] = ["author", "year"];
 
@@ -63,7 +66,7 @@ pub fn Documents(props: &Props) -> Html {
             if is_long {
                 <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
             }
-            <div class="scroll" tabindex="0" role="region" aria-label="Stored texts">
+            <div id="stored-texts" class="scroll" tabindex="0" role="region" aria-label="Stored texts">
                 <table id="documents" onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}
                     onkeydown={|event| _ = cancel(&event)}>
                     <thead>
@@ -135,7 +138,7 @@ fn Row(props: &RowProps) -> Html {
         <tbody class={open.then_some("open")}>
             <tr>
                 <th scope="row">
-                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ folder.shorten(&document.name) }</button>
+                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ with_ending(&folder.shorten(&document.name)) }</button>
                 </th>
                 { for columns.iter().map(cell) }
             </tr>
@@ -156,6 +159,16 @@ fn Row(props: &RowProps) -> Html {
                 </td>
             </tr>
         </tbody>
+    }
+}
+
+/// Long names often differ only at the end, so the style sheet shortens them in the middle.
+fn with_ending(name: &str) -> Html {
+    match name.char_indices().nth_back(ENDING_CHARS - 1).filter(|_| name.chars().count() > 2 * ENDING_CHARS) {
+        Some((at, _)) => {
+            html! { <span dir="auto"><span>{ &name[..at] }</span><span>{ &name[at..] }</span></span> }
+        }
+        None => name.into(),
     }
 }
 

@@ -30,6 +30,7 @@ pub fn Jobs(props: &Props) -> Html {
     // A question shows its own job. List it here only while it can be cancelled.
     let is_other = |job: &&Rc<Job>| {
         shown.is_none_or(|shown| job.id != shown.id)
+            && !model.went_with_its_text(job)
             && (job.state == JobState::Running || !model.common.contains(&job.id))
     };
     let mut others: Vec<Rc<Job>> = model.jobs.values().filter(is_other).cloned().collect();

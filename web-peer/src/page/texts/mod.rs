@@ -105,7 +105,7 @@ pub fn Texts(props: &Props) -> Html {
                     if !place::only_watches() {
                         <names::Suggestion model={model.clone()} />
                     }
-                    <Ask model={model.clone()} connected={props.connected} />
+                    <Later><Ask model={model.clone()} connected={props.connected} /></Later>
                 </div>
             </div>
         }
@@ -144,9 +144,9 @@ fn welcome(model: &UseReducerHandle<Model>, is_joining: bool) -> Html {
                 </div>
                 <p id="readers"><strong>{ text::READERS }</strong><br />{ text::lifetime(model.cluster.as_deref()) }</p>
                 <p>{ "The browsers and servers in this room store the texts and count them together. " }<ViewLink to={View::Cluster}>{ "See how" }</ViewLink></p>
-                <details><summary>{ "Word rules" }</summary><Rules /></details>
+                <details><summary>{ "Word rules" }</summary><Later><Rules /></Later></details>
             </div>
-            <example::Example />
+            <Later><example::Example /></Later>
         </div>
     }
 }
