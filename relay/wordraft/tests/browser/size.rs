@@ -5,7 +5,7 @@ use testkit::TestRelay;
 /// Kilobytes with Brotli and with gzip. The first group takes files, the second shows the page, and the third is the tab's node.
 const BUDGETS: [(&[&str], [usize; 2]); 3] = [
     (&["index.html", "style-", "icon-"], [15, 15]),
-    (&["app-"], [610, 830]),
+    (&["app-"], [570, 780]),
     (&["worker", "counter.js", "counter_bg", "counter_loader"], [930, 1260]),
 ];
 
