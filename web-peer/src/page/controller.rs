@@ -5,14 +5,14 @@ use super::export::save;
 use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
 use super::place::{self, RoomAddress};
-use super::{ask, link, script, storage, table, watcher};
+use super::{ask, cluster, link, script, storage, table, watcher};
 use crate::bridge::{Client, ClientError, Connection, Notice, Start};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
 use futures_util::future::{join3, select};
 use gloo_timers::callback::Timeout;
 use gloo_timers::future::TimeoutFuture;
-use node::api::{Reply, Request, RequestError};
+use node::api::{Event, Reply, Request, RequestError};
 use node::state_machine::{Job, JobKind, JobOptions, MemberPolicy, TextFields, check_fields};
 use std::cell::{Cell, RefCell, RefMut};
 use std::pin::pin;
@@ -118,6 +118,11 @@ impl Controller {
     fn hear(&self, action: Action) {
         match &action {
             Action::Notice(Notice::Identity(me)) => place::remember_slot(me.slot),
+            Action::Notice(Notice::Event(Event::Cluster(view))) => {
+                place::remember_voting(
+                    view.members.iter().any(|member| member.node == view.node && cluster::votes(member)),
+                );
+            }
             Action::Notice(Notice::Connection(Connection::Connected)) => place::is_up_to_date(),
             Action::Notice(Notice::Connection(Connection::Refused { outdated: true, .. })) => {
                 place::reload_outdated();

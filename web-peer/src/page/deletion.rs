@@ -112,7 +112,8 @@ pub fn Deleting(props: &Props) -> Html {
     html! {
         <tbody><tr><td class="about" colspan={props.columns.to_string()}>
             <span class="deleting" role="status">
-                { "Deleting " }<bdi>{ props.document.name.clone() }</bdi>{ " for everyone in a few seconds" }
+                { "Deleting " }<bdi>{ props.document.name.clone() }</bdi>{ " for everyone" }
+                <span class="soon">{ " in a few seconds" }</span><span class="paused">{ " when you move on" }</span>
             </span>
             if props.deletion == Deletion::Waiting {
                 <span class="actions">

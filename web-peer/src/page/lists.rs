@@ -104,9 +104,15 @@ mod tests {
         let model = after([event(Event::DocumentAdded(Box::new(essay.clone())))]);
         assert_eq!(model.document_name(essay.id), "essay");
         assert_eq!(model.document_name(old.id), "a text", "its list is on its way");
-        let actions = [event(Event::DocumentRemoved(essay.id)), Action::Loading, loaded(Vec::new())];
+        let actions = [
+            event(Event::DocumentAdded(Box::new(old.clone()))),
+            event(Event::DocumentRemoved(old.id)),
+            Action::Loading,
+            loaded(vec![essay.clone()]),
+            event(Event::DocumentRemoved(essay.id)),
+        ];
         let model = actions.into_iter().fold(model, Model::reduce);
         assert_eq!(model.document_name(essay.id), "essay (deleted)");
-        assert_eq!(model.document_name(old.id), "a deleted text");
+        assert_eq!(model.document_name(old.id), "a deleted text", "it was deleted before this page came");
     }
 }

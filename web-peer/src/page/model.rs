@@ -375,7 +375,12 @@ impl Model {
                 if document.as_deref().is_some_and(is_own) {
                     self.own_deleted.insert(id);
                 }
-                self.deleted.extend(document.map(|document| (id, document.name.clone())));
+                // Earlier events are history, which a newcomer replays.
+                if self.is_loaded {
+                    self.deleted.extend(document.map(|document| (id, document.name.clone())));
+                    // The answer on show may include the text.
+                    self.repeats += u32::from(self.asked.is_some());
+                }
                 self.deletions.remove(&id);
                 self.notes.remove(&id);
                 self.fields.remove(&id);

@@ -3,12 +3,13 @@
 use super::link;
 use super::navigation::View;
 use crate::bridge::FormerSlot;
-use base::ids::{NodeId, RoomName};
+use base::ids::{Hash, NodeId, RoomName};
 use js_sys::{Array, Reflect};
 use node::friendly_name;
 use node::wire::fragment::{Fingerprint, Fragment, Pass};
 use node::wire::host::is_loopback;
 use node::wire::invitation::{Credential, Invitation, Permission};
+use std::cell::Cell;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortSignal, Headers, HtmlElement, RequestInit, Response, window};
@@ -24,6 +25,13 @@ const CLOSED_AGE_MAX_MS: f64 = 30_000.0;
 
 /// Session storage: this tab was reloaded because its page was too old.
 const RELOADED_KEY: &str = "wordraft reloaded";
+
+/// Local storage: see [`change_closed_slots`].
+const CLOSED_SLOTS_KEY: &str = "wordraft closed slots";
+
+thread_local! {
+    static VOTES: Cell<bool> = const { Cell::new(false) };
+}
 
 /// Local storage: the theme that was chosen.
 const THEME_KEY: &str = "wordraft theme";
@@ -227,17 +235,53 @@ pub fn former_slot() -> Option<FormerSlot> {
     };
     let closed_at = take(CLOSED_KEY).and_then(|time| time.parse::<f64>().ok());
     let is_closed = closed_at.is_some_and(|time| js_sys::Date::now() - time <= CLOSED_AGE_MAX_MS);
-    Some(FormerSlot { number: session.get_item(SLOT_KEY).ok()??.parse().ok()?, is_closed })
+    match session.get_item(SLOT_KEY).ok()? {
+        Some(number) => Some(FormerSlot { number: number.parse().ok()?, is_closed }),
+        None => {
+            let mut number = None;
+            change_closed_slots(|slots| number = slots.pop());
+            Some(FormerSlot { number: number?, is_closed: false })
+        }
+    }
+}
+
+/// The slots of this room's voting tabs, in the order in which they were closed. A new tab takes the last: closing tabs hand their votes to those
+/// that stay, so these are the members that the cluster waits for.
+fn change_closed_slots(change: impl FnOnce(&mut Vec<u32>)) -> Option<()> {
+    // A hash keeps the room's name off the disk.
+    let [a, b, c, ..] = *Hash::of(RoomAddress::here().ok()?.room.as_str().as_bytes()).as_bytes();
+    let (local, key) = (local()?, format!("{CLOSED_SLOTS_KEY} {a:02x}{b:02x}{c:02x}"));
+    let stored = local.get_item(&key).ok()?.unwrap_or_default();
+    let mut slots = stored.split(' ').filter_map(|slot| slot.parse().ok()).collect();
+    change(&mut slots);
+    match slots.iter().map(u32::to_string).collect::<Vec<_>>().join(" ").as_str() {
+        "" => local.remove_item(&key).ok(),
+        slots => local.set_item(&key, slots).ok(),
+    }
 }
 
 /// Lets the next page in this tab know that the slot is being released.
 pub fn remember_closing() {
     if let Some(session) = session() {
         let _refused = session.set_item(CLOSED_KEY, &js_sys::Date::now().to_string());
+        if let Some(slot) = session
+            .get_item(SLOT_KEY)
+            .ok()
+            .flatten()
+            .and_then(|slot| slot.parse().ok())
+            .filter(|_| VOTES.get())
+        {
+            change_closed_slots(|slots| slots.push(slot));
+        }
     }
 }
 
+pub fn remember_voting(votes: bool) {
+    VOTES.set(votes);
+}
+
 pub fn remember_slot(slot: u32) {
+    change_closed_slots(|slots| slots.retain(|closed| *closed != slot));
     if let Some(session) = session() {
         // Without session storage, a reload just takes any free slot.
         let _refused = session.set_item(SLOT_KEY, &slot.to_string());

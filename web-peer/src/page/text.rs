@@ -12,16 +12,20 @@ use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::fragment::Pass;
 use node::wire::invitation::Permission;
 use node::wire::peer::{JobProgress, Stage};
+use node::wire::session::Kind;
 use node::{NoVote, VotingStatus};
 use questions::dispersion::SpreadList;
 use words::Mode;
 
 /// "12 here", or what is wrong with the connection.
 pub fn connection(model: &Model) -> String {
-    let here = model.cluster.iter().flat_map(|view| &view.members).filter(|member| member.online).count();
+    // People read this as the number of people, so servers do not count.
+    let members = model.cluster.iter().flat_map(|view| &view.members);
+    let here = members.filter(|member| member.online && member.kind == Kind::Tab).count();
     match &model.connection {
         _ if model.end.is_some() => "stopped".to_owned(),
         Some(Connection::Connected) if here > 0 => format!("{here} here"),
+        Some(Connection::Connected) if place::only_watches() => "connected".to_owned(),
         None | Some(Connection::Connecting | Connection::Connected) => "connecting".to_owned(),
         Some(Connection::Waiting { .. }) => "offline".to_owned(),
         Some(Connection::Refused { .. }) => "refused".to_owned(),

@@ -290,6 +290,7 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
     newcomer.close().await;
     // A new tab takes up what a closed one left, so it is that voter again.
     let returned = Member::join(&browser, &relay).await;
+    assert_eq!(Some(&returned.name), gone.last());
     left.tab.until("!document.querySelector('#trouble')", PATIENCE).await;
 
     returned.tab.close().await;

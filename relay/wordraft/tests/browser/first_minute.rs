@@ -74,11 +74,20 @@ async fn a_room_that_somebody_tried_alone_and_left_admits_the_next_visitor() {
 async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let relay = TestRelay::start(1).await;
     for name in ["diary", "essay", "letter"] {
-        relay.room().post(&format!("documents?name={name}"), "a rose").await.unwrap().ok();
+        relay
+            .room()
+            .post(&format!("documents?name={name}"), format!("a rose {}", name.replace('e', "a")))
+            .await
+            .unwrap()
+            .ok();
     }
     let browser = Browser::start().await;
     let (tab, other) = (browser.open(&relay.link()).await, browser.open(&relay.link()).await);
     see_texts(&tab, &["diary", "essay", "letter"]).await;
+
+    other.type_into("#phrase", "rose\u{e007}").await;
+    let lists = "document.querySelector('#concordance')?.innerText.includes";
+    other.until(&format!("{lists}('letter')"), PATIENCE).await;
 
     // Leaving the page ends the wait, and the browser is told to ask first.
     tab.click(".name[title=letter]").await;
@@ -88,6 +97,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     assert_eq!(tab.run(leave).await, false);
     assert_eq!(tab.run("return document.querySelectorAll('.undo').length").await, 0);
     see_texts(&other, &["diary", "essay"]).await;
+    other.until(&format!("{lists}('essay') && !{lists}('letter')"), PATIENCE).await;
     assert_eq!(tab.run(leave).await, true);
 
     tab.click(".name[title=essay]").await;
@@ -107,6 +117,10 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
             .await;
         see_texts(tab, &["essay"]).await;
     }
+    let newcomer = Browser::start().await;
+    let newcomer = newcomer.open(&relay.link()).await;
+    see_texts(&newcomer, &["essay"]).await;
+    assert_eq!(newcomer.run("return document.body.textContent.includes('letter')").await, false);
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

@@ -155,7 +155,7 @@ fn in_order<'a>(model: &Model, members: &'a [MemberView]) -> Vec<&'a MemberView>
     members
 }
 
-fn votes(member: &MemberView) -> bool {
+pub fn votes(member: &MemberView) -> bool {
     matches!(member.role, RoleView::Leader | RoleView::Follower | RoleView::Candidate)
 }
 

@@ -163,10 +163,14 @@ fn describe(model: &Model, what: &What) -> String {
             "The quorum is lost: nothing can be written until more voters are back".to_owned()
         }
         What::QuorumRestored => "The quorum is back".to_owned(),
-        What::DocumentAdded { name, bytes: size, by: Some(by), .. } => {
-            format!("{by} added {name}, {}", bytes(*size))
+        What::DocumentAdded { document, bytes: size, by, .. } => {
+            // A newcomer does not learn the names of deleted texts.
+            let name = model.document_name(*document);
+            match by {
+                Some(by) => format!("{by} added {name}, {}", bytes(*size)),
+                None => format!("Stored {name}, {}", bytes(*size)),
+            }
         }
-        What::DocumentAdded { name, bytes: size, .. } => format!("{name} is stored, {}", bytes(*size)),
         What::DocumentRemoved { document, by } => {
             let text = model.deleted.get(document);
             match by {

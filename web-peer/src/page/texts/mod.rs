@@ -103,6 +103,7 @@ pub fn Texts(props: &Props) -> Html {
                 </div>
                 <div class="work">
                     if !place::only_watches() {
+                        <button class="skip" onclick={|_| _ = place::focus("to-texts")}>{ "Skip back to the header" }</button>
                         <names::Suggestion model={model.clone()} />
                     }
                     <Later><Ask model={model.clone()} connected={props.connected} /></Later>
