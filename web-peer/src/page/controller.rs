@@ -128,6 +128,7 @@ impl Controller {
                 place::reload_outdated();
             }
             Action::Notice(Notice::Stopped | Notice::Failed(_)) => {
+                place::remember_voting(false);
                 self.0.loading.take();
                 self.deletions().clear();
             }
@@ -143,7 +144,9 @@ impl Controller {
     /// Stops this tab's node for good; the page says so and offers to start it again.
     pub fn stop(&self) {
         let Some(client) = self.client() else { return };
+        let controller = self.clone();
         spawn_local(async move {
+            select(pin!(controller.finish_deletions()), TimeoutFuture::new(LEAVE_TIMEOUT_MS)).await;
             let others_lead = pin!(client.request(Request::Leave { returns: false }));
             select(others_lead, TimeoutFuture::new(LEAVE_TIMEOUT_MS)).await;
             client.stop();

@@ -7,6 +7,7 @@ use super::lifecycle::Listener;
 use super::model::{Action, Deletion};
 use super::place;
 use base::ids::DocumentId;
+use futures_util::future::join_all;
 use gloo_timers::callback::{Interval, Timeout};
 use node::api::{ErrorCode, Request};
 use node::state_machine::Document;
@@ -34,8 +35,9 @@ impl Controller {
         self.dispatch(Action::Deleting { document, deletion: Deletion::Waiting });
         let controller = self.clone();
         let _timer = Interval::new(UNDO_TIME_MS, move || {
-            let undo =
-                window().and_then(|window| window.document()?.query_selector(".undo:focus-visible").ok()?);
+            let undo = window().and_then(|window| {
+                window.document()?.query_selector(&format!("#undo-{document}:focus-visible")).ok()?
+            });
             if undo.is_none() {
                 controller.request_deletion(document);
             }
@@ -62,21 +64,31 @@ impl Controller {
     }
 
     fn request_deletion(&self, document: DocumentId) {
+        let controller = self.clone();
+        spawn_local(async move { controller.carry_out_deletion(document).await });
+    }
+
+    /// Ends the wait of all pending deletions, before the node stops.
+    pub(super) async fn finish_deletions(&self) {
+        let pending: Vec<DocumentId> = self.deletions().keys().copied().collect();
+        join_all(pending.into_iter().map(|document| self.carry_out_deletion(document))).await;
+    }
+
+    async fn carry_out_deletion(&self, document: DocumentId) {
         let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
         self.dispatch(Action::Deleting { document, deletion: Deletion::Requested });
-        let controller = self.clone();
-        spawn_local(async move {
-            for copy in copies {
-                match controller.ask(Request::DeleteDocument { document: copy }).await {
-                    Some(Ok(_)) => continue,
-                    // Another member was faster.
-                    Some(Err(error)) if error.code == ErrorCode::NotFound => continue,
-                    Some(Err(error)) => controller.complain(&error),
-                    None => {}
-                }
-                return controller.dispatch(Action::Kept { document });
+        // All at once, because the page may be closing.
+        let requests = copies.into_iter().map(|document| self.ask(Request::DeleteDocument { document }));
+        for answer in join_all(requests).await {
+            match answer {
+                Some(Ok(_)) => continue,
+                // Another member was faster.
+                Some(Err(error)) if error.code == ErrorCode::NotFound => continue,
+                Some(Err(error)) => self.complain(&error),
+                None => {}
             }
-        });
+            return self.dispatch(Action::Kept { document });
+        }
     }
 }
 
@@ -117,7 +129,7 @@ pub fn Deleting(props: &Props) -> Html {
             </span>
             if props.deletion == Deletion::Waiting {
                 <span class="actions">
-                    <button class="link undo" ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
+                    <button id={format!("undo-{document}")} class="link undo" ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
                         aria-label={format!("Undo: keep {}", props.document.name)}>{ "Undo" }</button>
                     <button class="link" onclick={at_once}>{ "Delete now" }</button>
                 </span>

@@ -377,9 +377,10 @@ impl Model {
                 }
                 // Earlier events are history, which a newcomer replays.
                 if self.is_loaded {
+                    // The answer on show may include the text. Temporary texts come and go too often for that.
+                    let is_permanent = document.as_ref().is_some_and(|text| text.expires_at.is_none());
+                    self.repeats += u32::from(is_permanent && self.asked.is_some());
                     self.deleted.extend(document.map(|document| (id, document.name.clone())));
-                    // The answer on show may include the text.
-                    self.repeats += u32::from(self.asked.is_some());
                 }
                 self.deletions.remove(&id);
                 self.notes.remove(&id);

@@ -121,6 +121,12 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let newcomer = newcomer.open(&relay.link()).await;
     see_texts(&newcomer, &["essay"]).await;
     assert_eq!(newcomer.run("return document.body.textContent.includes('letter')").await, false);
+
+    tab.click(".name[title=essay]").await;
+    tab.click("[aria-label='Delete essay']").await;
+    tab.click("#menu summary").await;
+    tab.click("#stop").await;
+    see_texts(&other, &[]).await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

@@ -143,6 +143,8 @@ fn Experiment(props: &ExperimentProps) -> Html {
             } else if let Some(new_room) = new_room.as_ref().clone() {
                 { "Servers vote in this room: to see an election, choose “Make leader”. To close voters yourself, open " }
                 <a href={new_room} target="_blank">{ "a new room in which only browsers vote" }</a>{ "." }
+            } else {
+                { "Servers vote in this room. An election appears here when their leader stops or hands over." }
             }
         </p>
     }

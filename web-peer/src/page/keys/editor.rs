@@ -46,6 +46,7 @@ pub fn Editor(props: &Props) -> Html {
         let before = Draft::of(props.name.as_ref()).and_then(|draft| draft.before);
         before.map_or(Doing::Reading, |before| Doing::Editing(Box::new(before)))
     });
+    let expiry = use_memo((*read).clone(), expiry);
     // Each step removes the button that had the focus.
     use_effect_with(((*doing).clone(), matches!(*read, Some(Ok(_)))), |_| {
         let focused = window().and_then(|window| window.document()?.active_element());
@@ -115,6 +116,7 @@ pub fn Editor(props: &Props) -> Html {
             });
             value(
                 view,
+                expiry.as_deref(),
                 html! {
                     <>
                         <button id="keep-key" aria-describedby="sure" onclick={start(Doing::Reading)}>{ "Keep it" }</button>
@@ -126,6 +128,7 @@ pub fn Editor(props: &Props) -> Html {
         }
         (Doing::Reading, Some(Ok(view))) => value(
             view,
+            expiry.as_deref(),
             html! {
                 <>
                     if may_write() {
@@ -158,7 +161,7 @@ pub fn text_of(view: &KeyView) -> Option<&str> {
     str::from_utf8(view.value.as_deref().unwrap_or_default()).ok()
 }
 
-fn value(view: &KeyView, controls: Html) -> Html {
+fn value(view: &KeyView, expiry: Option<&str>, controls: Html) -> Html {
     let fact = |name: &'static str, value: String| html! { <div><dt>{ name }</dt><dd><bdi>{ value }</bdi></dd></div> };
     html! {
         <>
@@ -166,7 +169,7 @@ fn value(view: &KeyView, controls: Html) -> Html {
                 { fact("Version", view.version.get().to_string()) }
                 { fact("Size", bytes(view.bytes)) }
                 { view.by.clone().map(|by| fact("Changed by", by)) }
-                <div><dt>{ "Expires" }</dt><dd><Expiry key={view.version.get()} ttl={view.ttl} /></dd></div>
+                { fact("Expires", expiry.unwrap_or("never").to_owned()) }
             </dl>
             <Value text={text_of(view).map_or_else(|| "This value is not text. The command below prints it.".to_owned(), indented)} />
             <p class="choices">{ controls }</p>
@@ -174,19 +177,11 @@ fn value(view: &KeyView, controls: Html) -> Html {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct ExpiryProps {
-    ttl: Option<Duration>,
-}
-
-/// A time of day stays true while the key is on show.
-#[component]
-fn Expiry(ExpiryProps { ttl }: &ExpiryProps) -> Html {
-    let at = use_memo(*ttl, |ttl| {
-        let date = js_sys::Date::new(&(js_sys::Date::now() + (*ttl)?.as_millis() as f64).into());
-        Some(String::from(date.to_locale_string("en-GB", &JsValue::UNDEFINED)))
-    });
-    at.as_deref().unwrap_or("never").into()
+/// A date and time, which stay true while the key is on show.
+fn expiry(read: &Option<Result<KeyView, String>>) -> Option<String> {
+    let ttl = read.as_ref()?.as_ref().ok()?.ttl?;
+    let date = js_sys::Date::new(&(js_sys::Date::now() + ttl.as_millis() as f64).into());
+    Some(date.to_locale_string("en-GB", &JsValue::UNDEFINED).into())
 }
 
 #[derive(PartialEq, Properties)]

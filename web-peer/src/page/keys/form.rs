@@ -11,7 +11,7 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 const EXISTS: &str = "This key exists already. Choose another name, or edit it.";
-const CHANGED: &str = "Someone else has changed this key in the meantime, so your change was not saved. Cancel to see their value.";
+const CHANGED: &str = "Someone else has changed this key in the meantime, so your change was not saved. Replace their value with yours, or cancel to keep theirs.";
 
 /// What was typed into a form, but not saved yet.
 #[derive(Clone)]

@@ -8,13 +8,11 @@ mod watch;
 use super::controller::Controller;
 use super::format::{self, count};
 use super::link;
-use super::rules::use_mode;
 use super::top::use_typed;
 use editor::Editor;
 use node::state_machine::Key;
 use node::wire::fragment::{RULES, split_question};
 use web_sys::{UrlSearchParams, window};
-use words::Mode;
 use yew::prelude::*;
 
 /// The parameter of the address that names the selected key.
@@ -38,10 +36,9 @@ pub fn Keys(props: &Props) -> Html {
 fn Store(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let ((search, on_search), selected) = (use_typed(), use_state(key_of_address));
-    let mode = *use_mode();
     use_effect_with(((*selected).clone(), props.is_open), move |(key, is_open)| {
         if *is_open {
-            put_into_address(key.as_ref(), mode);
+            put_into_address(key.as_ref());
         }
     });
     let store = watch::use_store(controller, &search, props.is_open);
@@ -107,15 +104,15 @@ fn key_of_address() -> Option<Key> {
 }
 
 /// Makes a reload, or a link copied from the address bar, show the same key.
-fn put_into_address(key: Option<&Key>, mode: Mode) -> Option<()> {
+fn put_into_address(key: Option<&Key>) -> Option<()> {
     let parameters =
         parameters().filter(|_| !link::leaves_no_history() && key != key_of_address().as_ref())?;
     match key {
         Some(key) => parameters.set(KEY, key.as_str()),
         None => parameters.delete(KEY),
     }
-    // They distinguish parameters from the end of a secret.
-    parameters.set(RULES, mode.as_str());
+    // This name distinguishes parameters from the end of a secret.
+    parameters.set(RULES, &parameters.get(RULES).unwrap_or_default());
     let fragment = link::fragment_of_address().with_question(&String::from(parameters.to_string()));
     let history = window()?.history().ok()?;
     history.replace_state_with_url(&history.state().ok()?, "", Some(&fragment)).ok()
