@@ -1,6 +1,6 @@
 //! A text is deleted some seconds after *Delete*. Until then it is hidden, and *Undo* brings it back.
 //!
-//! People who leave the page meanwhile believe that the text is gone, so leaving ends the wait.
+//! People who leave the page meanwhile believe that they have deleted the text, so leaving ends the wait.
 
 use super::controller::Controller;
 use super::lifecycle::Listener;
@@ -13,7 +13,7 @@ use node::api::{ErrorCode, Request};
 use node::state_machine::Document;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use web_sys::{HtmlElement, window};
+use web_sys::window;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -104,16 +104,9 @@ pub struct Props {
 #[component]
 pub fn Deleting(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let (undo, document) = (use_node_ref(), props.document.id);
+    let document = props.document.id;
     // Move the focus from the removed *Delete* button to *Undo*.
-    use_effect_with((), {
-        let undo = undo.clone();
-        move |()| {
-            if let Some(undo) = undo.cast::<HtmlElement>() {
-                let _without_focus = undo.focus();
-            }
-        }
-    });
+    use_effect_with(document, |document| _ = place::focus(&format!("undo-{document}")));
     let at_once = {
         let controller = controller.clone();
         move |_: MouseEvent| {
@@ -129,7 +122,7 @@ pub fn Deleting(props: &Props) -> Html {
             </span>
             if props.deletion == Deletion::Waiting {
                 <span class="actions">
-                    <button id={format!("undo-{document}")} class="link undo" ref={undo} onclick={move |_: MouseEvent| controller.undo_deletion(document)}
+                    <button id={format!("undo-{document}")} class="link undo" onclick={move |_: MouseEvent| controller.undo_deletion(document)}
                         aria-label={format!("Undo: keep {}", props.document.name)}>{ "Undo" }</button>
                     <button class="link" onclick={at_once}>{ "Delete now" }</button>
                 </span>

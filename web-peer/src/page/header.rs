@@ -5,7 +5,7 @@ use super::delay::Later;
 use super::export::save;
 use super::invite::Invite;
 use super::model::Model;
-use super::navigation::{View, ViewLink};
+use super::navigation::{View, ViewLink, use_new_room};
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
 use super::text;
@@ -56,7 +56,7 @@ pub fn Header(props: &Props) -> Html {
 #[component]
 fn Menu(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    let new_room = use_new_room();
     let model = &props.model;
     let leave = match place::only_watches() {
         true => Callback::from(move |_| controller.forget()),
@@ -70,7 +70,7 @@ fn Menu(props: &Props) -> Html {
                 <p>{ "You are " }<strong id="my-name">{ me.name.clone() }</strong></p>
             }
             <Theme />
-            if let Some(new_room) = new_room.as_ref().clone() {
+            if let Some(new_room) = new_room {
                 <a href={new_room} target="_blank">
                     { "New room" }<small>{ "Empty, and only browsers store and vote" }</small>
                 </a>

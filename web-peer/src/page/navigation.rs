@@ -90,6 +90,13 @@ pub fn use_view_of_address(leads: bool) -> UseStateHandle<View> {
     view
 }
 
+/// A link to a room with a random name, if this page may open one. It stays the same between renders.
+#[hook]
+pub fn use_new_room() -> Option<String> {
+    let link = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    (*link).clone()
+}
+
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub to: View,

@@ -3,7 +3,7 @@
 use super::controller::Controller;
 use super::delay::use_lasting;
 use super::model::{Model, Problem};
-use super::place::RoomAddress;
+use super::navigation::use_new_room;
 use super::{format, text};
 use crate::bridge::Connection;
 use gloo_timers::callback::Interval;
@@ -78,7 +78,7 @@ struct TroubleProps {
 #[component]
 fn Trouble(props: &TroubleProps) -> Html {
     let view = &props.view;
-    let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    let new_room = use_new_room();
     let missing = use_missing(view.trouble_code == Some(TroubleCode::NotLetIn));
     let (trouble, remedy) = match view.trouble_code {
         Some(TroubleCode::NotLetIn) => {
@@ -98,7 +98,7 @@ fn Trouble(props: &TroubleProps) -> Html {
                     <p id="remedy">{ format::sentence(remedy) }</p>
                 }
             </div>
-            if let Some(new_room) = new_room.as_ref().clone().filter(|_| is_lost) {
+            if let Some(new_room) = new_room.filter(|_| is_lost) {
                 <a class="button" id="new-room" href={new_room}>{ "New room" }</a>
             }
         </div>

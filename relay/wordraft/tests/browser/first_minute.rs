@@ -89,7 +89,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let lists = "document.querySelector('#concordance')?.innerText.includes";
     other.until(&format!("{lists}('letter')"), PATIENCE).await;
 
-    // Leaving the page ends the wait, and the browser is told to ask first.
+    // Leaving the page ends the wait, and makes the browser ask first.
     tab.click(".name[title=letter]").await;
     tab.click("[aria-label='Delete letter']").await;
     let leave = "return dispatchEvent(new Event('beforeunload', { cancelable: true }))";

@@ -13,7 +13,7 @@ use super::controller::Controller;
 use super::delay::use_lasting;
 use super::format::{self, count, plural};
 use super::model::Model;
-use super::navigation::{View, ViewLink};
+use super::navigation::{View, ViewLink, use_new_room};
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
 use super::rules::use_mode;
@@ -64,7 +64,7 @@ pub fn Cluster(props: &Props) -> Html {
     let last = voters.iter().map(|voter| voter.last).max().unwrap_or_default();
     let indexes = last.saturating_sub(ENTRIES) + 1..=last;
     let row = |member: &&MemberView| {
-        let replayed = election.as_ref().zip(*step).map(|(election, step)| election.part_of(member, step));
+        let replayed = drawn.zip(*step).map(|(election, step)| election.part_of(member, step));
         let is_marked = replayed.as_ref().is_some_and(|part| !part.is_empty());
         html! {
             <li key={member.node.to_string()} class={classes!((!member.online).then_some("gone"), is_marked.then_some("marked"))}>
@@ -134,13 +134,13 @@ struct ExperimentProps {
 /// Says how to cause an election, and the loss of the majority.
 #[component]
 fn Experiment(props: &ExperimentProps) -> Html {
-    let new_room = use_memo((), |()| RoomAddress::here().ok().and_then(|place| place.link_to_new_room()));
+    let new_room = use_new_room();
     html! {
         <p id="experiment" class="quiet">
             if !props.has_servers {
                 { "To see an election, close the leader’s tab, which has ★ in its title. A closing tab hands over first, and the \
                     cluster soon stops counting on its vote. To lose the majority, close all tabs but one." }
-            } else if let Some(new_room) = new_room.as_ref().clone() {
+            } else if let Some(new_room) = new_room {
                 { "Servers vote in this room: to see an election, choose “Make leader”. To close voters yourself, open " }
                 <a href={new_room} target="_blank">{ "a new room in which only browsers vote" }</a>{ "." }
             } else {

@@ -13,7 +13,7 @@ use yew::prelude::*;
 const EXISTS: &str = "This key exists already. Choose another name, or edit it.";
 const CHANGED: &str = "Someone else has changed this key in the meantime, so your change was not saved. Replace their value with yours, or cancel to keep theirs.";
 
-/// What was typed into a form, but not saved yet.
+/// The unsaved input of a form.
 #[derive(Clone)]
 pub struct Draft {
     /// The key as it was when the user began. `None` for a new key.
@@ -67,7 +67,7 @@ pub fn Form(props: &Props) -> Html {
         (use_node_ref(), use_node_ref(), use_node_ref(), use_state(|| None::<String>));
     // After a conflict: the condition that replaces the other change.
     let overwrite = use_state(|| None::<Condition>);
-    // It takes a button of its own, so that a double click on *Save* replaces nothing.
+    // It takes a separate button, so that a double click on *Save* replaces nothing.
     let confirmed = use_mut_ref(|| None::<Condition>);
     let confirm = overwrite.map(|condition| {
         let confirmed = confirmed.clone();
