@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
-use wasm_build::{BUILD_MODULES, DEBIAN_PACKAGES, PAGE_VARIABLE, WASM_TARGET, WasmTarget};
+use wasm_build::{DEBIAN_PACKAGES, PAGE_VARIABLE, RELEASE_PROFILE, WASM_TARGET, WasmTarget, build_modules};
 
 /// Finds a toolchain that compiles to Wasm, or installs one.
 pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
@@ -37,7 +37,7 @@ pub fn cargo_with_page(workspace: &Workspace, arguments: &[&str]) -> anyhow::Res
 
 /// Builds the page as it is released.
 pub fn build(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
-    build_with_profile(workspace, "page")
+    build_with_profile(workspace, RELEASE_PROFILE)
 }
 
 pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Result<WasmTarget> {
@@ -46,10 +46,10 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     let step = Step::begin("Page", "compiling the application and its workers to Wasm, into dist/");
     let builder = std::thread::scope(|scope| {
         // In parallel, because the last steps of the page's build leave processors idle.
-        let features = if profile == "page" { "--features=page/brotli" } else { "--features=" };
+        let features = if profile == RELEASE_PROFILE { "--features=page/release" } else { "--features=" };
         let builder =
             scope.spawn(move || check(workspace.cargo(&["build", "--bin", "page", features]).args(NATIVE)));
-        check(workspace.wasm_cargo(&target, &BUILD_MODULES).args(["--offline", "--profile", profile]))?;
+        check(workspace.wasm_cargo(&target, &build_modules(profile)).arg("--offline"))?;
         builder.join().expect("it does not panic")
     });
     builder.context("the page's code could not be built")?;
@@ -87,7 +87,8 @@ pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow:
     trunk.env_remove("NO_COLOR").args(["build", "--release", "--offline=true", "--locked=true", "--dist"]);
     check(trunk.arg(&built))?;
     let (theirs, mut ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
-    ours.retain(|name| !name.ends_with(".br"));
+    // Trunk neither compresses files nor splits the application.
+    ours.retain(|name| !name.ends_with(".br") && !name.starts_with("app-"));
     if theirs != ours {
         bail!("trunk and `cargo xtask page` produce different files\n  trunk: {theirs:?}\n  page:  {ours:?}");
     }

@@ -1,3 +1,16 @@
+//! The page in one module, for development. `app_split.rs` is the released one.
+
+use futures_util::FutureExt as _;
+use std::future::ready;
+use web_peer::page::{self, Part, Render};
+
 fn main() {
-    web_peer::page::run();
+    page::run(|part| {
+        let render = match part {
+            Part::Texts => Render::TEXTS,
+            Part::Cluster => Render::CLUSTER,
+            Part::Keys => Render::KEYS,
+        };
+        ready(Some(render)).boxed_local()
+    });
 }

@@ -31,6 +31,7 @@ pub fn Header(props: &Props) -> Html {
         Some(Connection::Refused { .. }) => "bad",
         _ => "waiting",
     };
+    let me = model.cluster.iter().flat_map(|view| &view.members).find(|member| model.is_me(member.node));
     let watches = place::only_watches();
     let views = View::ALL.into_iter().filter(|view| !watches || *view != View::Keys);
     html! {
@@ -42,7 +43,7 @@ pub fn Header(props: &Props) -> Html {
                     <ViewLink to={view} id={format!("to-{}", view.title().to_lowercase())}>{ view.title() }</ViewLink>
                 }) }
             </nav>
-            <p id="connection" class={state}>{ text::connection(model) }</p>
+            <p id="connection" class={state} data-node={me.map(|me| me.node.to_string())} data-role={me.map(|me| me.role.to_string())}>{ text::connection(model) }</p>
             if watches {
                 <p class="view-only">{ "View only" }</p>
             } else {

@@ -22,6 +22,7 @@ mod header;
 mod hiding;
 mod invite;
 mod keys;
+mod lazy;
 mod lifecycle;
 mod link;
 mod lists;
@@ -43,10 +44,12 @@ mod top;
 mod upload;
 mod watcher;
 
+pub use lazy::{Part, Render};
+
 use crate::bridge::{Connection, Notice};
 use controller::Controller;
-use delay::Later;
 use futures_util::future::join;
+use lazy::{Lazy, Loader};
 use model::{End, Model};
 use navigation::View;
 use place::RoomAddress;
@@ -54,7 +57,8 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// Shows the page, which starts this tab's node.
-pub fn run() {
+pub fn run(loader: Loader) {
+    lazy::LOADER.get_or_init(|| loader);
     spawn_local(async {
         join(link::recall(), hiding::recall()).await;
         yew::Renderer::<App>::new().render();
@@ -83,7 +87,7 @@ fn App() -> Html {
         _ => None,
     };
     // A view stays in the document once it was opened, so that it keeps its input, answers and uploads.
-    let opened = use_mut_ref(|| vec![View::Cluster]);
+    let opened = use_mut_ref(Vec::<View>::new);
     if !opened.borrow().contains(&view) {
         opened.borrow_mut().push(*view);
     }
@@ -101,9 +105,9 @@ fn App() -> Html {
                         <main>
                             <Ended end={model.end.clone()} />
                             { refusal }
-                            { section(View::Texts, html! { <texts::Texts model={model.clone()} {connected} /> }) }
-                            { section(View::Cluster, html! { <Later><cluster::Cluster model={model.clone()} /></Later> }) }
-                            { section(View::Keys, html! { <keys::Keys is_open={*view == View::Keys && is_usable} /> }) }
+                            { section(View::Texts, html! { <texts::Texts model={model.clone()} /> }) }
+                            { section(View::Cluster, html! { <Lazy part={Part::Cluster} model={model.clone()} /> }) }
+                            { section(View::Keys, html! { <Lazy part={Part::Keys} model={model.clone()} is_open={*view == View::Keys && is_usable} /> }) }
                             <cluster::Announcer model={model.clone()} />
                         </main>
                         <notices::Notices model={model.clone()} />

@@ -8,7 +8,7 @@ use super::reading::BroughtFile;
 use crate::bridge::{Connection, Notice, SelfView, StorageView, UploadProgress};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
-use node::api::{ClusterView, Event, Happening, MemberView, What};
+use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
 use node::state_machine::{Document, Job, JobKind, JobState};
 use node::wire::peer::JobProgress;
 use std::cell::OnceCell;
@@ -21,6 +21,8 @@ use yew::Reducible;
 /// The number of timeline entries kept.
 const HAPPENINGS_MAX: usize = 200;
 
+const FORMER_MEMBERS_MAX: usize = 64;
+
 /// The key of the notice about deleted texts. The controller numbers other problems from zero.
 const DELETED_KEY: u32 = u32::MAX;
 
@@ -30,6 +32,8 @@ pub struct Model {
     pub connection: Option<Connection>,
     pub storage: Option<StorageView>,
     pub cluster: Option<Rc<ClusterView>>,
+    /// Members that were removed recently. The diagram of an election needs the rows of those that took part.
+    pub former_members: Rc<Vec<MemberView>>,
     pub documents: BTreeMap<DocumentId, Rc<Document>>,
     /// The names of texts deleted while this page was open.
     pub deleted: BTreeMap<DocumentId, String>,
@@ -361,7 +365,7 @@ impl Model {
             self.corpus = Corpus::default();
         }
         match event {
-            Event::Cluster(view) => self.cluster = Some(Rc::new(*view)),
+            Event::Cluster(view) => self.set_cluster(*view),
             Event::Progress(progress) => {
                 self.progress = progress.into_iter().map(|job| (job.job, Rc::new(job))).collect();
             }
@@ -399,6 +403,15 @@ impl Model {
             }
             Event::Fatal(message) => self.end(End::Failed(message)),
         }
+    }
+
+    fn set_cluster(&mut self, view: ClusterView) {
+        let known = self.cluster.iter().flat_map(|view| &view.members).chain(self.former_members.iter());
+        let removed = known.filter(|known| view.members.iter().all(|member| member.node != known.node));
+        let former =
+            |member: &MemberView| MemberView { online: false, role: RoleView::Learner, ..member.clone() };
+        self.former_members = Rc::new(removed.take(FORMER_MEMBERS_MAX).map(former).collect());
+        self.cluster = Some(Rc::new(view));
     }
 
     fn job(&mut self, job: Job) {

@@ -1,4 +1,4 @@
-//! The pool of counting workers. One starts with the node, the others on demand. Crashed workers are replaced.
+//! The pool of counting workers. They start on demand, so a tab that never counts does not load them. Crashed workers are replaced.
 
 use super::blocks::{Blocks, Work};
 use super::clock::scope;
@@ -77,10 +77,14 @@ impl Pool {
     pub fn new(size: u16, signals: Signals) -> Pool {
         let waiting = VecDeque::new();
         let (counters, script) = (Vec::new(), COUNTER_SCRIPT);
-        let mut pool = Pool { size, script, signals, counters, waiting, starts: 0, failed_starts: 0 };
-        // Load the script now, while the relay is known to be reachable.
-        pool.start();
-        pool
+        Pool { size, script, signals, counters, waiting, starts: 0, failed_starts: 0 }
+    }
+
+    /// Starts a worker ahead of its task, unless there is one.
+    pub fn warm_up(&mut self) {
+        if self.counters.is_empty() {
+            self.start();
+        }
     }
 
     pub fn add(&mut self, task: ComputeTask, blocks: &mut Blocks) {
@@ -93,9 +97,7 @@ impl Pool {
     pub fn cancel(&mut self, ticket: Ticket, blocks: &mut Blocks) {
         self.waiting.retain(|task| task.ticket != ticket);
         self.counters.retain(|counter| counter.ticket() != Some(ticket));
-        if self.counters.is_empty() {
-            self.start();
-        }
+        self.warm_up();
         let result = Err(ComputeError::Unable("the task was called off".to_owned()));
         blocks.add(Work::Computed { ticket, result });
         self.assign(blocks);
@@ -175,7 +177,8 @@ impl Pool {
         }
         if self.counters.is_empty() {
             for task in self.waiting.drain(..) {
-                let error = ComputeError::Unable("this browser cannot start counting workers".to_owned());
+                let error =
+                    ComputeError::Unable("this browser cannot load or start counting workers".to_owned());
                 blocks.add(Work::Computed { ticket: task.ticket, result: Err(error) });
             }
         }

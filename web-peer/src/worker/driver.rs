@@ -239,6 +239,7 @@ impl Driver {
                 }
             }
             ToWorker::Upload { id, options } => {
+                self.pool.warm_up();
                 self.uploads.insert(id, Upload::start(id, options, attachment, self.signals.clone()));
             }
             ToWorker::Rename { name } if is_name(&name) => {

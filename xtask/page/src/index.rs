@@ -40,12 +40,16 @@ pub fn parse(line: &str) -> anyhow::Result<Option<Entry<'_>>> {
 /// The HTML elements that load and start the application.
 pub fn start_of(name: &str) -> Vec<String> {
     vec![
-        format!("<link rel=\"modulepreload\" href=\"/{name}.js\" />"),
+        preload_of(&format!("{name}.js")),
         format!(
             "<link rel=\"preload\" href=\"/{name}_bg.wasm\" as=\"fetch\" type=\"application/wasm\" crossorigin />"
         ),
         format!("<script type=\"module\">import start from \"/{name}.js\"; start();</script>"),
     ]
+}
+
+pub fn preload_of(script: &str) -> String {
+    format!("<link rel=\"modulepreload\" href=\"/{script}\" />")
 }
 
 /// The script that a worker is started with.

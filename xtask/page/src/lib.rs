@@ -1,9 +1,11 @@
 //! Assembles the page from `index.html` and the compiled Wasm modules. Trunk does the same during development, but takes longer
 //! to compile than the page itself.
 
-#[cfg(feature = "brotli")]
+#[cfg(feature = "release")]
 mod compress;
 mod index;
+#[cfg(feature = "release")]
+mod split;
 
 use anyhow::Context as _;
 use index::Entry;
@@ -24,7 +26,7 @@ pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
             .map(|line| line.join().expect("it does not panic"))
             .collect::<anyhow::Result<Vec<_>>>()
     })?;
-    #[cfg(feature = "brotli")]
+    #[cfg(feature = "release")]
     compress::add_copies(out)?;
     std::fs::write(out.join("index.html"), built.concat())?;
     Ok(())
@@ -44,16 +46,7 @@ fn build_line(line: &str, modules: &Path, out: &Path) -> anyhow::Result<String> 
             std::fs::write(out.join(path.file_name().unwrap_or_default()), read(path)?)?;
             Vec::new()
         }
-        Entry::Application { binary } => {
-            let module = modules.join(format!("{binary}.wasm"));
-            let name = format!("{binary}-{}", hash(&read(&module)?));
-            // By default, the script loads the module from its own folder.
-            bind(&module, &name, out, |bindgen| {
-                bindgen.web(true)?.omit_default_module_path(false);
-                Ok(())
-            })?;
-            index::start_of(&name)
-        }
+        Entry::Application { binary } => application(modules, binary, out)?,
         Entry::Worker { binary } => {
             bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| it.no_modules(true).map(drop))?;
             std::fs::write(out.join(format!("{binary}_loader.js")), index::loader_of(binary))?;
@@ -61,6 +54,32 @@ fn build_line(line: &str, modules: &Path, out: &Path) -> anyhow::Result<String> 
         }
     };
     Ok(lines.iter().map(|line| format!("{indent}{line}\n")).collect())
+}
+
+/// Writes the application, and returns the elements that start it.
+#[cfg(not(feature = "release"))]
+fn application(modules: &Path, binary: &str, out: &Path) -> anyhow::Result<Vec<String>> {
+    let module = modules.join(format!("{binary}.wasm"));
+    let name = format!("{binary}-{}", hash(&read(&module)?));
+    bind(&module, &name, out, as_application)?;
+    Ok(index::start_of(&name))
+}
+
+/// Writes the application in parts, and returns the elements that start it.
+#[cfg(feature = "release")]
+fn application(modules: &Path, binary: &str, out: &Path) -> anyhow::Result<Vec<String>> {
+    let module = read(&modules.join(format!("{binary}_split.wasm")))?;
+    let (name, scratch) = (format!("{binary}-{}", hash(&module)), tempfile::tempdir()?);
+    let main = split::split(&module, &name, scratch.path(), out)?;
+    // The parts import the main module's table and globals.
+    bind(&main, &name, out, |bindgen| as_application(bindgen.keep_lld_exports(true)))?;
+    Ok([vec![index::preload_of(&split::loader_of(&name))], index::start_of(&name)].concat())
+}
+
+/// By default, the script then loads the module from its own folder.
+fn as_application(bindgen: &mut Bindgen) -> anyhow::Result<()> {
+    bindgen.web(true)?.omit_default_module_path(false);
+    Ok(())
 }
 
 /// Writes `NAME.js` and `NAME_bg.wasm`.
@@ -72,6 +91,7 @@ fn bind(
 ) -> anyhow::Result<()> {
     let mut bindgen = Bindgen::new();
     kind(&mut bindgen)?;
+    bindgen.demangle(false).remove_name_section(true).remove_producers_section(true);
     bindgen.input_path(module).out_name(name).typescript(false).generate(out)
 }
 

@@ -13,11 +13,11 @@ pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub const PAGE_VARIABLE: &str = "WORDRAFT_PAGE";
 /// The prebuilt page in a tagged release. Other commits do not have this folder.
 pub const RELEASED_PAGE: &str = "packaging/page";
-/// Cargo's arguments to compile the page's modules, without the profile.
-pub const BUILD_MODULES: [&str; 7] =
-    ["build", "--locked", "--package", "web-peer", "--bins", "--target", WASM_TARGET];
+/// The profile of the released page.
+pub const RELEASE_PROFILE: &str = "page";
 pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
 
+const WORKERS: [&str; 4] = ["worker", "counter", "counter_with_dictionaries", "files"];
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 /// Debian 12 uses the first name, later releases the second.
@@ -100,6 +100,14 @@ impl WasmTarget {
     }
 }
 
+/// Cargo's arguments to compile the page's modules.
+pub fn build_modules(profile: &str) -> Vec<&str> {
+    let application = if profile == RELEASE_PROFILE { "app_split" } else { "app" };
+    let binaries = [application].into_iter().chain(WORKERS).flat_map(|binary| ["--bin", binary]);
+    let build = ["build", "--locked", "--package", "web-peer", "--target", WASM_TARGET, "--profile", profile];
+    build.into_iter().chain(binaries).collect()
+}
+
 /// Whether the build that runs this build script embeds the page. Other builds read it from `dist/` at run time.
 pub fn embeds_page() -> bool {
     cfg!(feature = "embed") && env::var("PROFILE").is_ok_and(|profile| profile == "release")
@@ -152,13 +160,13 @@ fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
     let (build, page) = (out.join("target"), out.join("page"));
     let mut compile = Command::new(target.cargo());
     target.prepare(&mut compile);
-    run_nested(compile.args(BUILD_MODULES).args(["--profile", "page"]), &build)?;
+    run_nested(compile.args(build_modules(RELEASE_PROFILE)), &build)?;
     if page.exists() {
         std::fs::remove_dir_all(&page)?;
     }
     let mut assemble = Command::new(current_cargo());
-    assemble.args(["run", "--locked", "--package", "page", "--features", "brotli", "--"]);
-    run_nested(assemble.arg(build.join(WASM_TARGET).join("page")).arg(&page), &build)?;
+    assemble.args(["run", "--locked", "--package", "page", "--features", "release", "--"]);
+    run_nested(assemble.arg(build.join(WASM_TARGET).join(RELEASE_PROFILE)).arg(&page), &build)?;
     Ok(page)
 }
 

@@ -65,9 +65,18 @@ impl Tab {
 
     /// Waits until the page's own node is a member of its cluster. Returns its id.
     pub async fn joined(&self) -> String {
-        self.until("document.querySelector('#members tr.mine:not([data-role=joining])')", PATIENCE).await;
-        let node = self.run("return document.querySelector('#members tr.mine').dataset.node").await;
+        self.until("document.querySelector('#connection[data-role]:not([data-role=joining])')", PATIENCE)
+            .await;
+        let node = self.run("return document.querySelector('#connection').dataset.node").await;
         node.as_str().expect("an id is a text").to_owned()
+    }
+
+    /// Opens the view *Cluster* and returns to *Texts*. The hidden view stays up to date, so scripts can read it.
+    pub async fn load_cluster_view(&self) {
+        self.element("#to-cluster").await;
+        self.run("document.querySelector('#to-cluster').click()").await;
+        self.element("#members").await;
+        self.run("document.querySelector('#to-texts').click()").await;
     }
 
     /// Clicks *Leave* in the menu.

@@ -23,6 +23,7 @@ impl Member {
 
     async fn of(tab: Tab) -> Member {
         let node = tab.joined().await;
+        tab.load_cluster_view().await;
         let name = tab.run("return document.querySelector('#my-name').textContent").await;
         let name = name.as_str().expect("a name is a text").to_owned();
         Member { tab, node, name }

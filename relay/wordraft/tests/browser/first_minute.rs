@@ -113,6 +113,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     tab.click("[aria-label='Delete diary']").await;
     tab.screenshot("deleting").await;
     for tab in [&tab, &other] {
+        tab.load_cluster_view().await;
         tab.until("document.querySelector('#timeline').textContent.includes('deleted diary')", PATIENCE)
             .await;
         see_texts(tab, &["essay"]).await;

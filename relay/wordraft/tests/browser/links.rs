@@ -50,6 +50,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     tab.screenshot("links").await;
 
     let watching = browser.open(&watch.replace(PUBLIC, &here)).await;
+    watching.load_cluster_view().await;
     watching.until("document.querySelectorAll('#members tbody tr').length == 2", PATIENCE).await;
     let address = format!("http://127.0.0.1:{}/api/v1/rooms/lobby", relay.port());
     let room = Http::with_token(&address, &RoomToken::member("correct-horse").to_text());

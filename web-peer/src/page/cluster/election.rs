@@ -7,7 +7,7 @@ use super::super::model::Model;
 use base::ids::NodeId;
 use base::time::{Duration, Time};
 use gloo_timers::callback::Timeout;
-use node::api::{ClusterView, Happening, MemberView, RoleView, What};
+use node::api::{Happening, MemberView, What};
 use node::wire::peer::Votes;
 use std::collections::VecDeque;
 use yew::prelude::*;
@@ -160,25 +160,6 @@ impl Election {
             _ => "",
         };
         part.to_owned()
-    }
-}
-
-/// The cluster's members, and the former voters of the election on show. The cluster removes those soon after they have left, but
-/// the diagram needs their rows.
-#[derive(Default)]
-pub struct KnownMembers(Vec<MemberView>);
-
-impl KnownMembers {
-    pub fn update(&mut self, view: &ClusterView, election: Option<&Election>) -> Vec<MemberView> {
-        self.0.retain(|known| {
-            election.is_some_and(|election| election.had_voter(known.node))
-                && view.members.iter().all(|member| member.node != known.node)
-        });
-        for removed in &mut self.0 {
-            (removed.online, removed.role) = (false, RoleView::Learner);
-        }
-        self.0.extend_from_slice(&view.members);
-        self.0.clone()
     }
 }
 

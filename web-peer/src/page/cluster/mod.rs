@@ -19,7 +19,7 @@ use super::popover::Popover;
 use super::rules::use_mode;
 use super::text;
 use crate::bridge::Connection;
-use election::{Election, KnownMembers, Replay};
+use election::{Election, Replay};
 use node::api::{ClusterView, MemberView, RoleView};
 use node::wire::invitation::Permission;
 use node::wire::session::Kind;
@@ -49,17 +49,18 @@ pub fn Cluster(props: &Props) -> Html {
     let (model, step, mode) = (&props.model, use_state_eq(|| None::<usize>), use_mode());
     let standing = RoomAddress::here().map(|place| text::standing(model, &place)).unwrap_or_default();
     // Rows that arrive while the tab joins would push everything else down.
-    let (has_waited, known) = (use_lasting(true, JOINING_MS), use_mut_ref(KnownMembers::default));
+    let has_waited = use_lasting(true, JOINING_MS);
     let Some(view) = model.cluster.as_ref().filter(|_| has_waited || model.is_loaded) else {
         return html! { <p id="standing" key="joining">{ standing }</p> };
     };
     let election = Election::last(model);
     // While something is wrong, the rows say what each voter does instead.
     let drawn = election.as_ref().filter(|election| view.quorum.healthy && view.term == election.term);
-    let members = known.borrow_mut().update(view, drawn);
-    let has_row =
-        |member: &&MemberView| votes(member) || drawn.is_some_and(|election| election.had_voter(member.node));
-    let (voters, mut others): (Vec<_>, Vec<_>) = in_order(model, &members).into_iter().partition(has_row);
+    let took_part = |member: &&MemberView| drawn.is_some_and(|election| election.had_voter(member.node));
+    let members = model.former_members.iter().filter(took_part).chain(&view.members);
+    let has_row = |member: &&MemberView| votes(member) || took_part(member);
+    let (voters, mut others): (Vec<_>, Vec<_>) =
+        in_order(model, members.collect()).into_iter().partition(has_row);
     others.retain(|member| member.online);
     let last = voters.iter().map(|voter| voter.last).max().unwrap_or_default();
     let indexes = last.saturating_sub(ENTRIES) + 1..=last;
@@ -151,8 +152,7 @@ fn Experiment(props: &ExperimentProps) -> Html {
 }
 
 /// The leader first, then this tab, then the others by name.
-fn in_order<'a>(model: &Model, members: &'a [MemberView]) -> Vec<&'a MemberView> {
-    let mut members: Vec<&MemberView> = members.iter().collect();
+fn in_order<'a>(model: &Model, mut members: Vec<&'a MemberView>) -> Vec<&'a MemberView> {
     members.sort_by_key(|member| (member.role != RoleView::Leader, !model.is_me(member.node), &member.name));
     members
 }

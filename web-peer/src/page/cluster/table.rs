@@ -37,7 +37,7 @@ pub fn Members(props: &Props) -> Html {
                             <th scope="col" class="number">{ "Stored" }</th>
                         </tr>
                     </thead>
-                    <tbody>{ for super::in_order(model, &view.members).into_iter().map(|member| row(&controller, model, view, member)) }</tbody>
+                    <tbody>{ for super::in_order(model, view.members.iter().collect()).into_iter().map(|member| row(&controller, model, view, member)) }</tbody>
                 </table>
             </div>
             <Blocked view={view.clone()} />

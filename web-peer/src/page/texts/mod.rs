@@ -4,19 +4,21 @@ mod cells;
 mod describe;
 mod documents;
 mod example;
+mod explorer;
 mod intake;
 mod job;
 mod names;
 mod result;
 
+pub use explorer::Explorer;
 pub use job::Jobs;
 
-use super::ask::{Ask, use_question_in_address};
+use super::ask::use_question_in_address;
 use super::controller::Controller;
 use super::delay::{Later, use_lasting};
 use super::dropped::{self, Dropped};
 use super::folder::Folder;
-use super::format::plural;
+use super::lazy::{Lazy, Part, use_preload};
 use super::model::Model;
 use super::navigation::{View, ViewLink};
 use super::rules::{Rules, use_mode};
@@ -34,7 +36,6 @@ const JOINING_MS: u32 = 3000;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
-    pub connected: bool,
 }
 
 /// Files can be dropped anywhere in it, even before the tab has joined.
@@ -43,7 +44,8 @@ pub fn Texts(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
     use_question_in_address(model.asked.clone());
-    let (has_waited, is_listed) = (use_lasting(true, LOADING_MS), use_state(|| false));
+    use_preload(Part::Texts, !model.uploads.is_empty());
+    let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
@@ -77,39 +79,8 @@ pub fn Texts(props: &Props) -> Html {
         }
     };
     let (over, leave) = (hover(true), hover(false));
-    let listed = use_memo(model.documents.clone(), |_| model.listed().len());
     let content = if !model.documents.is_empty() || !model.jobs.is_empty() && place::only_watches() {
-        let texts = plural(*listed as u64, "text", "texts");
-        let (expanded, toggle) = (*is_listed, move |_: MouseEvent| is_listed.set(!*is_listed));
-        // The key keeps Yew from reusing the elements of the empty room, which would slide across the page.
-        html! {
-            <div key="split" class="split">
-                <div class={classes!("side", expanded.then_some("expanded"))}>
-                    // Each text in an editable list has several tab stops.
-                    if !place::only_watches() {
-                        <button class="skip" onclick={|_| _ = place::focus("phrase")}>{ "Skip to the search field" }</button>
-                    }
-                    <div class="title">
-                        <h2>{ texts.clone() }</h2>
-                        <button class="link unfold" aria-expanded={expanded.to_string()} onclick={toggle}>{ texts }</button>
-                        if !place::only_watches() {
-                            <intake::Intake is_compact=true />
-                        }
-                    </div>
-                    if !place::only_watches() {
-                        <p class="quiet" id="readers">{ text::READERS }{ " " }{ text::lifetime(model.cluster.as_deref()) }</p>
-                    }
-                    <Later><documents::Documents model={model.clone()} /></Later>
-                </div>
-                <div class="work">
-                    if !place::only_watches() {
-                        <button class="skip" onclick={|_| _ = place::focus("to-texts")}>{ "Skip back to the header" }</button>
-                        <names::Suggestion model={model.clone()} />
-                    }
-                    <Later><Ask model={model.clone()} connected={props.connected} /></Later>
-                </div>
-            </div>
-        }
+        html! { <Lazy part={Part::Texts} model={model.clone()} /> }
     } else if model.is_loaded || has_waited || has_shell {
         welcome(model, is_joining)
     } else {

@@ -1,0 +1,90 @@
+//! Loads the parts of the page that not every visitor opens.
+//!
+//! The released page is split into a main module and one module per [`Part`] (`bin/app_split.rs`). The splitter puts code into a
+//! part's module if nothing but that part's [`Render`] refers to it, so the rest of the page must not use a part's components.
+
+use super::delay::use_lasting;
+use super::model::Model;
+use crate::bridge::Connection;
+use futures_util::future::LocalBoxFuture;
+use std::sync::OnceLock;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+/// A part usually loads in less time, and then shows no notice.
+const LOADING_MS: u32 = 600;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Part {
+    /// The view *Texts* of a room that has texts.
+    Texts,
+    Cluster,
+    Keys,
+}
+
+/// Downloads a part's code. The result is `None` if that fails.
+pub type Loader = fn(Part) -> LocalBoxFuture<'static, Option<Render>>;
+
+pub(super) static LOADER: OnceLock<Loader> = OnceLock::new();
+
+fn load(part: Part) -> LocalBoxFuture<'static, Option<Render>> {
+    LOADER.get().expect("it is set before the page is shown")(part)
+}
+
+/// Loads a part ahead of its use, once `is_needed` holds.
+#[hook]
+pub(super) fn use_preload(part: Part, is_needed: bool) {
+    use_effect_with(is_needed, move |is_needed| {
+        if *is_needed {
+            spawn_local(async move { _ = load(part).await });
+        }
+    });
+}
+
+/// Renders a part.
+#[derive(Clone, Copy)]
+pub struct Render(fn(&Props) -> Html);
+
+impl Render {
+    pub const TEXTS: Render =
+        Render(|props| html! { <super::texts::Explorer model={props.model.clone()} /> });
+    pub const CLUSTER: Render =
+        Render(|props| html! { <super::cluster::Cluster model={props.model.clone()} /> });
+    pub const KEYS: Render = Render(|props| html! { <super::keys::Keys is_open={props.is_open} /> });
+}
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub part: Part,
+    pub model: UseReducerHandle<Model>,
+    #[prop_or(true)]
+    pub is_open: bool,
+}
+
+/// Shows a part once it has loaded. After a failure, it tries again whenever the connection to the relay changes.
+#[component]
+pub(super) fn Lazy(props: &Props) -> Html {
+    let loaded = use_state(|| None::<Option<Render>>);
+    let is_connected = props.model.connection == Some(Connection::Connected);
+    use_effect_with((props.part, is_connected), {
+        let loaded = loaded.clone();
+        move |&(part, _)| {
+            if loaded.flatten().is_none() {
+                spawn_local(async move { loaded.set(Some(load(part).await)) });
+            }
+        }
+    });
+    let is_slow = use_lasting(loaded.is_none(), LOADING_MS);
+    match *loaded {
+        Some(Some(Render(render))) => render(props),
+        // After an upgrade, the relay no longer has this page's modules.
+        Some(None) => html! {
+            <section class="notice unloaded" role="alert">
+                <h2>{ "This view could not be loaded" }</h2>
+                <p>{ if is_connected { "Reload the page to try again." } else { "It will appear when the relay can be reached again." } }</p>
+            </section>
+        },
+        None if is_slow => html! { <p class="notice quiet">{ "Loading …" }</p> },
+        None => Html::default(),
+    }
+}

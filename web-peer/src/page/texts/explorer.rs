@@ -1,0 +1,45 @@
+//! A room that has texts: their list next to the questions about them.
+
+use super::super::ask::Ask;
+use super::super::delay::Later;
+use super::super::format::plural;
+use super::super::{place, text};
+use super::{Props, documents, intake, names};
+use crate::bridge::Connection;
+use yew::prelude::*;
+
+#[component]
+pub fn Explorer(props: &Props) -> Html {
+    let (model, is_listed) = (&props.model, use_state(|| false));
+    let listed = use_memo(model.documents.clone(), |_| model.listed().len());
+    let texts = plural(*listed as u64, "text", "texts");
+    let (expanded, toggle) = (*is_listed, move |_: MouseEvent| is_listed.set(!*is_listed));
+    html! {
+        <div class="split">
+            <div class={classes!("side", expanded.then_some("expanded"))}>
+                // Each text in an editable list has several tab stops.
+                if !place::only_watches() {
+                    <button class="skip" onclick={|_| _ = place::focus("phrase")}>{ "Skip to the search field" }</button>
+                }
+                <div class="title">
+                    <h2>{ texts.clone() }</h2>
+                    <button class="link unfold" aria-expanded={expanded.to_string()} onclick={toggle}>{ texts }</button>
+                    if !place::only_watches() {
+                        <intake::Intake is_compact=true />
+                    }
+                </div>
+                if !place::only_watches() {
+                    <p class="quiet" id="readers">{ text::READERS }{ " " }{ text::lifetime(model.cluster.as_deref()) }</p>
+                }
+                <Later><documents::Documents model={model.clone()} /></Later>
+            </div>
+            <div class="work">
+                if !place::only_watches() {
+                    <button class="skip" onclick={|_| _ = place::focus("to-texts")}>{ "Skip back to the header" }</button>
+                    <names::Suggestion model={model.clone()} />
+                }
+                <Later><Ask model={model.clone()} connected={model.connection == Some(Connection::Connected)} /></Later>
+            </div>
+        </div>
+    }
+}
