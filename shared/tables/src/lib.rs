@@ -66,7 +66,7 @@ impl Format {
 
 /// Writes a word list in the order of `rows`. Returns how many words were [escaped](escape_formulas), which only happens in CSV.
 ///
-/// A workbook holds the first [`ROWS_MAX`] words, and a second worksheet with the totals from `report`.
+/// A workbook has [`ROWS_MAX`] words per worksheet, and a last one with the totals from `report`.
 pub fn write<'a>(
     format: Format,
     report: &CountReport,

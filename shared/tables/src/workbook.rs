@@ -1,5 +1,5 @@
-//! Writes .xlsx workbooks. Data beyond Excel's limits on rows and cell length is truncated, so the export still
-//! succeeds.
+//! Writes .xlsx workbooks. Rows beyond Excel's limit continue on further worksheets, and text beyond its limit on a cell is
+//! truncated.
 
 use super::{Cell, Row, Sheet, head};
 use measures::per_million;
@@ -14,41 +14,33 @@ const CELL_MAX: usize = 32_767;
 /// The maximum column width, in characters.
 const WIDTH_MAX: usize = 60;
 
-/// Writes a word list on one worksheet and its totals on another.
+/// Writes a word list, and its totals on the last worksheet.
 pub fn write<'a>(
     report: &CountReport,
-    mut rows: impl Iterator<Item = Row<'a>>,
+    rows: impl Iterator<Item = Row<'a>>,
     out: impl io::Write + Send,
 ) -> Result<(), XlsxError> {
     let mut workbook = Workbook::new();
     let heading = Format::new().set_bold();
-    let sheet = add_sheet(&mut workbook)?;
     let entries = if report.sequence.is_some() { "phrases" } else { "words" };
-    sheet.set_name(entries)?.set_column_width(0, 30)?.set_freeze_panes(1, 0)?;
-    for (column, name) in (0..).zip(head(report)) {
-        sheet.write_string_with_format(0, column, name, &heading)?;
-    }
-    for (row, (word, count)) in (1..).zip(rows.by_ref().take(ROWS_MAX)) {
+    let columns = head(report).into_iter().zip([30, 12, 12]).collect::<Vec<_>>();
+    let sheets = write_rows(&mut workbook, entries, &columns, rows, |sheet, row, (word, count)| {
         write_text(sheet, row, 0, &String::from_utf8_lossy(&word))?;
-        sheet.write_number(row, 1, count as f64)?;
-        sheet.write_number(row, 2, per_million(count, report.total))?;
-    }
-    write_about(workbook.add_worksheet(), report, (entries, rows.count()), &heading)?;
+        sheet
+            .write_number(row, 1, count as f64)?
+            .write_number(row, 2, per_million(count, report.total))
+            .map(drop)
+    })?;
+    write_about(workbook.add_worksheet(), report, (entries, sheets), &heading)?;
     workbook.save_to_writer(out)
 }
 
-/// Writes a workbook with a single worksheet.
+/// Writes a workbook with this table only.
 pub fn write_sheet(table: &Sheet<'_>, out: impl io::Write + Send) -> Result<(), XlsxError> {
     let mut workbook = Workbook::new();
-    let heading = Format::new().set_bold();
     let before = Format::new().set_align(FormatAlign::Right);
-    let sheet = add_sheet(&mut workbook)?;
-    sheet.set_name(table.name)?.set_freeze_panes(1, 0)?;
-    for (column, (name, width)) in (0..).zip(table.head.iter().zip(widths(table))) {
-        sheet.set_column_width(column, width as f64)?;
-        sheet.write_string_with_format(0, column, *name, &heading)?;
-    }
-    for (row, cells) in (1..).zip(table.rows.iter().take(ROWS_MAX)) {
+    let columns = table.head.iter().copied().zip(widths(table)).collect::<Vec<_>>();
+    write_rows(&mut workbook, table.name, &columns, table.rows.iter(), |sheet, row, cells| {
         for (column, cell) in (0..).zip(cells) {
             match cell {
                 Cell::Text(text) => write_text(sheet, row, column, text)?,
@@ -59,8 +51,32 @@ pub fn write_sheet(table: &Sheet<'_>, out: impl io::Write + Send) -> Result<(), 
                 Cell::Empty => {}
             }
         }
-    }
+        Ok(())
+    })?;
     workbook.save_to_writer(out)
+}
+
+/// Writes the rows on the worksheets `name`, `name 2` and so on, and returns their number. `columns`: headings and widths.
+fn write_rows<R>(
+    workbook: &mut Workbook,
+    name: &str,
+    columns: &[(&str, usize)],
+    rows: impl Iterator<Item = R>,
+    write_row: impl Fn(&mut Worksheet, u32, R) -> Result<(), XlsxError>,
+) -> Result<usize, XlsxError> {
+    let (mut rows, mut sheets, heading) = (rows.peekable(), 0, Format::new().set_bold());
+    while sheets == 0 || rows.peek().is_some() {
+        sheets += 1;
+        let sheet = add_sheet(workbook)?;
+        sheet.set_name(if sheets == 1 { name.to_owned() } else { format!("{name} {sheets}") })?;
+        sheet.set_freeze_panes(1, 0)?;
+        for (column, (name, width)) in (0..).zip(columns) {
+            sheet.set_column_width(column, *width as f64)?;
+            sheet.write_string_with_format(0, column, *name, &heading)?;
+        }
+        (1..).zip(rows.by_ref().take(ROWS_MAX)).try_for_each(|(at, row)| write_row(sheet, at, row))?;
+    }
+    Ok(sheets)
 }
 
 /// Adds a worksheet that spills to a temporary file, so rows must be written in order.
@@ -104,7 +120,7 @@ fn truncate_cell(text: &str) -> String {
 fn write_about(
     sheet: &mut Worksheet,
     report: &CountReport,
-    (entries, left_out): (&str, usize),
+    (entries, sheets): (&str, usize),
     heading: &Format,
 ) -> Result<(), XlsxError> {
     sheet.set_name("about")?.set_column_width(0, 30)?;
@@ -123,8 +139,8 @@ fn write_about(
         sheet.write_string(row, 0, name)?.write_number(row, 1, number as f64)?;
         row += 1;
     }
-    if left_out > 0 {
-        let note = format!("{left_out} more {entries} do not fit into a sheet; a .csv file has all");
+    if sheets > 1 {
+        let note = format!("A sheet ends at row 1,048,576, so the {entries} are on {sheets} sheets.");
         write_text(sheet, row, 0, &note)?;
     }
     if report.per_document.is_empty() {

@@ -42,23 +42,24 @@ impl TableFile {
 
     /// `rows`: all words, the most frequent first.
     pub fn write<'a>(self, report: &CountReport, rows: impl Iterator<Item = Row<'a>>) -> Result<(), Failure> {
+        self.note_sheets(report.unique);
         self.write_by(|form, out| tables::write(form, report, rows, out))
     }
 
     /// Writes `sheet`, or `report` if the format is JSON.
     pub fn write_sheet(self, sheet: &Sheet<'_>, report: &impl Serialize) -> Result<(), Failure> {
-        let left_out = sheet.rows.len().saturating_sub(tables::ROWS_MAX) as u64;
-        if self.form == Format::Workbook && left_out > 0 {
-            print_message!(
-                "wordraft: the last {} do not fit on a sheet. Use a .csv file for all",
-                counted(left_out, "row")
-            );
-        }
+        self.note_sheets(sheet.rows.len() as u64);
         self.write_by(|form, out| match form {
             Format::Workbook => sheet.write_workbook(out).map(|()| 0),
             Format::Csv => sheet.write_csv(out),
             Format::Json => serde_json::to_writer(out, report).map(|()| 0).map_err(io::Error::from),
         })
+    }
+
+    fn note_sheets(&self, rows: u64) {
+        if self.form == Format::Workbook && rows > tables::ROWS_MAX as u64 {
+            print_message!("wordraft: a sheet ends at row 1,048,576, so the table continues on the next");
+        }
     }
 
     /// `write` returns how many words look like formulas.
