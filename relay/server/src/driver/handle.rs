@@ -36,6 +36,8 @@ pub struct NodeHandle {
     pub(super) request_permits: Arc<Semaphore>,
     /// Limits how many uploaded files are read at once.
     pub(super) readers: Arc<Semaphore>,
+    /// One permit per byte of the chunks in flight. Uploads wait here, since the node would refuse more.
+    pub(crate) upload_bytes: Arc<Semaphore>,
     pub(super) events: broadcast::Sender<Event>,
     pub(super) first_events: Arc<Mutex<Option<broadcast::Receiver<Event>>>>,
     pub(super) profile: watch::Receiver<Profile>,
@@ -222,6 +224,7 @@ impl NodeHandle {
             requests: Arc::default(),
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
+            upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
             events,
             first_events: Arc::default(),
             profile: watch::channel(profile).1,

@@ -133,6 +133,7 @@ impl Runner {
             requests: Arc::new(AtomicU64::new(1)),
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
+            upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
             events: events.clone(),
             first_events: Arc::new(Mutex::new(Some(first_events))),
             profile: shown_profile,

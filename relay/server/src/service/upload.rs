@@ -109,9 +109,21 @@ impl InFlight<'_> {
         while self.window.len() >= limits::UPLOAD_WINDOW_CHUNKS {
             self.wait_for_one().await?;
         }
+        let mut turn = pin!(self.node.upload_bytes.acquire_many(bytes.len() as u32));
+        let permit = loop {
+            tokio::select! {
+                // This upload's own chunks may hold the permits.
+                biased;
+                Some(stored) = self.window.next() => drop(stored?),
+                permit = &mut turn => break permit,
+            }
+        };
         let (upload, position, hash) = (self.upload, self.position, Hash::of(&bytes));
         let (node, chunk) = (self.node, Request::UploadChunk { upload, position, hash, bytes });
-        self.window.push(Box::pin(async move { node.request(chunk).await.map_err(given_up) }));
+        self.window.push(Box::pin(async move {
+            let _permit = permit;
+            node.request(chunk).await.map_err(given_up)
+        }));
         self.position += 1;
         self.sent_at = Instant::now();
         Ok(())
@@ -253,6 +265,24 @@ mod tests {
         let text = futures_util::stream::iter([Ok::<_, RequestError>(Bytes::from_static(b"words"))]);
         let stored = node.store_document("text".to_owned(), Retention::Keep, None, text).await;
         assert_eq!(stored.expect_err("forgotten").code, ErrorCode::Timeout);
+    }
+
+    #[tokio::test]
+    async fn an_upload_waits_while_others_have_the_most_chunks_in_flight() {
+        let node = NodeHandle::made_up(broadcast::channel(1).0, |request| match request {
+            Request::OpenUpload { .. } => Ok(Reply::UploadOpened { upload: UploadId::from_bytes([1; 10]) }),
+            _ => Err(RequestError {
+                code: ErrorCode::Conflict,
+                message: "a chunk".to_owned(),
+                hint: String::new(),
+            }),
+        });
+        let others = node.upload_bytes.acquire_many(limits::UPLOADS_BYTES_MAX as u32 - 1).await;
+        let text = futures_util::stream::iter([Ok::<_, RequestError>(Bytes::from_static(b"words"))]);
+        let mut stored = pin!(node.store_document("text".to_owned(), Retention::Keep, None, text));
+        assert!(tokio::time::timeout(Duration::from_millis(200), &mut stored).await.is_err());
+        drop(others);
+        assert_eq!(stored.await.expect_err("the mock refuses it").message, "a chunk");
     }
 
     #[tokio::test]
