@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "bb1cdc7f647fdcfcf5d06da7270d38f169c6d6596a9cda1748014349df1c7554";
+pub const DIGEST: &str = "50f938bc00d98e3c37adb3291230cd1fac17d1f39f0b905fcc999b0dad41dd8e";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -148,7 +148,10 @@ pub const RAFT_TERM_JUMP_MAX: u64 = 1 << 32;
 
 /// The snapshot size at which new documents and jobs are rejected. The results of running jobs, about 300 kB each,
 /// still fit within [`RAFT_SNAPSHOT_BYTES_MAX`].
-pub const STATE_BYTES_MAX: u64 = 128 << 20;
+pub const STATE_BYTES_MAX: u64 = 176 << 20;
+
+/// [`STATE_BYTES_MAX`] before protocol level 4.
+pub const EARLY_STATE_BYTES_MAX: u64 = 128 << 20;
 
 /// Documents in the replicated state.
 pub const DOCUMENTS_MAX: usize = 100_000;
@@ -257,13 +260,13 @@ pub const SMALL_FILE_BYTES: u64 = 8 << 20;
 pub const LARGE_FILES_MAX: usize = 4;
 
 /// Files in an archive.
-pub const ARCHIVE_ENTRIES_MAX: usize = 10_000;
+pub const ARCHIVE_ENTRIES_MAX: usize = DOCUMENTS_MAX;
 
 /// Nesting depth of archives and other containers.
 pub const ARCHIVE_DEPTH_MAX: usize = 3;
 
 /// Table rows imported as separate texts.
-pub const TABLE_TEXTS_MAX: usize = 10_000;
+pub const TABLE_TEXTS_MAX: usize = DOCUMENTS_MAX;
 
 /// One XML part of a document.
 pub const XML_BYTES_MAX: u64 = 64 << 20;
@@ -374,8 +377,11 @@ pub const UNBOUNDED: u64 = u64::MAX;
 // ---- Counting ----
 // A *partial* is the result of one counting task; reducers merge partials into a frequency table.
 
-/// Documents per job.
-pub const JOB_DOCUMENTS_MAX: usize = 10_000;
+/// Documents per job. Their ids fit in one command.
+pub const JOB_DOCUMENTS_MAX: usize = DOCUMENTS_MAX;
+
+/// [`JOB_DOCUMENTS_MAX`] before protocol level 4.
+pub const EARLY_JOB_DOCUMENTS_MAX: usize = 10_000;
 
 /// Counting tasks per job. Their list fits in one message to the reducer.
 pub const JOB_TASKS_MAX: usize = 1 << 16;

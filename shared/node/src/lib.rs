@@ -91,6 +91,9 @@ pub struct Node {
     halted: bool,
     frames_ignored: u64,
     consensus: Consensus,
+    /// The last entry that the snapshot in progress covers.
+    snapshot_index: Index,
+    slice_at: Time,
     bootstrap: Bootstrap,
     leader_requests: LeaderRequests,
     proposals: Proposals,
@@ -179,6 +182,8 @@ impl Node {
             halted: false,
             frames_ignored: 0,
             consensus,
+            snapshot_index: Index::ZERO,
+            slice_at: now,
             bootstrap: Bootstrap::new(stored.cluster),
             leader_requests: LeaderRequests::default(),
             proposals: Proposals::default(),
@@ -250,6 +255,9 @@ impl Node {
     /// Runs the timer-driven work, after any input.
     fn advance(&mut self, ready: &mut Ready) {
         self.consensus.raft.set_priority(self.priority());
+        if self.slice_deadline().is_some_and(|due| due <= self.env.now) {
+            self.encode_slice();
+        }
         self.duties.advance(&mut self.env, &mut self.consensus);
         if self.data.tick(&mut self.env.context(ready)) {
             self.view_publisher.touch();
@@ -330,6 +338,7 @@ impl Node {
     fn deadline(&self) -> Option<Deadline> {
         let parts = [
             (self.consensus.deadline(), DeadlineReason::Raft),
+            (self.slice_deadline(), DeadlineReason::Raft),
             (self.duties.deadline(), DeadlineReason::Autopilot),
             (self.proposals.deadline(), DeadlineReason::Request),
             (self.membership_requests.deadline(self.env.leader), DeadlineReason::Request),

@@ -3,6 +3,7 @@
 //! Every command, field and message added since the first release belongs to a [`Level`]. It is used only once the cluster
 //! has reached that level, which requires every member to support it.
 
+use base::limits;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -19,7 +20,7 @@ impl Level {
     pub const PROGRAMS: Level = Level(2);
     /// Adds n-grams, word options and fields.
     pub const SEQUENCES: Level = Level(3);
-    /// Adds deletion of results, authors, character counts and more detailed member status.
+    /// Adds deletion of results, authors, character counts, more detailed member status, packs of small texts and higher limits.
     pub const RETENTION: Level = Level(4);
     /// The highest level that this program supports.
     pub const NEWEST: Level = Level::RETENTION;
@@ -30,6 +31,15 @@ impl Level {
 
     pub const fn get(self) -> u8 {
         self.0
+    }
+
+    /// The limit on the state's size. Limits decide which commands are rejected, so they change only with the level.
+    pub(crate) fn state_bytes_max(self) -> u64 {
+        if self < Level::RETENTION { limits::EARLY_STATE_BYTES_MAX } else { limits::STATE_BYTES_MAX }
+    }
+
+    pub(crate) fn job_documents_max(self) -> usize {
+        if self < Level::RETENTION { limits::EARLY_JOB_DOCUMENTS_MAX } else { limits::JOB_DOCUMENTS_MAX }
     }
 
     /// Returns `None` if this program does not support the level.

@@ -11,10 +11,14 @@ use super::proposals::at_leader::Requester;
 use super::proposals::is_too_large;
 use crate::state_machine::Change;
 use crate::wire::peer::Verdict;
-use raft::Snapshot;
+use base::time::{Duration, Time};
+use raft::{Entry, Snapshot};
 
 /// Bounds the rounds per input. Any remaining work has a deadline, and continues with the next input.
 const ROUNDS_MAX: usize = 16;
+
+/// A slice of a snapshot takes about 2 ms, so clients keep most of the node's time.
+const SLICE_INTERVAL: Duration = Duration::from_millis(8);
 
 impl Node {
     pub(super) fn settle(&mut self, ready: &mut Ready) {
@@ -79,12 +83,33 @@ impl Node {
             self.data.applied(&mut self.env.context(ready), &changes);
             self.requests.applied(&mut self.env.context(ready), &changes);
         }
-        if committed.want_snapshot {
-            let snapshot = self.env.machine.snapshot();
-            // Raft rejects a stale snapshot, and asks again when it needs one.
-            let _stale = self.consensus.raft.compact(self.env.now, self.env.applied, snapshot.into());
+        if self.env.machine.is_encoding() {
+            // Encode faster than the log grows, whatever the load.
+            self.encode_snapshot(2 * committed.entries.iter().map(Entry::size).sum::<usize>());
+        } else if committed.want_snapshot {
+            self.snapshot_index = self.env.applied;
+            self.encode_slice();
         }
         Ok(())
+    }
+
+    /// When the next slice of the snapshot in progress is due.
+    pub(super) fn slice_deadline(&self) -> Option<Time> {
+        self.env.machine.is_encoding().then_some(self.slice_at)
+    }
+
+    pub(super) fn encode_slice(&mut self) {
+        self.slice_at = self.env.now + SLICE_INTERVAL;
+        self.encode_snapshot(self.env.config.raft.snapshot_chunk_bytes);
+    }
+
+    /// Encodes more of the snapshot, and compacts the log once it is complete.
+    fn encode_snapshot(&mut self, bytes: usize) {
+        if let Some((data, hash)) = self.env.machine.encode_slice(bytes) {
+            // Raft rejects a stale snapshot, and asks again when it needs one.
+            let _stale =
+                self.consensus.raft.compact_hashed(self.env.now, self.snapshot_index, data.into(), hash);
+        }
     }
 
     pub(super) fn state_changed(&mut self, ready: &mut Ready) {

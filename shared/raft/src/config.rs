@@ -40,9 +40,10 @@ pub struct Config {
     pub snapshot_window_chunks: usize,
     /// Maximum size of a snapshot, whether taken locally or received.
     pub max_snapshot_bytes: usize,
-    /// Request a snapshot once this many entries have been delivered since the last one.
+    /// Request a snapshot once this many entries have been delivered since the last one. After a snapshot of several
+    /// megabytes, the entries must also amount to half its size.
     pub compact_after_entries: u64,
-    /// Request a snapshot once this many bytes of entries have been delivered since the last one.
+    /// Request a snapshot once this many bytes of entries have been delivered since the last one, with the same proviso.
     pub compact_after_bytes: u64,
     /// How many entries covered by a snapshot stay in the log, so that slow followers can catch up without it.
     pub kept_tail_entries: u64,

@@ -16,12 +16,31 @@ use base::time::{Duration, Time};
 use bytes::Bytes;
 use std::ops::Range;
 
+/// The log must grow by `1 / EXPANSION` of the last snapshot before the next one (§5.1.2). Snapshots then cost a constant
+/// amount per byte of log, however large the state is.
+const EXPANSION: u64 = 2;
+
+/// This much of a snapshot is considered free.
+const SMALL_SNAPSHOT_BYTES: u64 = 1 << 20;
+
 /// # Snapshots
 impl Raft {
     /// Compacts the log. `data` is the serialized state machine after applying the entry at `applied`.
     ///
     /// Call it when [`Output::want_snapshot`](crate::Output::want_snapshot) is set, or at any other time.
     pub fn compact(&mut self, now: Time, applied: Index, data: Bytes) -> Result<(), CompactError> {
+        let hash = Hash::of(&data);
+        self.compact_hashed(now, applied, data, hash)
+    }
+
+    /// Like [`Raft::compact`], for a caller that has computed `Hash::of(&data)` while it encoded a large snapshot.
+    pub fn compact_hashed(
+        &mut self,
+        now: Time,
+        applied: Index,
+        data: Bytes,
+        hash: Hash,
+    ) -> Result<(), CompactError> {
         self.advance_clock(now);
         let (delivered, last) = (self.log.delivered(), self.log.snapshot_index());
         if applied > delivered {
@@ -37,7 +56,7 @@ impl Raft {
         }
         let Config { kept_tail_entries, kept_tail_bytes, .. } = self.config;
         if let Some((snapshot, first_kept)) =
-            self.log.compact(applied, data, kept_tail_entries, kept_tail_bytes)
+            self.log.compact(applied, (data, hash), kept_tail_entries, kept_tail_bytes)
         {
             self.writes.compacted(snapshot, first_kept);
         }
@@ -47,7 +66,9 @@ impl Raft {
     /// Whether the log has grown enough since the last snapshot to request another.
     pub(super) fn wants_snapshot(&self) -> bool {
         let (entries, bytes) = self.log.since_snapshot();
+        let size = self.log.snapshot().map_or(0, |(snapshot, _)| snapshot.data.len() as u64);
         entries > 0
+            && bytes >= size.saturating_sub(SMALL_SNAPSHOT_BYTES) / EXPANSION
             && self.log.delivered() >= self.snapshot_not_before
             && (entries >= self.config.compact_after_entries || bytes >= self.config.compact_after_bytes)
     }

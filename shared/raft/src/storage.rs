@@ -72,7 +72,7 @@ impl Stored {
             StorageOp::HardState(hard_state) => self.hard_state = hard_state,
             StorageOp::Append(entries) => {
                 if let Some(first) = entries.first().map(|entry| entry.index) {
-                    self.entries.retain(|entry| entry.index < first);
+                    self.entries.truncate(self.entries.partition_point(|entry| entry.index < first));
                 }
                 self.entries.extend_from_slice(&entries);
             }

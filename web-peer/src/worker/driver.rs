@@ -193,6 +193,7 @@ impl Driver {
             }
             Signal::Deadline => {
                 self.alarm.clear();
+                self.log.compact().map_err(End::Disk)?;
                 return self.feed(Input::Deadline);
             }
             Signal::StorageTurn => {

@@ -114,7 +114,11 @@ pub(super) fn open(
     let threads = vec![
         thread::Builder::new()
             .name("log".to_owned())
-            .spawn(move || write_log(&mut log, &log_queue, &log_meter, &log_completions))
+            .spawn(move || {
+                if let Err(error) = write_log(&mut log, &log_queue, &log_meter, &log_completions) {
+                    let _ = log_completions.send(Completion::StorageFailed(error));
+                }
+            })
             .map_err(unstarted)?,
         thread::Builder::new()
             .name("blocks".to_owned())
@@ -269,22 +273,25 @@ impl BlockFile {
     }
 }
 
-/// Group commit: all writes that were queued during one sync share the next.
+/// Group commit: all writes that were queued during one sync share the next. Compaction uses the pauses.
 fn write_log(
     log: &mut LogStore,
     queue: &Receiver<Persist>,
     meter: &DiskMeter,
     completions: &UnboundedSender<Completion>,
-) {
-    while let Ok(first) = queue.recv() {
-        let group: Vec<Persist> =
-            std::iter::once(first).chain(queue.try_iter().take(LOG_GROUP_MAX - 1)).collect();
-        let Some(last) = group.last().map(|persist| persist.sequence) else { continue };
-        let begun = Instant::now();
-        if let Err(error) = log.apply(group.iter().flat_map(|persist| &persist.operations)) {
-            let _ = completions.send(Completion::StorageFailed(error));
-            return;
+) -> Result<(), StorageError> {
+    loop {
+        let mut group: Vec<Persist> = queue.try_iter().take(LOG_GROUP_MAX).collect();
+        if group.is_empty() && log.is_compacting() {
+            log.compact()?;
+            continue;
         }
+        if group.is_empty() {
+            group.extend(queue.recv().into_iter().chain(queue.try_iter()).take(LOG_GROUP_MAX));
+        }
+        let Some(last) = group.last().map(|persist| persist.sequence) else { return Ok(()) };
+        let begun = Instant::now();
+        log.apply(group.iter().flat_map(|persist| &persist.operations))?;
         meter.synced(begun.elapsed());
         let _ = completions.send(Completion::Persisted(last));
     }

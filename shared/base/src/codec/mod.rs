@@ -43,7 +43,15 @@ pub fn encode<T: Serialize>(version: u8, value: &T) -> Vec<u8> {
     // Measure first to avoid reallocations.
     let mut bytes = Vec::with_capacity(1 + encoded_bytes(value));
     bytes.push(version);
-    serialize_with_flavor(value, Append(bytes)).expect("postcard writes every type of this protocol to a Vec")
+    append(&mut bytes, value);
+    bytes
+}
+
+/// Appends `value` without a version byte, to encode a large value in parts.
+pub fn append<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
+    let flavor = Append(std::mem::take(bytes));
+    *bytes =
+        serialize_with_flavor(value, flavor).expect("postcard writes every type of this protocol to a Vec");
 }
 
 /// Returns the encoded size of `value`, excluding the version byte.

@@ -11,13 +11,14 @@ mod tests;
 
 use crate::block::{BlockError, BlockName, BlockRef};
 use crate::state_machine::{JobKind, JobOptions};
+use base::codec;
 use base::ids::Hash;
 use base::limits;
 use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 pub(crate) use plan::Plan;
 use serde::{Deserialize, Serialize};
-use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
+use words::{CountError, ENCODING_VERSION, Mode, Summary, Table, Totals, UNICODE_VERSION, WordRange};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Function {
@@ -30,6 +31,9 @@ pub enum Function {
     CountOf { kind: JobKind, mode: Mode, key: Hash },
     /// `Reduce` for other job kinds.
     ReduceOf { kind: JobKind, options: JobOptions, documents: Vec<u32>, range: WordRange },
+    /// Inputs: a *pack* of small documents, one block each. Output: one partial for all of them, which a reducer takes for a
+    /// single document, and a receipt. Since level 4.
+    CountPack { kind: JobKind, mode: Mode, key: Hash },
 }
 
 impl Function {
@@ -50,14 +54,18 @@ impl Function {
     /// The task key of a counting task; `None` for a reduce task.
     pub fn key(&self) -> Option<Hash> {
         match self {
-            Function::Count { key, .. } | Function::CountOf { key, .. } => Some(*key),
+            Function::Count { key, .. } | Function::CountOf { key, .. } | Function::CountPack { key, .. } => {
+                Some(*key)
+            }
             Function::Reduce { .. } | Function::ReduceOf { .. } => None,
         }
     }
 
     pub fn mode(&self) -> Mode {
         match self {
-            Function::Count { mode, .. } | Function::CountOf { mode, .. } => *mode,
+            Function::Count { mode, .. }
+            | Function::CountOf { mode, .. }
+            | Function::CountPack { mode, .. } => *mode,
             Function::Reduce { options, .. } | Function::ReduceOf { options, .. } => options.mode,
         }
     }
@@ -75,6 +83,15 @@ pub enum TaskOutput {
         landmarks: Vec<Landmark>,
     },
     Reduced(Box<Reduced>),
+    /// `Counted` for a pack, with the totals of each of its documents.
+    CountedPack {
+        digest: Hash,
+        partial_bytes: u64,
+        input_bytes: u64,
+        micros: u64,
+        landmarks: Vec<Landmark>,
+        documents: Vec<Totals>,
+    },
 }
 
 /// One reduced range of a table. Only the first range reports the text's bytes and lines.
@@ -152,6 +169,11 @@ pub fn task_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = 
     Hash::from_bytes(*hasher.finalize().as_bytes())
 }
 
+/// The cache key of a pack. It differs from that of the same blocks as one document.
+pub(crate) fn pack_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<Item = &'a Hash>) -> Hash {
+    Hash::from_bytes(blake3::derive_key("wordraft 2026 pack", task_key(kind, mode, blocks).as_bytes()))
+}
+
 /// Runs a task to completion. This blocks, so call it from the pool, never from the node's thread.
 ///
 /// A cached partial is returned with 0 `micros`. `clock` only measures the `micros` of [`TaskOutput::Counted`]; a driver
@@ -162,16 +184,24 @@ pub fn run(
     blocks: &mut dyn Blocks,
     clock: &dyn Fn() -> Time,
 ) -> Result<TaskOutput, ComputeError> {
+    let is_pack = matches!(function, Function::CountPack { .. });
     let mut count = |kind, mode, key| {
-        check_key(kind, mode, key, inputs)?;
-        match counted_before(key, blocks) {
-            Some(output) => Ok(output),
-            None => count_blocks(kind, mode, key, inputs, blocks, clock),
+        check_key(key, inputs, |hashes| {
+            if is_pack { pack_key(kind, mode, hashes) } else { task_key(kind, mode, hashes) }
+        })?;
+        if let Some(output) = counted_before(key, blocks) {
+            return Ok(output);
         }
+        let mut stopwatch = Stopwatch { clock, micros: 0 };
+        let count = if is_pack { count_pack } else { count_blocks };
+        let counted = count(Plan(kind), mode, inputs, blocks, &mut stopwatch)?;
+        store_partial(key, counted, blocks, stopwatch)
     };
     match function {
         Function::Count { mode, key } => count(JobKind::Words, *mode, *key),
-        Function::CountOf { kind, mode, key } => count(*kind, *mode, *key),
+        Function::CountOf { kind, mode, key } | Function::CountPack { kind, mode, key } => {
+            count(*kind, *mode, *key)
+        }
         Function::Reduce { options, documents, range } => {
             reduce::reduce(JobKind::Words, *options, documents, range, inputs, blocks)
         }
@@ -182,14 +212,14 @@ pub fn run(
 }
 
 /// Rejects a key that does not match the inputs: it would poison the cache.
-fn check_key(kind: JobKind, mode: Mode, key: Hash, inputs: &[BlockName]) -> Result<(), ComputeError> {
+fn check_key(key: Hash, inputs: &[BlockName], key_of: impl Fn(&[Hash]) -> Hash) -> Result<(), ComputeError> {
     let content = |name: &BlockName| match name {
         BlockName::Content(hash) => Some(*hash),
         BlockName::Partial(_) | BlockName::Receipt(_) => None,
     };
     let hashes: Option<Vec<Hash>> = inputs.iter().map(content).collect();
     match hashes {
-        Some(hashes) if task_key(kind, mode, &hashes) == key => Ok(()),
+        Some(hashes) if key_of(&hashes) == key => Ok(()),
         _ => Err(ComputeError::Impossible("the key of a counting task is not that of its inputs".to_owned())),
     }
 }
@@ -202,15 +232,22 @@ fn counted_before(key: Hash, blocks: &mut dyn Blocks) -> Option<TaskOutput> {
 
 /// Records that this member computed a partial itself. A partial fetched from a peer has no receipt: it can be the named
 /// input of a reduce task, but is never reported as this member's own result.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Receipt {
     partial: Hash,
     partial_bytes: u64,
     input_bytes: u64,
+    /// Empty, except for a pack.
+    documents: Vec<Totals>,
 }
 
 /// A digest, the partial's name, and two lengths.
 pub const RECEIPT_BYTES: usize = 32 + 32 + 8 + 8;
+
+/// The size of a receipt. That of a pack ends with the totals of its documents.
+pub(crate) fn receipt_bytes(documents: &[Totals]) -> usize {
+    RECEIPT_BYTES + if documents.is_empty() { 0 } else { 1 + codec::encoded_bytes(&documents) }
+}
 
 impl Receipt {
     /// Encodes the receipt with a checksum, since its name is not a hash of its content.
@@ -220,6 +257,9 @@ impl Receipt {
         sealed.put_slice(self.partial.as_bytes());
         sealed.put_u64_le(self.partial_bytes);
         sealed.put_u64_le(self.input_bytes);
+        if !self.documents.is_empty() {
+            sealed.put_slice(&codec::encode(ENCODING_VERSION, &self.documents));
+        }
         let digest = Hash::of(&sealed[32..]);
         sealed[..32].copy_from_slice(digest.as_bytes());
         sealed.freeze()
@@ -228,18 +268,28 @@ impl Receipt {
     fn open(sealed: &[u8]) -> Option<Receipt> {
         let (digest, rest) = sealed.split_first_chunk::<32>()?;
         let (partial, lengths) = rest.split_first_chunk::<32>()?;
-        let (partial_bytes, input_bytes) = lengths.split_first_chunk::<8>()?;
+        let (partial_bytes, lengths) = lengths.split_first_chunk::<8>()?;
+        let (input_bytes, documents) = lengths.split_first_chunk::<8>()?;
         let receipt = Receipt {
             partial: Hash::from_bytes(*partial),
             partial_bytes: u64::from_le_bytes(*partial_bytes),
-            input_bytes: u64::from_le_bytes(input_bytes.try_into().ok()?),
+            input_bytes: u64::from_le_bytes(*input_bytes),
+            documents: match documents {
+                [] => Vec::new(),
+                encoded => codec::decode(ENCODING_VERSION, encoded, encoded.len()).ok()?,
+            },
         };
         (Hash::of(rest).as_bytes() == digest).then_some(receipt)
     }
 
-    fn output(&self, micros: u64, landmarks: Vec<Landmark>) -> TaskOutput {
-        let Receipt { partial, partial_bytes, input_bytes } = *self;
-        TaskOutput::Counted { digest: partial, partial_bytes, input_bytes, micros, landmarks }
+    fn output(self, micros: u64, landmarks: Vec<Landmark>) -> TaskOutput {
+        let Receipt { partial: digest, partial_bytes, input_bytes, documents } = self;
+        match documents.is_empty() {
+            true => TaskOutput::Counted { digest, partial_bytes, input_bytes, micros, landmarks },
+            false => {
+                TaskOutput::CountedPack { digest, partial_bytes, input_bytes, micros, landmarks, documents }
+            }
+        }
     }
 }
 
@@ -247,33 +297,76 @@ fn impossible(error: CountError) -> ComputeError {
     ComputeError::Impossible(error.to_string())
 }
 
+/// Adds up the time spent on counting, without that spent on reading.
+struct Stopwatch<'a> {
+    clock: &'a dyn Fn() -> Time,
+    micros: u64,
+}
+
+impl Stopwatch<'_> {
+    fn time<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        let (started, result) = ((self.clock)(), work());
+        self.micros += (self.clock)().since(started).as_micros() as u64;
+        result
+    }
+}
+
+/// What a counting task has found.
+struct Found {
+    partial: plan::Counted,
+    input_bytes: u64,
+    documents: Vec<Totals>,
+}
+
 fn count_blocks(
-    kind: JobKind,
+    plan: Plan,
     mode: Mode,
-    key: Hash,
     inputs: &[BlockName],
     blocks: &mut dyn Blocks,
-    clock: &dyn Fn() -> Time,
-) -> Result<TaskOutput, ComputeError> {
-    let (mut input_bytes, mut micros) = (0, 0);
-    let mut run = Plan(kind).run(mode);
+    stopwatch: &mut Stopwatch<'_>,
+) -> Result<Found, ComputeError> {
+    let (mut run, mut input_bytes) = (plan.run(mode), 0);
     for &name in inputs {
         let mut counted = Ok(());
         blocks.stream(name, &mut |piece| {
             input_bytes += piece.len() as u64;
-            let started = clock();
             if counted.is_ok() {
-                counted = run.count(piece);
+                counted = stopwatch.time(|| run.count(piece));
             }
-            micros += clock().since(started).as_micros() as u64;
         })?;
         // Report a counting error only after the block has been verified.
         counted.map_err(impossible)?;
     }
-    let started = clock();
-    let plan::Counted { table, edges } = run.finish().map_err(impossible)?;
-    let (partial, landmarks) = partials::store(&table, edges);
-    micros += clock().since(started).as_micros() as u64;
+    let partial = stopwatch.time(|| run.finish()).map_err(impossible)?;
+    Ok(Found { partial, input_bytes, documents: Vec::new() })
+}
+
+/// Each document is counted to its end, so the partial has the edges of an empty text.
+fn count_pack(
+    plan: Plan,
+    mode: Mode,
+    inputs: &[BlockName],
+    blocks: &mut dyn Blocks,
+    stopwatch: &mut Stopwatch<'_>,
+) -> Result<Found, ComputeError> {
+    let mut tables = Vec::with_capacity(inputs.len());
+    for &name in inputs {
+        let text = blocks.read(name)?;
+        tables.push(stopwatch.time(|| plan.count_whole(mode, &text)).map_err(impossible)?);
+    }
+    let table = stopwatch.time(|| Table::merge(mode, &tables));
+    let (input_bytes, edges) = (table.totals().bytes, plan.run(mode).finish().map_err(impossible)?.edges);
+    let documents = tables.iter().map(Table::totals).collect();
+    Ok(Found { partial: plan::Counted { table, edges }, input_bytes, documents })
+}
+
+fn store_partial(
+    key: Hash,
+    Found { partial, input_bytes, documents }: Found,
+    blocks: &mut dyn Blocks,
+    mut stopwatch: Stopwatch<'_>,
+) -> Result<TaskOutput, ComputeError> {
+    let (partial, landmarks) = stopwatch.time(|| partials::store(&partial.table, partial.edges));
     if partial.len() > limits::PARTIAL_BYTES_MAX {
         return Err(ComputeError::Impossible(format!(
             "a partial count takes {} bytes, more than the limit of {}",
@@ -282,8 +375,8 @@ fn count_blocks(
         )));
     }
     let digest = Hash::of(&partial);
-    let receipt = Receipt { partial: digest, partial_bytes: partial.len() as u64, input_bytes };
+    let receipt = Receipt { partial: digest, partial_bytes: partial.len() as u64, input_bytes, documents };
     let sealed = receipt.seal();
     blocks.write_last(vec![(BlockName::Partial(digest), partial), (BlockName::Receipt(key), sealed)])?;
-    Ok(receipt.output(micros.max(1), landmarks))
+    Ok(receipt.output(stopwatch.micros.max(1), landmarks))
 }

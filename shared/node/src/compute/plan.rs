@@ -38,6 +38,18 @@ impl Plan {
         }
     }
 
+    /// Counts a complete text.
+    pub fn count_whole(&self, mode: Mode, text: &[u8]) -> Result<Table, CountError> {
+        match self.0 {
+            JobKind::Words => Ok(Partial::of(mode, text)?.close()),
+            JobKind::Sequences(length) => {
+                let mut ngrams = NgramRun::new(mode, length).ngrams;
+                ngrams.count(text)?;
+                ngrams.close()
+            }
+        }
+    }
+
     pub fn join(&self, mode: Mode) -> Box<dyn Join> {
         match self.0 {
             JobKind::Words => Box::new(WordJoin { mode, merger: EdgeMerger::new(mode), partials: 0 }),

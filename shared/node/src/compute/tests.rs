@@ -349,7 +349,7 @@ fn a_second_count_finds_the_partial_and_a_damaged_one_is_counted_again() {
         other => panic!("{other:?}"),
     };
     let (digest, bytes, micros) = count(&mut store);
-    assert_eq!((bytes, micros), (7, 15));
+    assert_eq!((bytes, micros), (7, 20));
 
     store.0.remove(&inputs[0]);
     assert_eq!(count(&mut store), (digest, 7, 0), "its inputs are not even looked at");
@@ -366,10 +366,10 @@ fn a_second_count_finds_the_partial_and_a_damaged_one_is_counted_again() {
 
     store.put(b"a b a\n");
     let (again, _, micros) = count(&mut store);
-    assert_eq!((again, micros), (digest, 15));
+    assert_eq!((again, micros), (digest, 20));
     damage(&mut store, BlockName::Receipt(key));
     let (again, _, micros) = count(&mut store);
-    assert_eq!((again, micros), (digest, 15));
+    assert_eq!((again, micros), (digest, 20));
 }
 
 #[test]

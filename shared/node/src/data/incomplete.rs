@@ -3,6 +3,7 @@
 //! Such a block is lost only if every connected member has since confirmed that it lacks the block, and no offline
 //! member may bring it back: a server that is still on record, or a tab that has just left.
 
+use super::blocks::backlog::{Backlog, PAGE_INTERVAL};
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement;
 use crate::context::Context;
@@ -28,9 +29,7 @@ const MEMBERS_NAMED_MAX: usize = 8;
 #[derive(Debug, Default)]
 pub(super) struct LossDetector {
     due: Option<Time>,
-    everywhere: bool,
-    /// The texts to scan, unless `everywhere` is set.
-    changed: BTreeSet<DocumentId>,
+    backlog: Backlog,
     /// Texts with missing blocks, and the members that have announced their holdings since.
     suspects: BTreeMap<DocumentId, BTreeSet<NodeId>>,
     /// Members that have announced holdings to this leader.
@@ -57,12 +56,13 @@ impl LossDetector {
     }
 
     pub fn schedule_full_scan(&mut self, now: Time) {
-        self.everywhere = true;
+        self.backlog.add_all();
+        self.found.keys().for_each(|id| self.backlog.add(Manifest::Document(*id)));
         self.due.get_or_insert(now + SCAN_DELAY);
     }
 
     pub fn schedule_scan(&mut self, document: DocumentId, now: Time) {
-        self.changed.insert(document);
+        self.backlog.add(Manifest::Document(document));
         self.due.get_or_insert(now + SCAN_DELAY);
     }
 
@@ -85,21 +85,23 @@ impl LossDetector {
         self.schedule_full_scan(now);
     }
 
-    /// Scans if due, and returns the incomplete texts.
+    /// Scans a page if due. After the last one, returns the incomplete texts.
     pub fn tick(&mut self, context: &Context<'_>, map: &HolderMap) -> Option<Vec<IncompleteText>> {
         self.due.take_if(|due| *due <= context.now)?;
-        let changed = std::mem::take(&mut self.changed);
-        let documents: Vec<DocumentId> = match std::mem::take(&mut self.everywhere) {
-            true => context.state.documents.keys().chain(self.found.keys()).copied().collect(),
-            false => changed.into_iter().chain(self.suspects.keys().copied()).collect(),
-        };
         let here = placement::places(context).into_iter().map(|place| place.node).collect();
         let away = expected(context);
         self.left.retain(|node, _| away.contains(node));
-        for id in documents {
-            self.scan(context, map, id, (&here, &away));
+        for manifest in self.backlog.take(context.state) {
+            if let Manifest::Document(id) = manifest {
+                self.scan(context, map, id, (&here, &away));
+            }
+        }
+        if !self.backlog.is_empty() {
+            self.due = Some(context.now + PAGE_INTERVAL);
+            return None;
         }
         if !self.suspects.is_empty() {
+            self.suspects.keys().for_each(|id| self.backlog.add(Manifest::Document(*id)));
             self.due = Some(context.now + RESCAN_INTERVAL);
         }
         Some(self.found.values().map(|found| found.text.clone()).take(TEXTS_MAX).collect())
@@ -150,10 +152,8 @@ impl LossDetector {
         self.found.insert(id, MissingBlocks { text, lost });
     }
 
-    /// Whether any block in `first..first + blocks` is lost.
-    pub fn is_lost(&self, document: DocumentId, first: u32, blocks: usize) -> bool {
-        let lost = self.found.get(&document).map(|found| &found.lost);
-        lost.is_some_and(|lost| lost.range(first..first + blocks as u32).next().is_some())
+    pub fn is_lost(&self, document: DocumentId, block: u32) -> bool {
+        self.found.get(&document).is_some_and(|found| found.lost.contains(&block))
     }
 
     pub fn any_lost(&self) -> bool {

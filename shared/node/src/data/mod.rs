@@ -7,6 +7,7 @@ pub(super) mod blocks;
 mod incomplete;
 mod results;
 mod scheduler;
+mod steps;
 pub(super) mod tasks;
 mod uploads;
 mod worker;
@@ -126,7 +127,7 @@ impl DataPlane {
                     context.control(from, &PeerMessage::Block(BlockMessage::Heard { ticket }));
                 }
             }
-            BlockMessage::Heard { ticket } => self.blocks.announcer.acknowledged(ticket),
+            BlockMessage::Heard { ticket } => self.blocks.announcer.acknowledged(ticket, context.now),
             BlockMessage::Results { lacking_bytes, reading } => {
                 self.receive_report(context, from, Report { lacking_bytes, reading });
             }

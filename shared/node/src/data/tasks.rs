@@ -1,7 +1,8 @@
 //! Splits a job into tasks. The split is deterministic, so cached partials remain usable under a new leader.
 
-use crate::compute::{Plan, task_key};
+use crate::compute::{Function, Plan, pack_key, task_key};
 use crate::contract::BlockName;
+use crate::program::Level;
 use crate::state_machine::{BlockRef, Document, Job, State};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -13,23 +14,36 @@ const TASKS_OF_A_DOCUMENT: u64 = 16;
 /// Bytes beyond this size count triple towards the task size, since large texts keep all members busy anyway.
 const SMALL_BYTES: u64 = 128 << 20;
 
-/// Consecutive blocks of one document.
+/// A job with more documents than this counts the small ones in packs. Up to here, a task each keeps all members busy.
+const UNPACKED_MAX: usize = 64;
+
+/// The number of packs to aim for, within the limits on their size.
+const PACKS: u64 = 32;
+const PACK_BYTES_MAX: u64 = 16 << 20;
+
+/// The cost of finding and reading a document, in bytes of text. It also bounds the number of documents in a pack.
+const DOCUMENT_COST: u64 = 4 << 10;
+
+/// The input of a counting task: consecutive blocks of one document, or a *pack* of small documents with one block each.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Slice {
-    pub document: DocumentId,
-    pub first: u32,
     pub blocks: Vec<BlockRef>,
+    /// The document of each block, and the block's index in it.
+    pub places: Vec<(DocumentId, u32)>,
+    pub is_pack: bool,
     pub bytes: u64,
     /// The task key, which names its receipt.
     pub key: Hash,
 }
 
-/// The tasks of a job, document by document in text order.
+/// The tasks of a job, group by group in text order. A *group* is a document or a pack; reducers treat both alike.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cut {
     pub slices: Vec<Slice>,
-    /// How many slices belong to each document of the job.
-    pub documents: Vec<u32>,
+    /// How many slices belong to each group.
+    pub groups: Vec<u32>,
+    /// The position of each document in the job, in the order of the groups.
+    pub positions: Vec<u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -44,16 +58,54 @@ pub(crate) enum CutError {
 pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
     let mut cut = Cut::default();
     let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
-    for id in &job.documents {
+    let packs = job.documents.len() > UNPACKED_MAX && state.programs.level() >= Level::RETENTION;
+    let pack_bytes_max = task_bytes_max.min(PACK_BYTES_MAX);
+    let mut small = Vec::new();
+    for (position, id) in (0..).zip(&job.documents) {
         let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
+        if let (true, [block]) = (packs && document.bytes <= pack_bytes_max / 4, document.blocks.as_slice()) {
+            small.push(Small { position, id: *id, block: *block });
+            continue;
+        }
         let before = cut.slices.len();
         slice(document, job, task_bytes_max, &mut cut.slices);
-        cut.documents.push((cut.slices.len() - before) as u32);
-        if cut.slices.len() > limits::JOB_TASKS_MAX {
-            return Err(CutError::TooMany(job.id));
-        }
+        cut.groups.push((cut.slices.len() - before) as u32);
+        cut.positions.push(position);
     }
-    Ok(cut)
+    pack(&small, job, pack_bytes_max, &mut cut);
+    if cut.slices.len() > limits::JOB_TASKS_MAX { Err(CutError::TooMany(job.id)) } else { Ok(cut) }
+}
+
+/// A document that goes into a pack.
+struct Small {
+    position: u32,
+    id: DocumentId,
+    block: BlockRef,
+}
+
+/// The documents' ids decide where a pack ends, as in content-defined chunking. One more document then changes one pack, and
+/// the cached partials of the others remain usable.
+fn pack(small: &[Small], job: &Job, bytes_max: u64, cut: &mut Cut) {
+    let cost = |text: &Small| u64::from(text.block.bytes) + DOCUMENT_COST;
+    let wanted = (small.iter().map(cost).sum::<u64>() / PACKS).next_power_of_two().min(bytes_max / 2).max(1);
+    let mut filled = 0;
+    let packs = small.chunk_by(|text, next| {
+        filled += cost(text);
+        let chance =
+            text.id.as_bytes().iter().fold(0, |chance, byte| (chance * 257 + u64::from(*byte)) % wanted);
+        let is_full = filled + cost(next) > bytes_max || filled >= wanted / 4 && chance < cost(text);
+        filled = if is_full { 0 } else { filled };
+        !is_full
+    });
+    for texts in packs {
+        let blocks: Vec<BlockRef> = texts.iter().map(|text| text.block).collect();
+        let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
+        let key = pack_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
+        let places = texts.iter().map(|text| (text.id, 0)).collect();
+        cut.slices.push(Slice { blocks, places, is_pack: true, bytes, key });
+        cut.groups.push(1);
+        cut.positions.extend(texts.iter().map(|text| text.position));
+    }
 }
 
 fn slice(document: &Document, job: &Job, task_bytes_max: u64, slices: &mut Vec<Slice>) {
@@ -74,12 +126,18 @@ fn slice(document: &Document, job: &Job, task_bytes_max: u64, slices: &mut Vec<S
         let blocks = document.blocks[first..first + same.len()].to_vec();
         let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
         let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
-        slices.push(Slice { document: document.id, first: first as u32, blocks, bytes, key });
+        let places = (first..first + same.len()).map(|index| (document.id, index as u32)).collect();
+        slices.push(Slice { blocks, places, is_pack: false, bytes, key });
         first += same.len();
     }
 }
 
 impl Slice {
+    pub fn function(&self, job: &Job) -> Function {
+        let (kind, mode, key) = (job.kind, job.options.mode, self.key);
+        if self.is_pack { Function::CountPack { kind, mode, key } } else { Function::count(kind, mode, key) }
+    }
+
     pub fn inputs(&self) -> Vec<BlockName> {
         self.blocks.iter().map(BlockName::of_ref).collect()
     }
@@ -149,9 +207,9 @@ mod tests {
     #[test]
     fn every_block_is_in_one_task_and_tasks_end_with_their_document() {
         let cut = cut_of(vec![document(1, &[500, 600, 700]), document(2, &[]), document(3, &[9])], 1000);
-        assert_eq!(cut.documents, [2, 0, 1]);
+        assert_eq!(cut.groups, [2, 0, 1]);
         let spans: Vec<(u32, usize, u64)> =
-            cut.slices.iter().map(|slice| (slice.first, slice.blocks.len(), slice.bytes)).collect();
+            cut.slices.iter().map(|slice| (slice.places[0].1, slice.blocks.len(), slice.bytes)).collect();
         assert_eq!(spans, [(0, 2, 1100), (2, 1, 700), (0, 1, 9)]);
         let keys: std::collections::BTreeSet<Hash> = cut.slices.iter().map(|slice| slice.key).collect();
         assert_eq!(keys.len(), 3);

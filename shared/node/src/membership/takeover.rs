@@ -190,6 +190,8 @@ fn join(
 }
 
 fn new_log(env: &mut Env, stored: raft::Stored) -> Result<Raft, raft::NewError> {
+    // A snapshot in progress belongs to the former log.
+    env.machine.abandon_snapshot();
     Raft::new(env.me, env.config.raft.clone(), stored, env.rng.fork(), env.now)
 }
 

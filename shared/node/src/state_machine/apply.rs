@@ -271,7 +271,7 @@ impl StateMachine {
         if document.origin.as_ref().is_some_and(Origin::is_too_long) {
             return Err(Rejection::Invalid("the name of the file type is too long".to_owned()));
         }
-        self.check_room()?;
+        self.sums.check_room()?;
         self.sums.add(document.fingerprint());
         self.state.documents.insert(id, document);
         changes.push(Change::DocumentAdded(id));
@@ -286,16 +286,11 @@ impl StateMachine {
         if let Some(unknown) = texts.keys().find(|id| !self.state.documents.contains_key(id)) {
             return Err(Rejection::NoDocument(*unknown));
         }
-        self.check_room()?;
+        self.sums.check_room()?;
         let described = texts.keys().copied().collect();
         self.state.fields.set(texts, &mut self.sums)?;
         changes.push(Change::DocumentsDescribed(described));
         Ok(())
-    }
-
-    pub(super) fn check_room(&self) -> Result<(), Rejection> {
-        let bytes_max = limits::STATE_BYTES_MAX;
-        if self.sums.bytes > bytes_max { Err(Rejection::StateFull { bytes_max }) } else { Ok(()) }
     }
 
     fn delete_document(

@@ -96,11 +96,9 @@ impl StateMachine {
                 limits::VERIFY_MAX
             )));
         }
-        if documents.is_empty() || documents.len() > limits::JOB_DOCUMENTS_MAX {
-            return Err(Rejection::Invalid(format!(
-                "a job counts 1 to {} documents",
-                limits::JOB_DOCUMENTS_MAX
-            )));
+        let documents_max = self.state.programs.level().job_documents_max();
+        if documents.is_empty() || documents.len() > documents_max {
+            return Err(Rejection::Invalid(format!("a job counts 1 to {documents_max} documents")));
         }
         if let Some(&missing) = documents.iter().find(|id| !self.state.documents.contains_key(id)) {
             return Err(Rejection::NoDocument(missing));
@@ -110,7 +108,7 @@ impl StateMachine {
             return Err(Rejection::TooManyJobs { jobs_max: limits::JOBS_RUNNING_MAX as u32 });
         }
         self.forget_oldest_jobs(changes)?;
-        self.check_room()?;
+        self.sums.check_room()?;
         let job = Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by };
         self.sums.add(job.fingerprint());
         if let Some(before) = self.state.jobs.insert(id, job) {
@@ -122,7 +120,8 @@ impl StateMachine {
 
     /// Evicts finished jobs until a new one fits.
     fn forget_oldest_jobs(&mut self, changes: &mut Vec<Change>) -> Result<(), Rejection> {
-        let is_full = |jobs, bytes| jobs >= limits::JOBS_MAX || bytes > limits::STATE_BYTES_MAX;
+        let bytes_max = self.state.programs.level().state_bytes_max();
+        let is_full = |jobs, bytes| jobs >= limits::JOBS_MAX || bytes > bytes_max;
         let (mut jobs, mut bytes) = (self.state.jobs.len(), self.sums.bytes);
         if !is_full(jobs, bytes) {
             return Ok(());
@@ -139,8 +138,8 @@ impl StateMachine {
             oldest.push(job.id);
         }
         // At lower levels, members evict the jobs and then reject the new one anyway.
-        if bytes > limits::STATE_BYTES_MAX && self.state.programs.level() >= Level::SEQUENCES {
-            return Err(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
+        if bytes > bytes_max && self.state.programs.level() >= Level::SEQUENCES {
+            return Err(Rejection::StateFull { bytes_max });
         }
         oldest.into_iter().for_each(|id| self.remove_job(id, changes));
         Ok(())
@@ -187,7 +186,8 @@ impl StateMachine {
         if self.state.programs.level() < Level::RETENTION {
             return;
         }
-        let counted = self.state.jobs.values().filter(|job| job.documents.contains(&document));
+        let done = self.state.jobs.values().filter(|job| matches!(job.state, JobState::Done(_)));
+        let counted = done.filter(|job| job.documents.contains(&document));
         for id in counted.map(|job| job.id).collect::<Vec<_>>() {
             self.delete_result(at, id, Deletion::WithText(document), changes);
         }

@@ -6,6 +6,7 @@
 use super::apply::Change;
 use super::command::{Outcome, Rejection};
 use super::key::{Condition, Entry, Key, KeyChange, KeyEvent, KeyHappened, KeyOperation, Version};
+use super::snapshot::EncoderSlot;
 use super::state::Author;
 use super::sums::{Fingerprint, Sums};
 use base::limits;
@@ -26,6 +27,8 @@ pub struct Keys {
     ends: BTreeSet<(Time, Key)>,
     #[serde(skip)]
     authors: Authors,
+    #[serde(skip)]
+    pub(super) encoder: EncoderSlot,
 }
 
 impl Keys {
@@ -113,6 +116,7 @@ impl Keys {
 
     /// Sets an existing key's expiry time without changing its value or version.
     pub(super) fn end_at(&mut self, key: &Key, expires_at: Option<Time>, sums: &mut Sums) {
+        self.before_change(key);
         let Some(entry) = self.entries.get_mut(key) else { return };
         sums.remove(fingerprint(key, entry));
         let before = std::mem::replace(&mut entry.expires_at, expires_at);
@@ -145,12 +149,13 @@ impl Keys {
         let after = fingerprint(&key, &entry);
         // A full state still accepts changes that do not grow it.
         let grows = self.entries.get(&key).is_none_or(|entry| value.len() > entry.value.len());
-        if grows && sums.bytes > limits::STATE_BYTES_MAX {
-            return Err(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
+        if grows {
+            sums.check_room()?;
         }
         if is_over {
             self.remove(key.clone(), KeyHappened::Expired, None, sums, changes);
         }
+        self.before_change(&key);
         self.version = version;
         sums.add(after);
         if let Some(at) = expires_at {
@@ -175,11 +180,18 @@ impl Keys {
         sums: &mut Sums,
         changes: &mut Vec<Change>,
     ) {
+        self.before_change(&key);
         let Some(removed) = self.entries.remove(&key) else { return };
         sums.remove(fingerprint(&key, &removed));
         self.forget_end(&key, &removed);
         self.version = self.version.next();
         changes.push(Change::Key(KeyEvent { key, version: self.version, happened, by }));
+    }
+
+    fn before_change(&mut self, key: &Key) {
+        if let Some(encoder) = &mut self.encoder.0 {
+            encoder.preserve(key, self.entries.get(key));
+        }
     }
 
     fn forget_end(&mut self, key: &Key, entry: &Entry) {

@@ -14,6 +14,7 @@ mod policies;
 mod programs;
 mod quarantine;
 mod sessions;
+mod snapshot;
 mod state;
 mod sums;
 #[cfg(test)]

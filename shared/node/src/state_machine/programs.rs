@@ -25,6 +25,7 @@ impl Programs {
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
+        sums.level = self.level;
         if self.level > Level::FIRST {
             sums.add(level_fingerprint(self.level));
         }
@@ -40,7 +41,7 @@ impl Programs {
             sums.remove(level_fingerprint(self.level));
         }
         sums.add(level_fingerprint(level));
-        self.level = level;
+        (self.level, sums.level) = (level, level);
         changes.push(Change::LevelRaised(level));
     }
 

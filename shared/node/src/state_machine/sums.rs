@@ -1,5 +1,7 @@
 //! The digest and size of the state. Both are updated incrementally, so a change hashes only the affected entry.
 
+use super::command::Rejection;
+use crate::program::Level;
 use base::codec;
 use serde::Serialize;
 
@@ -11,6 +13,8 @@ pub(super) struct Sums {
     pub digest: u64,
     /// The encoded size of all entries.
     pub bytes: u64,
+    /// The cluster's level, which decides the limit on `bytes`.
+    pub level: Level,
 }
 
 /// What one entry of the state adds to the sums.
@@ -31,6 +35,11 @@ impl Fingerprint {
 }
 
 impl Sums {
+    pub fn check_room(&self) -> Result<(), Rejection> {
+        let bytes_max = self.level.state_bytes_max();
+        if self.bytes > bytes_max { Err(Rejection::StateFull { bytes_max }) } else { Ok(()) }
+    }
+
     pub fn add(&mut self, fingerprint: Fingerprint) {
         self.digest ^= fingerprint.hash;
         self.bytes += fingerprint.bytes;

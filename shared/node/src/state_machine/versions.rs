@@ -15,7 +15,7 @@ use words::CharacterCounts;
 pub const STATE_VERSION: u8 = version(Level::NEWEST);
 
 /// The first level came with version 5.
-const fn version(level: Level) -> u8 {
+pub(super) const fn version(level: Level) -> u8 {
     level.get() + 4
 }
 

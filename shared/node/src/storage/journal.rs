@@ -12,10 +12,15 @@
 //! * A record with missing sectors: a torn write, which was never acknowledged.
 //! * A complete record with a bad checksum, or a bad record followed by another: acknowledged data is corrupt. Consensus
 //!   must not continue without it ("Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018, §3.3).
+//!
+//! A large generation is written as a *draft* while appends continue: before the live generation, or after a gap that leaves
+//! room for them. Recovery ignores a draft. If the draft is before the live generation, that one is then cut off in steps, since
+//! file systems take long to free much space. Zeros separate it from the log meanwhile.
 
 use super::StorageError;
 use redb::StorageBackend;
 use std::io;
+use std::ops::Range;
 
 /// The version of the layout. Files of other versions are rejected.
 const FORMAT: u32 = 1;
@@ -42,6 +47,12 @@ const ALIGNMENT: u64 = 8;
 /// instead of 205 for 4 KB on ext4.
 const GROWTH: u64 = 256 << 10;
 
+/// The least that one step cuts off the file. That takes ext4 about 3 ms; 400 MB at once take 160 ms.
+const CUT_BYTES: u64 = 4 << 20;
+
+/// The bytes cut off for each byte appended.
+const CUT_PACE: u64 = 64;
+
 /// The capacity that the record buffer keeps between writes.
 const RECORD_BYTES_KEPT: usize = 1 << 20;
 
@@ -56,6 +67,12 @@ pub(super) struct Journal {
     tail: u64,
     /// The length of the file.
     length: u64,
+    draft: Option<Range<u64>>,
+    /// Where the remains of the previous generation begin, until they are cut off.
+    remains: Option<u64>,
+    /// An abandoned draft may have left records with the next generation's number. Among remains, recovery would take them
+    /// for records after a hole.
+    may_have_abandoned: bool,
     record: Vec<u8>,
     /// A write or sync has failed, so the file's content is unknown until it is reopened.
     failed: bool,
@@ -97,25 +114,32 @@ impl Journal {
             live,
             tail: live.base_end,
             length,
+            draft: None,
+            remains: None,
+            may_have_abandoned: true,
             record: Vec::new(),
             failed: false,
         };
         if newest.is_none() {
             journal.refuse_remains(FRONT + record_bytes(first))?;
             journal.rewrite([first])?;
-            journal.replay(visit)?;
+            journal.read(visit)?;
             return Ok(journal);
         }
         let (last, end) = journal.read(visit)?;
         let named_by = if slots[0] == newest { SLOTS[0] } else { SLOTS[1] };
         journal.write_again(last, end, named_by)?;
-        journal.settle(end)?;
+        journal.truncate(end)?;
+        journal.settle()?;
         Ok(journal)
     }
 
     /// Adds a record and makes it durable.
     pub fn append(&mut self, body: &[u8]) -> Result<(), StorageError> {
         self.guarded(|journal| {
+            if journal.remains.is_some_and(|start| journal.tail + record_bytes(body) + SECTOR > start) {
+                journal.truncate(journal.tail)?;
+            }
             let end = journal.write_record(journal.live.number, journal.tail, body)?;
             journal.file.sync_data()?;
             journal.tail = end;
@@ -131,28 +155,96 @@ impl Journal {
     {
         let records = records.into_iter();
         let bytes: u64 = records.clone().map(record_bytes).sum();
+        self.begin_draft(bytes, 0)?;
+        for body in records {
+            self.add_to_draft(body)?;
+        }
+        self.publish()?;
+        self.cut_remains(u64::MAX)
+    }
+
+    /// Starts a draft of about `bytes`, in place of any other. `reserve` more bytes fit into it, and into the live generation.
+    pub fn begin_draft(&mut self, bytes: u64, reserve: u64) -> Result<(), StorageError> {
         self.guarded(|journal| {
-            let number = journal.live.number + 1;
-            let start = if FRONT + bytes <= journal.live.start { FRONT } else { journal.tail };
-            let mut base_end = start;
-            for body in records {
-                base_end = journal.write_record(number, base_end, body)?;
+            journal.may_have_abandoned |= journal.draft.is_some();
+            // Appends must find zeros where an abandoned draft was.
+            if journal.draft.take().is_some_and(|draft| draft.start >= journal.tail)
+                || journal.remains.is_some()
+            {
+                journal.truncate(journal.tail)?;
             }
-            journal.file.sync_data()?;
-            journal.live = Generation { number, start, base_end, settled: false };
-            journal.write_slot(SLOTS[0])?;
-            journal.settle(base_end)
+            let fits_in_front = FRONT + bytes + reserve <= journal.live.start;
+            let start =
+                if fits_in_front { FRONT } else { journal.tail + reserve.next_multiple_of(ALIGNMENT) };
+            journal.draft = Some(start..start);
+            Ok(())
         })
     }
 
-    /// Reads all records again, calling `visit` for each.
-    pub fn replay(
-        &mut self,
-        visit: impl FnMut(&[u8]) -> Result<(), StorageError>,
-    ) -> Result<(), StorageError> {
-        self.guarded(|journal| match journal.read(visit)? {
-            (_, end) if end == journal.tail => Ok(()),
-            (_, end) => Err(damaged(end)),
+    /// Whether this record can be appended without running into the draft.
+    pub fn can_append(&self, body: &[u8]) -> bool {
+        let is_clear = |draft: &Range<u64>| {
+            draft.start < self.live.start || self.tail + record_bytes(body) <= draft.start
+        };
+        self.draft.as_ref().is_none_or(is_clear)
+    }
+
+    /// Whether this record can be added to the draft without running into the live generation.
+    pub fn can_add_to_draft(&self, body: &[u8]) -> bool {
+        let is_clear = |draft: &Range<u64>| {
+            draft.start >= self.tail || draft.end + record_bytes(body) <= self.live.start
+        };
+        self.draft.as_ref().is_some_and(is_clear)
+    }
+
+    /// Adds a record to the draft, without a sync.
+    pub fn add_to_draft(&mut self, body: &[u8]) -> Result<(), StorageError> {
+        self.guarded(|journal| {
+            let Range { start, end } = journal.draft.clone().expect("a draft was begun");
+            journal.draft = Some(start..journal.write_record(journal.live.number + 1, end, body)?);
+            Ok(())
+        })
+    }
+
+    pub fn sync(&mut self) -> Result<(), StorageError> {
+        self.guarded(|journal| Ok(journal.file.sync_data()?))
+    }
+
+    /// Replaces all records with those of the draft, atomically.
+    pub fn publish(&mut self) -> Result<(), StorageError> {
+        self.guarded(|journal| {
+            let Range { start, end: base_end } = journal.draft.take().expect("a draft was begun");
+            let excess = journal.length - base_end;
+            let cuts_in_steps = !std::mem::take(&mut journal.may_have_abandoned) && excess > CUT_BYTES;
+            let zeros = GROWTH + excess / CUT_PACE;
+            let remains = Some(base_end + zeros).filter(|end| cuts_in_steps && *end <= journal.live.start);
+            if remains.is_some() {
+                journal.file.write(base_end, &vec![0; zeros as usize])?;
+            }
+            journal.file.sync_data()?;
+            journal.live = Generation { number: journal.live.number + 1, start, base_end, settled: false };
+            journal.write_slot(SLOTS[0])?;
+            (journal.tail, journal.remains) = (base_end, remains);
+            if remains.is_none() {
+                journal.truncate(base_end)?;
+            }
+            journal.settle()
+        })
+    }
+
+    pub fn has_remains(&self) -> bool {
+        self.remains.is_some()
+    }
+
+    /// Cuts off a part of the previous generation: enough to be done before appends like the last, of `appended` bytes, reach it.
+    pub fn cut_remains(&mut self, appended: u64) -> Result<(), StorageError> {
+        let Some(start) = self.remains else { return Ok(()) };
+        self.guarded(|journal| {
+            journal.length = journal.length.saturating_sub(appended.saturating_mul(CUT_PACE).max(CUT_BYTES));
+            match journal.length > start {
+                true => Ok(journal.file.set_len(journal.length)?),
+                false => journal.truncate(journal.tail),
+            }
         })
     }
 
@@ -173,14 +265,16 @@ impl Journal {
         result
     }
 
-    /// Truncates the file at `tail`, syncs it, and marks the generation as settled in both slots.
-    fn settle(&mut self, tail: u64) -> Result<(), StorageError> {
-        self.file.set_len(tail)?;
-        self.length = tail;
-        self.tail = tail;
-        self.file.sync_data()?;
+    /// Marks the generation as settled in both slots. The space after it must be durably clear.
+    fn settle(&mut self) -> Result<(), StorageError> {
         self.live.settled = true;
         SLOTS.into_iter().try_for_each(|slot| self.write_slot(slot))
+    }
+
+    fn truncate(&mut self, tail: u64) -> Result<(), StorageError> {
+        self.file.set_len(tail)?;
+        (self.length, self.tail, self.remains) = (tail, tail, None);
+        Ok(self.file.sync_data()?)
     }
 
     /// Rewrites the last record and the live slot, which after a failed sync may exist only in the page cache. They must
@@ -359,8 +453,10 @@ impl Window<'_> {
             at += ALIGNMENT;
             let Some(found) = self.bytes(at, HEADER_BYTES as u64)? else { return Ok(false) };
             let length = u32::from_le_bytes(take(found, 0));
-            if length != 0 && found == header(generation, at, length, &take(found, 8)) {
-                return Ok(true);
+            let is_of = |generation| length != 0 && found == header(generation, at, length, &take(found, 8));
+            // No record lies beyond the start of a draft.
+            if let Some(of) = [generation, generation + 1].into_iter().find(|generation| is_of(*generation)) {
+                return Ok(of == generation);
             }
         }
     }

@@ -5,7 +5,8 @@ use super::journal::Journal;
 use crate::PersistOp;
 use base::codec;
 use base::ids::ClusterId;
-use raft::{Entry, HardState, Snapshot, SnapshotMeta, StorageOp, Stored};
+use bytes::Bytes;
+use raft::{Entry, HardState, Index, Snapshot, SnapshotMeta, StorageOp, Stored};
 use redb::StorageBackend;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,15 @@ const CONTENT_VERSION: u8 = 1;
 
 /// A snapshot is split into records of this size.
 const PIECE_BYTES: usize = 64 << 10;
+
+/// A larger snapshot is written in slices of this size, so that appends do not wait for all of it.
+const SLICE_BYTES: usize = 1 << 20;
+
+/// Each appended byte also adds this many to the compaction in progress, so that it finishes under any load.
+const PACE: usize = 4;
+
+/// Compacted entries freed per slice.
+const ENTRIES_FREED: usize = 8192;
 
 /// The journal is rewritten once it grows by this plus twice its initial size. Compaction normally comes far earlier.
 const GROWTH_MAX: u64 = 16 << 20;
@@ -48,6 +58,19 @@ enum Write<'a> {
 #[derive(Debug)]
 pub struct LogStore {
     journal: Journal,
+    /// What the journal holds, or will hold after `compaction`. It shares its bytes with Raft's log.
+    cluster: Option<ClusterId>,
+    stored: Stored,
+    compaction: Option<Compaction>,
+    /// Entries that are yet to be freed.
+    compacted: Vec<Entry>,
+}
+
+/// How much of the stored state the journal's draft has.
+#[derive(Clone, Copy, Debug)]
+struct Compaction {
+    snapshot_bytes: usize,
+    next_entry: Index,
 }
 
 impl LogStore {
@@ -57,58 +80,163 @@ impl LogStore {
         let beginning = encode(&Beginning::default());
         let journal = Journal::open(backend, &beginning, |record| reader.take(record))?;
         let (cluster, stored) = reader.finish()?;
-        Ok((LogStore { journal }, cluster, stored))
+        Ok((
+            LogStore { journal, cluster, stored: stored.clone(), compaction: None, compacted: Vec::new() },
+            cluster,
+            stored,
+        ))
     }
 
     /// Applies the writes in order, atomically and durably. After an error, the store must be reopened.
+    ///
+    /// Compaction to a large snapshot is the exception: it continues with later calls, and with [`LogStore::compact`]. Until it
+    /// has finished, a restart finds the previous snapshot and all entries since, which is the same state.
     pub fn apply<'a>(
         &mut self,
         operations: impl IntoIterator<Item = &'a PersistOp, IntoIter: Clone>,
     ) -> Result<(), StorageError> {
-        let operations = operations.into_iter();
-        let writes: Option<Writes> = operations.clone().map(Write::of).collect();
-        match writes {
-            Some(writes) if writes.is_empty() => Ok(()),
-            Some(writes) => {
-                self.journal.append(&encode(&writes))?;
-                let (appended, base_end) = self.journal.growth();
-                if appended > GROWTH_MAX + 2 * base_end { self.rewrite([]) } else { Ok(()) }
+        let (mut writes, mut compacts, mut rewrites) = (Writes::new(), false, false);
+        for operation in operations {
+            writes.extend(Write::of(operation));
+            match operation {
+                PersistOp::Cluster(cluster) => self.cluster = Some(*cluster),
+                PersistOp::Raft(operation) => {
+                    match operation {
+                        StorageOp::CompactTo { snapshot, first_kept } if self.can_defer(snapshot) => {
+                            let kept = self.entries_from(*first_kept).to_vec();
+                            self.compacted = std::mem::replace(&mut self.stored.entries, kept);
+                            compacts = true;
+                        }
+                        StorageOp::CompactTo { .. } | StorageOp::Snapshot(_) => rewrites = true,
+                        StorageOp::Append(entries) => self.rewind_compaction(entries),
+                        StorageOp::HardState(_) => {}
+                    }
+                    self.stored.apply(operation.clone());
+                }
             }
-            // A snapshot supersedes most of the journal.
-            None => self.rewrite(operations),
+        }
+        let record = encode(&writes);
+        if rewrites || !self.journal.can_append(&record) {
+            return self.rewrite();
+        }
+        if !writes.is_empty() {
+            self.journal.append(&record)?;
+        }
+        if compacts {
+            self.begin_compaction()?;
+        }
+        self.step(record.len())?;
+        let (appended, base_bytes) = self.journal.growth();
+        if self.compaction.is_none() && appended > GROWTH_MAX + 2 * base_bytes {
+            self.rewrite()
+        } else {
+            Ok(())
         }
     }
 
-    fn rewrite<'a>(
-        &mut self,
-        operations: impl IntoIterator<Item = &'a PersistOp, IntoIter: Clone>,
-    ) -> Result<(), StorageError> {
-        let operations = operations.into_iter();
-        let keeps_snapshot = operations.clone().all(|operation| Write::of(operation).is_some());
-        let mut reader = Reader { skips_snapshot: !keeps_snapshot, ..Reader::default() };
-        self.journal.replay(|record| reader.take(record))?;
-        let (mut cluster, mut stored) = reader.finish()?;
-        for operation in operations {
-            match operation {
-                PersistOp::Cluster(named) => cluster = Some(*named),
-                PersistOp::Raft(operation) => stored.apply(operation.clone()),
+    /// Whether [`LogStore::compact`] has work to do.
+    pub fn is_compacting(&self) -> bool {
+        self.compaction.is_some() || self.journal.has_remains() || !self.compacted.is_empty()
+    }
+
+    /// Writes a slice of the compaction in progress, if there is one. A driver calls it while no other write is waiting.
+    pub fn compact(&mut self) -> Result<(), StorageError> {
+        self.step(0)?;
+        if self.is_compacting() { self.journal.sync() } else { Ok(()) }
+    }
+
+    /// Advances the compaction, if there is one, after an append of this size.
+    fn step(&mut self, appended: usize) -> Result<(), StorageError> {
+        self.compacted.truncate(self.compacted.len().saturating_sub(ENTRIES_FREED));
+        self.compacted.shrink_to(2 * self.compacted.len());
+        self.journal.cut_remains(appended as u64)?;
+        self.continue_compaction(SLICE_BYTES + PACE * appended)
+    }
+
+    /// Whether the snapshot is large, and the journal has all the entries that it replaces.
+    fn can_defer(&self, snapshot: &Snapshot) -> bool {
+        let last = self.entries_from(snapshot.meta.last.index).first();
+        snapshot.data.len() > SLICE_BYTES && last.map(Entry::position) == Some(snapshot.meta.last)
+    }
+
+    fn entries_from(&self, first: Index) -> &[Entry] {
+        &self.stored.entries[self.stored.entries.partition_point(|entry| entry.index < first)..]
+    }
+
+    /// Makes the draft take new entries again that replace some of its own.
+    fn rewind_compaction(&mut self, appended: &[Entry]) {
+        if let (Some(compaction), Some(first)) = (&mut self.compaction, appended.first()) {
+            compaction.next_entry = compaction.next_entry.min(first.index);
+        }
+    }
+
+    fn snapshot(&self) -> Bytes {
+        self.stored.snapshot.as_ref().map(|snapshot| snapshot.data.clone()).unwrap_or_default()
+    }
+
+    fn beginning(&self) -> Vec<u8> {
+        let snapshot = self.stored.snapshot.as_ref();
+        let snapshot = snapshot
+            .map(|Snapshot { meta, data }| SnapshotRecord { meta: meta.clone(), bytes: data.len() as u64 });
+        encode(&Beginning { cluster: self.cluster, hard_state: self.stored.hard_state, snapshot })
+    }
+
+    fn begin_compaction(&mut self) -> Result<(), StorageError> {
+        let bytes = self.snapshot().len() + self.stored.entries.iter().map(Entry::size).sum::<usize>();
+        // The draft gains on the log by `PACE - 1` bytes for each byte appended.
+        self.journal.begin_draft(bytes as u64, (bytes / (PACE - 2)) as u64)?;
+        self.compaction = Some(Compaction { snapshot_bytes: 0, next_entry: Index::ZERO });
+        self.journal.add_to_draft(&self.beginning())
+    }
+
+    /// Adds about `bytes` to the draft, and publishes it once it has caught up with the log.
+    fn continue_compaction(&mut self, bytes: usize) -> Result<(), StorageError> {
+        let (snapshot, mut written) = (self.snapshot(), 0);
+        while let Some(mut at) = self.compaction.filter(|_| written < bytes) {
+            let (rest, entries) = (&snapshot[at.snapshot_bytes..], self.entries_from(at.next_entry));
+            let is_last = rest.is_empty() && entries.is_empty();
+            let record: Cow<[u8]> = if is_last {
+                let writes = self.cluster.map(Write::Cluster).into_iter();
+                encode(&writes.chain([Write::HardState(self.stored.hard_state)]).collect::<Writes>()).into()
+            } else if rest.is_empty() {
+                let mut size = 0;
+                let fit = entries.iter().take_while(|entry| {
+                    size += entry.size();
+                    size - entry.size() < PIECE_BYTES
+                });
+                let piece = &entries[..fit.count()];
+                at.next_entry = piece[piece.len() - 1].index.next();
+                encode(&vec![Write::Append(piece.into())]).into()
+            } else {
+                let piece = &rest[..rest.len().min(PIECE_BYTES)];
+                at.snapshot_bytes += piece.len();
+                piece.into()
+            };
+            if !self.journal.can_add_to_draft(&record) {
+                return self.rewrite();
+            }
+            self.journal.add_to_draft(&record)?;
+            written += record.len();
+            self.compaction = Some(at).filter(|_| !is_last);
+            if is_last {
+                self.journal.publish()?;
             }
         }
-        let Stored { hard_state, snapshot, entries } = stored;
-        let (record, data) = match snapshot {
-            Some(Snapshot { meta, data }) => (Some(SnapshotRecord { meta, bytes: data.len() as u64 }), data),
-            None => Default::default(),
-        };
-        let beginning = encode(&Beginning { cluster, hard_state, snapshot: record });
-        let entries: Writes = vec![Write::Append(entries.into())];
-        let entries = encode(&entries);
-        let records = [&beginning[..]].into_iter().chain(data.chunks(PIECE_BYTES)).chain([&entries[..]]);
+        Ok(())
+    }
+
+    /// Writes the whole state at once.
+    fn rewrite(&mut self) -> Result<(), StorageError> {
+        self.compaction = None;
+        let (beginning, snapshot) = (self.beginning(), self.snapshot());
+        let entries = encode(&vec![Write::Append(Cow::Borrowed(&self.stored.entries))]);
+        let records = [&beginning[..]].into_iter().chain(snapshot.chunks(PIECE_BYTES)).chain([&entries[..]]);
         self.journal.rewrite(records)
     }
 }
 
 impl Write<'_> {
-    /// `None` if the operation needs a rewrite rather than an append.
+    /// `None` if the operation needs a new generation.
     fn of(operation: &PersistOp) -> Option<Write<'_>> {
         match operation {
             PersistOp::Cluster(cluster) => Some(Write::Cluster(*cluster)),
@@ -125,8 +253,6 @@ struct Reader {
     beginning: Option<Beginning>,
     snapshot: Vec<u8>,
     snapshot_bytes: u64,
-    /// Set if the snapshot is about to be replaced.
-    skips_snapshot: bool,
     entries: Vec<Entry>,
 }
 
@@ -138,9 +264,7 @@ impl Reader {
         };
         if beginning.snapshot.as_ref().is_some_and(|snapshot| self.snapshot_bytes < snapshot.bytes) {
             self.snapshot_bytes += record.len() as u64;
-            if !self.skips_snapshot {
-                self.snapshot.extend_from_slice(record);
-            }
+            self.snapshot.extend_from_slice(record);
             return Ok(());
         }
         for write in decode::<Writes>("a record of the log", record)? {

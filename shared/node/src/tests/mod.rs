@@ -20,6 +20,7 @@ mod lost_texts;
 mod machines;
 mod measures;
 mod memory;
+mod packs;
 mod permissions;
 mod policies;
 mod ranges;

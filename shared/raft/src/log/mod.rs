@@ -208,7 +208,7 @@ impl Log {
     pub fn compact(
         &mut self,
         applied: Index,
-        data: Bytes,
+        (data, digest): (Bytes, Hash),
         tail_entries: u64,
         tail_bytes: u64,
     ) -> Option<(Snapshot, Index)> {
@@ -221,7 +221,7 @@ impl Log {
             membership: (*self.configurations[0].1).clone(),
         };
         let snapshot = Snapshot { meta, data };
-        self.digest = Hash::of(&snapshot.data);
+        self.digest = digest;
         self.snapshot = Some(snapshot.clone());
 
         let new_base = self.tail_base(applied, tail_entries, tail_bytes);

@@ -29,6 +29,9 @@ impl Run {
 /// How many of the newest runs are scanned before falling back to binary search.
 const NEWEST: usize = 4;
 
+const RUNS_FREED_AT_ONCE: usize = 2048;
+const RUNS_FREED_PER_APPEND: usize = 16;
+
 fn size(entries: &[Entry]) -> u64 {
     entries.iter().map(|entry| entry.size() as u64).sum()
 }
@@ -37,6 +40,8 @@ fn size(entries: &[Entry]) -> u64 {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Runs {
     runs: VecDeque<Run>,
+    /// Compacted runs that are yet to be freed. Freeing a long log at once would stall the member.
+    removed: Vec<Entries>,
 }
 
 /// Hashes only the entries, ignoring run boundaries.
@@ -47,6 +52,10 @@ impl Hash for Runs {
 }
 
 impl Runs {
+    fn free(&mut self, runs: usize) {
+        self.removed.truncate(self.removed.len().saturating_sub(runs));
+    }
+
     pub fn last(&self) -> Option<Position> {
         self.runs.back().map(Run::last)
     }
@@ -80,6 +89,7 @@ impl Runs {
 
     /// Appends a run. `before` is the size of the compacted prefix.
     pub fn extend(&mut self, entries: Entries, before: u64) {
+        self.free(RUNS_FREED_PER_APPEND);
         if !entries.is_empty() {
             let end = self.end(before) + size(&entries);
             self.runs.push_back(Run { first: entries[0].index, entries, end });
@@ -100,9 +110,9 @@ impl Runs {
 
     /// Removes the entries up to `last`.
     pub fn remove_to(&mut self, last: Index) {
-        while self.runs.front().is_some_and(|run| run.last().index <= last) {
-            self.runs.pop_front();
-        }
+        let runs = self.runs.partition_point(|run| run.last().index <= last);
+        self.removed.extend(self.runs.drain(..runs).map(|run| run.entries));
+        self.free(RUNS_FREED_AT_ONCE);
         if let Some((number, offset)) = self.find(last) {
             let run = &mut self.runs[number];
             run.entries = run.entries.slice(offset + 1..run.entries.len());

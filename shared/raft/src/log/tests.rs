@@ -75,7 +75,8 @@ fn apply(log: &mut Log, model: &mut Model, change: Change) {
         Change::Compact { back, tail } => {
             let applied = model.delivered.saturating_sub(back as usize);
             if applied > model.snapshot {
-                log.compact(Index::new(applied as u64), Bytes::new(), tail, u64::MAX).unwrap();
+                log.compact(Index::new(applied as u64), (Bytes::new(), Hash::of(&[])), tail, u64::MAX)
+                    .unwrap();
                 model.snapshot = applied;
             }
         }

@@ -4,6 +4,7 @@
 //! protects the block while the upload may still be running, even if other manifests that refer to it are deleted.
 //! Committing the manifest releases the claim; the block is then deleted with the last manifest that refers to it.
 
+use super::backlog::{PAGE, PAGE_INTERVAL, Walk};
 use super::holdings;
 use super::inventory::{Held, Inventory};
 use crate::context::Context;
@@ -31,6 +32,7 @@ pub(super) struct GarbageCollector {
     due: Option<Time>,
     /// Since when this node has had a leader.
     led_since: Option<Time>,
+    sweep: Option<Sweep>,
 }
 
 impl GarbageCollector {
@@ -50,20 +52,93 @@ impl GarbageCollector {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        self.due
+        self.sweep.as_ref().map(|sweep| sweep.next_page_at).or(self.due)
     }
 
-    /// Sweeps if due. Returns whether any block was deleted.
+    /// Protects the blocks of a manifest that is committed during a sweep.
+    pub fn mark(&mut self, names: &[BlockName]) {
+        self.sweep.iter_mut().for_each(|sweep| sweep.referenced.extend(names));
+    }
+
+    /// Drops the sweep in progress, because the state was replaced.
+    pub fn restart(&mut self) {
+        self.sweep = None;
+    }
+
+    /// Starts or continues a sweep if due. Returns whether any block was deleted.
     pub fn sweep(&mut self, context: &mut Context<'_>, inventory: &mut Inventory) -> bool {
         let next = context.now + SWEEP_INTERVAL.min(context.config.orphan_age);
-        if context.now < *self.due.get_or_insert(next) {
+        if self.sweep.is_none() && *self.due.get_or_insert(next) <= context.now {
+            self.due = Some(next);
+            self.sweep = Some(Sweep { marking: Some(Walk::default()), ..Sweep::default() });
+        }
+        let Some(sweep) = self.sweep.as_mut().filter(|sweep| sweep.next_page_at <= context.now) else {
+            return false;
+        };
+        sweep.next_page_at = context.now + PAGE_INTERVAL;
+        if !sweep.mark_page(context) {
             return false;
         }
-        self.due = Some(next);
         let catch_up = CATCH_UP.min(context.config.orphan_age);
         let up_to_date = self.led_since.is_some_and(|since| context.now.since(since) >= catch_up);
-        let names = collect(context, inventory, up_to_date);
-        delete(context, inventory, names)
+        let names = sweep.collect_page(context, inventory, up_to_date);
+        let mut any = delete(context, inventory, names);
+        if inventory.after(sweep.after).is_none() {
+            self.sweep = None;
+            let excess = inventory.partial_bytes().saturating_sub(limits::PARTIALS_BYTES_MAX);
+            any |= excess > 0 && evict_partials(context, inventory, excess);
+        }
+        any
+    }
+}
+
+/// A mark-and-sweep pass, one page per input.
+#[derive(Debug, Default)]
+struct Sweep {
+    /// `None` once all manifests are marked.
+    marking: Option<Walk>,
+    referenced: BTreeSet<BlockName>,
+    /// The last block that was examined.
+    after: Option<BlockName>,
+    next_page_at: Time,
+}
+
+impl Sweep {
+    /// Returns whether all manifests are marked.
+    fn mark_page(&mut self, context: &Context<'_>) -> bool {
+        let Some(walk) = &mut self.marking else { return true };
+        let (page, is_last) = walk.page(context.state);
+        for manifest in page.into_iter().filter(|manifest| !matches!(manifest, Manifest::Partials(_))) {
+            self.referenced.extend(holdings::blocks_of(context.state, manifest, context.config.task_bytes));
+        }
+        self.marking.take_if(|_| is_last);
+        is_last
+    }
+
+    /// Returns the garbage among the next blocks.
+    fn collect_page(
+        &mut self,
+        context: &Context<'_>,
+        inventory: &Inventory,
+        up_to_date: bool,
+    ) -> Vec<BlockName> {
+        let mut names = Vec::new();
+        for (name, held) in inventory.all_after(self.after).take(PAGE) {
+            let is_garbage = match name {
+                BlockName::Partial(_) | BlockName::Receipt(_) => {
+                    context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX
+                        && is_spare(context.state, context.now, held)
+                }
+                BlockName::Content(_) if self.referenced.contains(&name) => false,
+                BlockName::Content(_) => {
+                    held.is_unclaimed()
+                        || up_to_date && !held.is_claimed(context.now, context.config.orphan_age)
+                }
+            };
+            names.extend(is_garbage.then_some(name));
+            self.after = Some(name);
+        }
+        names
     }
 }
 
@@ -99,40 +174,6 @@ fn is_spare(state: &State, now: Time, held: &Held) -> bool {
         Manifest::Document(_) | Manifest::Table(_) => false,
     };
     (held.is_unclaimed() || now.since(held.touched) >= PARTIAL_IN_USE) && !held.manifests().any(is_running)
-}
-
-fn collect(context: &Context<'_>, inventory: &Inventory, up_to_date: bool) -> Vec<BlockName> {
-    let referenced: BTreeSet<BlockName> = holdings::manifests(context.state)
-        .filter(|manifest| !matches!(manifest, Manifest::Partials(_)))
-        .flat_map(|manifest| holdings::blocks_of(context.state, manifest, context.config.task_bytes))
-        .collect();
-    let mut names = Vec::new();
-    let (mut spare, mut partial_bytes) = (Vec::new(), 0);
-    for (name, held) in inventory.iter() {
-        match name {
-            BlockName::Partial(_) | BlockName::Receipt(_) => {
-                let is_spare = is_spare(context.state, context.now, held);
-                if is_spare && context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX {
-                    names.push(name);
-                    continue;
-                }
-                partial_bytes += held.bytes;
-                if is_spare {
-                    spare.push((name, held));
-                }
-            }
-            BlockName::Content(_) if referenced.contains(&name) => {}
-            BlockName::Content(_) if held.is_unclaimed() => names.push(name),
-            BlockName::Content(_)
-                if up_to_date && !held.is_claimed(context.now, context.config.orphan_age) =>
-            {
-                names.push(name)
-            }
-            BlockName::Content(_) => {}
-        }
-    }
-    names.extend(least_used(spare, partial_bytes.saturating_sub(limits::PARTIALS_BYTES_MAX)));
-    names
 }
 
 /// Selects the least recently used blocks until they add up to `excess` bytes.

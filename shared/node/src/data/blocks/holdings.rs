@@ -1,9 +1,10 @@
 //! Block locations. Members announce a bitmap per manifest to the leader, which keeps them in memory only.
 
+use super::backlog::{Backlog, PAGE_INTERVAL, Walk};
 use crate::context::Context;
 use crate::contract::{BlockName, Ticket};
 use crate::data::blocks::inventory::Inventory;
-use crate::data::tasks;
+use crate::data::{steps, tasks};
 use crate::state_machine::{JobState, State};
 use crate::wire::peer::Manifest;
 use base::ids::NodeId;
@@ -17,6 +18,7 @@ const HOLDINGS_BYTES_MAX: usize = limits::JOB_TASKS_MAX / 8;
 
 /// The blocks of a manifest, in order; empty if it does not exist.
 pub(crate) fn blocks_of(state: &State, manifest: Manifest, task_bytes: u64) -> Vec<BlockName> {
+    steps::step();
     let content = |blocks: &[crate::state_machine::BlockRef]| blocks.iter().map(BlockName::of_ref).collect();
     match manifest {
         Manifest::Document(id) => {
@@ -35,12 +37,15 @@ pub(crate) fn blocks_of(state: &State, manifest: Manifest, task_bytes: u64) -> V
 }
 
 pub(crate) fn manifests(state: &State) -> impl Iterator<Item = Manifest> {
-    let jobs = state.jobs.values().filter_map(|job| match job.state {
+    state.documents.keys().copied().map(Manifest::Document).chain(manifests_of_jobs(state))
+}
+
+pub(super) fn manifests_of_jobs(state: &State) -> impl Iterator<Item = Manifest> {
+    state.jobs.values().filter_map(|job| match job.state {
         JobState::Running => Some(Manifest::Partials(job.id)),
         JobState::Done(_) => Some(Manifest::Table(job.id)),
         JobState::Cancelled { .. } | JobState::Failed { .. } | JobState::Deleted(_) => None,
-    });
-    state.documents.keys().copied().map(Manifest::Document).chain(jobs)
+    })
 }
 
 /// The maximum number of announced manifests that the leader has not applied yet.
@@ -99,6 +104,7 @@ impl HolderMap {
 
     /// The indexes below `blocks` that no node in `here` holds.
     pub fn without_holder(&self, manifest: Manifest, blocks: usize, here: &BTreeSet<NodeId>) -> Vec<u32> {
+        steps::step();
         let nodes = self.held.get(&manifest).into_iter().flatten();
         let held: Vec<&[u8]> =
             nodes.filter(|(node, _)| here.contains(node)).map(|(_, bits)| bits.as_slice()).collect();
@@ -124,13 +130,13 @@ fn bit(bits: &[u8], index: u32) -> bool {
 /// Schedules this member's announcements to the leader.
 #[derive(Debug, Default)]
 pub(crate) struct Announcer {
-    everything: bool,
-    changed: BTreeSet<Manifest>,
+    backlog: Backlog,
     due: Option<Time>,
     /// Announcements in flight, with the time they were sent.
     unacknowledged: BTreeMap<Ticket, (Time, Vec<Manifest>)>,
-    /// When to announce everything again.
+    /// When to announce the next page of `refreshed` again.
     refresh_at: Option<Time>,
+    refreshed: Walk,
 }
 
 /// Batches consecutive changes into one announcement.
@@ -139,8 +145,12 @@ const ANNOUNCE_DELAY: Duration = Duration::from_millis(200);
 /// An unacknowledged announcement is resent after this time.
 const ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A periodic full announcement corrects stale entries at the leader, such as those left by reordered messages.
+/// A page of manifests is announced again at this interval. That corrects stale entries at the leader, such as those left by
+/// reordered messages.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
+
+/// Further pages wait while this many announcements are unacknowledged.
+const IN_FLIGHT_MAX: usize = 8;
 
 /// The size limit of one message.
 const ANNOUNCEMENT_BYTES: usize = 64 << 10;
@@ -148,7 +158,7 @@ const ANNOUNCEMENT_BYTES: usize = 64 << 10;
 impl Announcer {
     /// Schedules a full announcement, because the leader changed or may have missed one.
     pub fn everything(&mut self, now: Time) {
-        self.everything = true;
+        self.backlog.add_all();
         self.due = Some(now);
         self.unacknowledged.clear();
     }
@@ -157,21 +167,24 @@ impl Announcer {
         self.unacknowledged.insert(ticket, (now, held.iter().map(|(manifest, _)| *manifest).collect()));
     }
 
-    pub fn acknowledged(&mut self, ticket: Ticket) {
+    pub fn acknowledged(&mut self, ticket: Ticket, now: Time) {
         self.unacknowledged.remove(&ticket);
+        if !self.backlog.is_empty() {
+            self.due.get_or_insert(now);
+        }
     }
 
     fn resend(&mut self, now: Time) {
         let is_late = |_: &Ticket, (at, _): &mut (Time, Vec<Manifest>)| now.since(*at) >= ACK_TIMEOUT;
         for (_, manifests) in self.unacknowledged.extract_if(.., is_late).map(|(_, sent)| sent) {
-            self.changed.extend(manifests);
+            manifests.into_iter().for_each(|manifest| self.backlog.add(manifest));
             self.due = Some(now);
         }
     }
 
     fn refresh(&mut self, context: &Context<'_>) {
         if self.refresh_at.is_some_and(|at| at <= context.now) {
-            self.changed.extend(manifests(context.state));
+            self.refreshed.page(context.state).0.into_iter().for_each(|manifest| self.backlog.add(manifest));
             self.due = Some(context.now);
         }
         if self.refresh_at.is_none_or(|at| at <= context.now) {
@@ -181,12 +194,12 @@ impl Announcer {
 
     /// Announces a manifest without delay, because the scheduler may be waiting for it.
     pub fn at_once(&mut self, manifest: Manifest, now: Time) {
-        self.changed.insert(manifest);
+        self.backlog.add(manifest);
         self.due = Some(now);
     }
 
     pub fn soon(&mut self, manifest: Manifest, now: Time) {
-        self.changed.insert(manifest);
+        self.backlog.add(manifest);
         self.due.get_or_insert(now + ANNOUNCE_DELAY);
     }
 
@@ -205,15 +218,13 @@ impl Announcer {
             }
             return Vec::new();
         }
-        self.due = None;
-        let changed = std::mem::take(&mut self.changed);
-        if !std::mem::take(&mut self.everything) {
-            return batches(changed.into_iter().map(|manifest| held(context, inventory, manifest)));
-        }
-        // Skip empty bitmaps, unless they correct an earlier announcement.
-        let all = manifests(context.state).map(|manifest| held(context, inventory, manifest));
-        let worth_sending = |sent: &(Manifest, Bytes)| !sent.1.is_empty() || changed.contains(&sent.0);
-        batches(all.filter(worth_sending))
+        let (changed, others) = self.backlog.take_apart(context.state);
+        let goes_on = !self.backlog.is_empty() && self.unacknowledged.len() < IN_FLIGHT_MAX;
+        self.due = goes_on.then(|| context.now + PAGE_INTERVAL);
+        // Skip empty bitmaps, unless they may correct an earlier announcement.
+        let held = |manifest| held(context, inventory, manifest);
+        let others = others.into_iter().map(held).filter(|(_, bits)| !bits.is_empty());
+        batches(others.chain(changed.into_iter().map(held)))
     }
 }
 

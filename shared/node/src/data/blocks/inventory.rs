@@ -1,15 +1,18 @@
 //! An in-memory index of the local block store, with the claims and access times that garbage collection needs.
 
 use crate::contract::BlockName;
+use crate::data::steps;
 use crate::wire::peer::Manifest;
 use base::ids::Hash;
 use base::time::{Duration, Time};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 #[derive(Debug, Default)]
 pub(crate) struct Inventory {
     blocks: BTreeMap<BlockName, Held>,
+    /// An index of the blocks' claims.
+    claims: BTreeSet<(Manifest, BlockName)>,
     bytes: u64,
     /// Includes receipts.
     partial_bytes: u64,
@@ -64,8 +67,15 @@ impl Inventory {
 
     /// The first block after this one, or the first of all.
     pub fn after(&self, name: Option<BlockName>) -> Option<BlockName> {
+        self.all_after(name).next().map(|(name, _)| name)
+    }
+
+    pub(super) fn all_after(&self, name: Option<BlockName>) -> impl Iterator<Item = (BlockName, &Held)> {
         let from = name.map_or(Bound::Unbounded, Bound::Excluded);
-        self.blocks.range((from, Bound::Unbounded)).next().map(|(name, _)| *name)
+        self.blocks
+            .range((from, Bound::Unbounded))
+            .inspect(|_| steps::step())
+            .map(|(name, held)| (*name, held))
     }
 
     pub fn insert(&mut self, name: BlockName, bytes: u64, now: Time) {
@@ -82,29 +92,28 @@ impl Inventory {
         if let Some(held) = self.blocks.get_mut(&name) {
             held.claims.retain(|claim| claim.manifest != Some(manifest));
             held.claims.push(Claim { manifest: Some(manifest), at: now });
+            self.claims.insert((manifest, name));
         }
     }
 
     /// Releases the claims of a committed manifest, whose references now protect the blocks.
     pub fn release_claims(&mut self, names: impl IntoIterator<Item = BlockName>, manifest: Manifest) {
         for name in names {
-            if let Some(held) = self.blocks.get_mut(&name) {
+            if self.claims.remove(&(manifest, name))
+                && let Some(held) = self.blocks.get_mut(&name)
+            {
                 held.claims.retain(|claim| claim.manifest != Some(manifest));
+                held.claims.shrink_to_fit();
             }
         }
     }
 
-    /// Releases a finished job's claims on its partials.
-    pub fn release_partial_claims(&mut self, manifest: Manifest) {
-        let names: Vec<_> = self.partials().map(|(name, _)| name).collect();
-        self.release_claims(names, manifest);
-    }
-
-    /// Releases the claims of a manifest that will never be committed.
+    /// Releases the claims of a manifest that has ended, or will never be committed.
     pub fn release_all_claims(&mut self, manifest: Manifest) {
-        for held in self.blocks.values_mut() {
-            held.claims.retain(|claim| claim.manifest != Some(manifest));
-        }
+        let first = BlockName::Content(Hash::from_bytes([0; 32]));
+        let claims = self.claims.range((manifest, first)..).take_while(|(by, _)| *by == manifest);
+        let names: Vec<BlockName> = claims.map(|(_, name)| *name).collect();
+        self.release_claims(names, manifest);
     }
 
     pub fn touch(&mut self, name: BlockName, now: Time) {
@@ -115,6 +124,9 @@ impl Inventory {
 
     pub fn remove(&mut self, name: BlockName) -> bool {
         let before = self.blocks.remove(&name);
+        for manifest in before.iter().flat_map(Held::manifests) {
+            self.claims.remove(&(manifest, name));
+        }
         let bytes = before.as_ref().map_or(0, |held| held.bytes);
         self.bytes -= bytes;
         if !matches!(name, BlockName::Content(_)) {
@@ -131,6 +143,10 @@ impl Inventory {
         self.bytes
     }
 
+    pub fn partial_bytes(&self) -> u64 {
+        self.partial_bytes
+    }
+
     /// The size of all texts and results.
     pub fn content_bytes(&self) -> u64 {
         self.bytes - self.partial_bytes
@@ -139,10 +155,6 @@ impl Inventory {
     /// Partials and receipts.
     pub(super) fn partials(&self) -> impl Iterator<Item = (BlockName, &Held)> {
         let content_before = BlockName::Partial(Hash::from_bytes([0; 32]));
-        self.blocks.range(content_before..).map(|(name, held)| (*name, held))
-    }
-
-    pub(super) fn iter(&self) -> impl Iterator<Item = (BlockName, &Held)> {
-        self.blocks.iter().map(|(name, held)| (*name, held))
+        self.blocks.range(content_before..).inspect(|_| steps::step()).map(|(name, held)| (*name, held))
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! All access to the store passes through here, so the inventory always matches what the store has acknowledged.
 
+pub(crate) mod backlog;
 mod capacity;
 mod fetching;
 mod gc;
@@ -180,7 +181,7 @@ impl Blocks {
 
     /// Invalidates this member's cached results, after it was quarantined.
     pub fn forget_receipts(&mut self, context: &mut Context<'_>) {
-        let all = self.inventory.iter().map(|(name, _)| name);
+        let all = self.inventory.partials().map(|(name, _)| name);
         let names: Vec<BlockName> = all.filter(|name| matches!(name, BlockName::Receipt(_))).collect();
         for name in &names {
             self.inventory.remove(*name);
@@ -283,7 +284,7 @@ impl Blocks {
                 Change::DocumentAdded(id) => self.has_come(context, Manifest::Document(*id)),
                 Change::JobSubmitted(id) => self.announcer.at_once(Manifest::Partials(*id), context.now),
                 Change::JobEnded(id) => {
-                    self.inventory.release_partial_claims(Manifest::Partials(*id));
+                    self.inventory.release_all_claims(Manifest::Partials(*id));
                     let job = context.state.jobs.get(id);
                     if job.is_some_and(|job| matches!(job.state, JobState::Done(_))) {
                         self.has_come(context, Manifest::Table(*id));
@@ -308,6 +309,7 @@ impl Blocks {
 
     fn has_come(&mut self, context: &Context<'_>, manifest: Manifest) {
         let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
+        self.gc.mark(&blocks);
         self.inventory.release_claims(blocks, manifest);
         self.announcer.at_once(manifest, context.now);
     }
@@ -319,6 +321,7 @@ impl Blocks {
             self.inventory.release_claims(blocks, manifest);
         }
         self.announcer.everything(context.now);
+        self.gc.restart();
         self.gc.soon(context.now);
     }
 

@@ -1,5 +1,6 @@
 //! Re-replication: the leader finds under-replicated blocks and orders new copies.
 
+use super::backlog::{Backlog, PAGE_INTERVAL};
 use super::holdings::{self, HolderMap};
 use super::{Blocks, User, placement};
 use crate::context::Context;
@@ -23,7 +24,7 @@ const UNFIT_FOR: Duration = Duration::from_secs(30);
 #[derive(Debug, Default)]
 pub(crate) struct Repair {
     due: Option<Time>,
-    scope: Scope,
+    backlog: Backlog,
     queue: VecDeque<UnderReplicated>,
     orders: BTreeMap<Ticket, Order>,
     /// Members that timed out, and until when they are skipped.
@@ -34,19 +35,6 @@ pub(crate) struct Repair {
     voters: [BTreeSet<NodeId>; 2],
     /// The full members at the last tick.
     full: BTreeSet<NodeId>,
-}
-
-/// The manifests that the next scan covers.
-#[derive(Debug)]
-enum Scope {
-    Everywhere,
-    These(BTreeSet<Manifest>),
-}
-
-impl Default for Scope {
-    fn default() -> Scope {
-        Scope::These(BTreeSet::new())
-    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -66,15 +54,13 @@ struct Order {
 impl Repair {
     /// Called when the members change, which may affect any block.
     pub fn schedule_full_scan(&mut self, now: Time) {
-        self.scope = Scope::Everywhere;
+        self.backlog.add_all();
         self.due.get_or_insert(now + GRACE);
     }
 
     /// Called when a manifest is new or its holders change.
     pub fn schedule_scan(&mut self, manifest: Manifest, now: Time) {
-        if let Scope::These(manifests) = &mut self.scope {
-            manifests.insert(manifest);
-        }
+        self.backlog.add(manifest);
         self.due.get_or_insert(now + GRACE);
     }
 
@@ -86,13 +72,13 @@ impl Repair {
         }
         let is_due = self.due.is_some_and(|due| due <= context.now);
         if is_due && self.queue.is_empty() {
-            self.due = None;
             self.scan(context, map);
+            self.due = (!self.backlog.is_empty()).then(|| context.now + PAGE_INTERVAL);
             self.order(context, blocks, map);
         }
         if self.again && self.queue.is_empty() && self.orders.is_empty() {
             self.again = false;
-            self.scope = Scope::Everywhere;
+            self.backlog.add_all();
             self.due.get_or_insert(context.now + RETRY_DELAY);
         }
     }
@@ -127,10 +113,7 @@ impl Repair {
     fn scan(&mut self, context: &Context<'_>, map: &HolderMap) {
         let all = placement::places(context);
         let (keepers, copies) = placement::keepers(context);
-        let manifests: Vec<Manifest> = match std::mem::take(&mut self.scope) {
-            Scope::Everywhere => holdings::manifests(context.state).collect(),
-            Scope::These(manifests) => manifests.into_iter().collect(),
-        };
+        let manifests = self.backlog.take(context.state);
         for manifest in manifests.into_iter().filter(|manifest| !matches!(manifest, Manifest::Partials(_))) {
             let names = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
             for (index, name) in (0..).zip(names) {

@@ -12,6 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Each choice considers only this many tasks from the front of the queue.
 const TASKS_COMPARED: usize = 64;
 
+/// It also stops after tasks with this many blocks.
+const BLOCKS_COMPARED: u32 = 4096;
+
 /// A member that may be given work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WorkerSlots {
@@ -44,7 +47,7 @@ impl WorkerSlots {
 
 /// Chooses the job's next counting task and its worker.
 pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -> Option<(u32, NodeId)> {
-    let mut elsewhere = None;
+    let (mut elsewhere, mut compared) = (None, 0);
     let ready = |task: &&u32| run.states[**task as usize].not_before <= now;
     for &task in run.waiting.iter().filter(ready).take(TASKS_COMPARED) {
         let Some(local) = local_blocks(run, map, workers, task) else { continue };
@@ -58,6 +61,10 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
         }
         if elsewhere.is_none() && worker.is_idle() {
             elsewhere = Some((task, *node));
+        }
+        compared += blocks;
+        if compared >= BLOCKS_COMPARED {
+            break;
         }
     }
     elsewhere
@@ -136,11 +143,11 @@ fn candidates<'a>(
 /// Counts each member's blocks of the task. `None`: a block is unavailable.
 fn local_blocks(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<BTreeMap<NodeId, u32>> {
     let slice = run.slice(task)?;
-    let manifest = Manifest::Document(slice.document);
     let mut local = BTreeMap::new();
-    for index in slice.first..slice.first + slice.blocks.len() as u32 {
+    for &(document, index) in &slice.places {
         let mut is_here = false;
-        for node in map.holders(manifest, index).filter(|node| workers.contains_key(node)) {
+        for node in map.holders(Manifest::Document(document), index).filter(|node| workers.contains_key(node))
+        {
             *local.entry(node).or_insert(0) += 1;
             is_here = true;
         }

@@ -18,7 +18,6 @@ use crate::compute::{Function, Reduced, TaskOutput};
 use crate::config::Mutation;
 use crate::context::Context;
 use crate::data::incomplete::LossDetector;
-use crate::data::tasks::Slice;
 use crate::state_machine::{Command, JobState, Stamped, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
 use assignment::{WorkerSlots, Workers};
@@ -185,13 +184,13 @@ impl Scheduler {
     fn give(&mut self, context: &Context<'_>, map: &HolderMap, id: JobId, task: u32, node: NodeId) {
         let Some(run) = self.runs.get_mut(&id) else { return };
         let Some(slice) = run.slice(task) else { return };
-        let function = Function::count(run.job.kind, run.job.options.mode, slice.key);
+        let function = slice.function(&run.job);
         let inputs = slice.inputs();
-        let manifest = Manifest::Document(slice.document);
         let is_here = |node: &NodeId| context.is_online(*node) && !self.given_up.contains(node);
-        let sources = (slice.first..slice.first + inputs.len() as u32)
-            .map(|index| {
-                let others = map.holders(manifest, index).filter(|holder| *holder != node);
+        let sources = (slice.places.iter())
+            .map(|&(document, index)| {
+                let others =
+                    map.holders(Manifest::Document(document), index).filter(|holder| *holder != node);
                 others.filter(is_here).collect()
             })
             .collect();
@@ -204,7 +203,7 @@ impl Scheduler {
         let Some(range) = run.range_of(task).and_then(|range| run.reduction.ranges().get(range)) else {
             return;
         };
-        let (options, documents) = (run.job.options, run.cut.documents.clone());
+        let (options, documents) = (run.job.options, run.cut.groups.clone());
         let function = Function::reduce(run.job.kind, options, documents, range.clone());
         let (inputs, sources) = run.partials(node);
         let attempt = start(run, context, task, node);
@@ -261,15 +260,14 @@ impl Scheduler {
         let Some(run) = self.runs.get_mut(&id) else { return };
         let at = context.clock.stamp(context.now);
         let micros = at.since(run.job.submitted_at).as_micros() as u64;
-        let workers = run.shares();
-        let result = Box::new(run.reduction.join(run.job.options.top, workers, micros));
+        let result = Box::new(run.result(micros));
         let command = Command::FinishJob { id, result };
         let stamped = Stamped { at, by: context.me, command };
         let command = match stamped.encode().len() {
             fits if fits <= limits::COMMAND_BYTES_MAX => stamped.command,
             _ => Command::FailJob {
                 id,
-                reason: "the result is too large for the log: ask for fewer top words".into(),
+                reason: "the result is too large for the log: ask for fewer top words, or count fewer texts at a time".into(),
             },
         };
         self.end(context, id, command);
@@ -469,11 +467,15 @@ impl Scheduler {
                 let mut holders = map.holders(Manifest::Partials(run.job.id), task);
                 holders.any(|node| context.is_online(node))
             };
-            let slices = run.waiting.iter().filter_map(|task| Some((*task, run.slice(*task)?)));
-            let is_lost = |(task, slice): &(u32, &Slice)| {
-                losses.is_lost(slice.document, slice.first, slice.blocks.len()) && !is_counted(*task)
+            let lost_input = |&task: &u32| {
+                let lost = run
+                    .slice(task)?
+                    .places
+                    .iter()
+                    .find(|(document, index)| losses.is_lost(*document, *index));
+                lost.filter(|_| !is_counted(task)).map(|(document, _)| *document)
             };
-            slices.filter(|_| run.committing.is_none()).find(is_lost).map(|(_, slice)| slice.document)
+            run.waiting.iter().filter(|_| run.committing.is_none()).find_map(lost_input)
         };
         let over: Vec<_> = self.runs.iter().filter_map(|(id, run)| Some((*id, lost_text(run)?))).collect();
         for (id, document) in over {

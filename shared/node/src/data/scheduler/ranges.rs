@@ -84,9 +84,6 @@ impl Reduction {
             let Reduced { summary, documents, table } = done.take().unwrap_or_default();
             result.append(range.from.clone(), summary, documents, table, top);
         }
-        if result.documents.len() == 1 {
-            result.documents.clear();
-        }
         result
     }
 }

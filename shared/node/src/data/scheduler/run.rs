@@ -5,11 +5,12 @@ use super::votes::ResultVotes;
 use crate::compute::TaskOutput;
 use crate::contract::BlockName;
 use crate::data::tasks::{Cut, Slice};
-use crate::state_machine::{Command, Job, WorkerShare};
+use crate::state_machine::{Command, Job, JobResult, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Stage, WorkerProgress};
 use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
+use words::Totals;
 
 const TASK_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 
@@ -56,6 +57,8 @@ pub(super) struct TaskState {
     /// The members that hold the partial; empty until the task is done.
     pub holders: BTreeSet<NodeId>,
     pub partial: Option<Hash>,
+    /// The totals of a pack's documents.
+    pub documents: Vec<Totals>,
     pub votes: ResultVotes,
     /// The member whose share includes this task.
     credited: Option<NodeId>,
@@ -126,26 +129,63 @@ impl Run {
 
     /// Checks that an output is plausible. `None`: it does not belong to this task.
     pub fn validate(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
+        let are_of = |documents: &[Totals], pack: &Slice| {
+            let sizes = pack.blocks.iter().map(|block| u64::from(block.bytes));
+            pack.is_pack && documents.iter().map(|totals| totals.bytes).eq(sizes)
+        };
         match (output, self.slice(task)) {
-            (TaskOutput::Counted { input_bytes, .. }, Some(slice)) if *input_bytes != slice.bytes => {
+            (TaskOutput::Counted { input_bytes, .. }, Some(slice))
+                if slice.is_pack || *input_bytes != slice.bytes =>
+            {
                 Some(Err("the answer is about other bytes"))
             }
-            (TaskOutput::Counted { partial_bytes, landmarks, .. }, Some(_)) => {
-                Some(ranges::check_partial(*partial_bytes, landmarks))
+            (TaskOutput::CountedPack { documents, .. }, Some(slice)) if !are_of(documents, slice) => {
+                Some(Err("the answer is about other documents"))
             }
+            (
+                TaskOutput::Counted { partial_bytes, landmarks, .. }
+                | TaskOutput::CountedPack { partial_bytes, landmarks, .. },
+                Some(_),
+            ) => Some(ranges::check_partial(*partial_bytes, landmarks)),
             (TaskOutput::Reduced(reduced), None) => {
                 let range = self.range_of(task)?;
-                self.reduction.validate(range, reduced, &self.document_bytes(), self.job.options.top)
+                self.reduction.validate(range, reduced, &self.group_bytes(), self.job.options.top)
             }
             _ => None,
         }
     }
 
-    /// The text bytes of each document.
-    pub fn document_bytes(&self) -> Vec<u64> {
+    /// The text bytes of each group.
+    pub fn group_bytes(&self) -> Vec<u64> {
         let mut slices = self.cut.slices.iter();
         let mut bytes_of = |tasks: u32| slices.by_ref().take(tasks as usize).map(|slice| slice.bytes).sum();
-        self.cut.documents.iter().map(|tasks| bytes_of(*tasks)).collect()
+        self.cut.groups.iter().map(|tasks| bytes_of(*tasks)).collect()
+    }
+
+    /// The job's result, once all ranges are reduced. Reducers report totals by group, so those of a pack are replaced with its
+    /// documents' own.
+    pub fn result(&mut self, micros: u64) -> JobResult {
+        let mut result = self.reduction.join(self.job.options.top, self.shares(), micros);
+        let (mut totals, mut task) = (Vec::new(), 0);
+        for (group, tasks) in result.documents.iter().zip(&self.cut.groups) {
+            let is_pack = *tasks == 1 && self.cut.slices[task].is_pack;
+            totals.extend_from_slice(if is_pack {
+                &self.states[task].documents
+            } else {
+                std::slice::from_ref(group)
+            });
+            task += *tasks as usize;
+        }
+        result.documents = vec![Totals::default(); totals.len()];
+        self.cut
+            .positions
+            .iter()
+            .zip(totals)
+            .for_each(|(at, totals)| result.documents[*at as usize] = totals);
+        if result.documents.len() == 1 {
+            result.documents.clear();
+        }
+        result
     }
 
     pub fn slice(&self, task: u32) -> Option<&Slice> {

@@ -56,16 +56,14 @@ struct Vote {
 
 impl Report {
     fn digest(&self) -> Hash {
-        let (output, reason) = match self {
-            Report::Output(TaskOutput::Counted { digest, partial_bytes, input_bytes, landmarks, .. }) => {
-                let (digest, landmarks) = (*digest, landmarks.clone());
-                let (partial_bytes, input_bytes) = (*partial_bytes, *input_bytes);
-                // Timing differs between members, so it is not compared.
-                (Some(TaskOutput::Counted { digest, partial_bytes, input_bytes, micros: 0, landmarks }), "")
-            }
+        let (mut output, reason) = match self {
             Report::Output(output) => (Some(output.clone()), ""),
             Report::Impossible(reason) => (None, reason.as_str()),
         };
+        if let Some(TaskOutput::Counted { micros, .. } | TaskOutput::CountedPack { micros, .. }) = &mut output
+        {
+            *micros = 0;
+        }
         Hash::of(&codec::encode(0, &(output, reason)))
     }
 }
@@ -310,14 +308,22 @@ impl Scheduler {
             let reason = "the members disagree about a part of the text, and no other member is available to recount it";
             return self.end(context, id, Command::FailJob { id, reason: reason.to_owned() });
         }
-        let agreed = votes.settle(verify, others.answering, is_believed);
+        let mut agreed = votes.settle(verify, others.answering, is_believed);
         let outvoted = if verify > 1 && !is_believed { votes.outvoted() } else { Vec::new() };
         run.refresh(task);
         outvoted.into_iter().for_each(|node| self.accuse(context, node, id));
+        if let Some(Report::Output(TaskOutput::CountedPack { documents, .. })) = &mut agreed
+            && let Some(run) = self.runs.get_mut(&id)
+        {
+            run.states[task as usize].documents = std::mem::take(documents);
+        }
         match agreed {
             None => {}
             Some(Report::Impossible(reason)) => self.end(context, id, Command::FailJob { id, reason }),
-            Some(Report::Output(TaskOutput::Counted { digest, partial_bytes, landmarks, .. })) => {
+            Some(Report::Output(
+                TaskOutput::Counted { digest, partial_bytes, landmarks, .. }
+                | TaskOutput::CountedPack { digest, partial_bytes, landmarks, .. },
+            )) => {
                 if let Some(run) = self.runs.get_mut(&id) {
                     run.reduction.note(task, partial_bytes, landmarks);
                     run.states[task as usize].partial = Some(digest);

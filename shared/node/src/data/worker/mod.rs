@@ -7,7 +7,7 @@ mod replication;
 mod tests;
 
 use super::blocks::{Blocks, FetchError, User};
-use crate::compute::{Function, RECEIPT_BYTES, TaskOutput};
+use crate::compute::{Function, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
 use crate::wire::peer::{Attempt, BlockRefusal, Manifest, TaskFailure, TaskMessage};
@@ -16,6 +16,9 @@ use base::limits;
 use base::time::Time;
 use replication::Replication;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// After fetching a block of text, a worker announces all documents of the job, if there are at most this many.
+const ANNOUNCED_DOCUMENTS_MAX: usize = 64;
 
 #[derive(Debug, Default)]
 pub(crate) struct Worker {
@@ -181,6 +184,7 @@ impl Worker {
                 && let Some((attempt, _)) = task.requesters.first()
                 && let Some(job) = context.state.jobs.get(&attempt.job)
                 && matches!(name, BlockName::Content(_))
+                && job.documents.len() <= ANNOUNCED_DOCUMENTS_MAX
             {
                 for document in &job.documents {
                     blocks.announcer.soon(Manifest::Document(*document), context.now);
@@ -228,7 +232,10 @@ impl Worker {
                 self.tasks.remove(&id);
             }
             _ if !has_space => self.fail(context, blocks, id, TaskFailure::Full),
-            Ok(output @ TaskOutput::Counted { input_bytes, micros, .. }) => {
+            Ok(
+                output @ (TaskOutput::Counted { input_bytes, micros, .. }
+                | TaskOutput::CountedPack { input_bytes, micros, .. }),
+            ) => {
                 self.note_speed(input_bytes, micros);
                 self.finish(id, output);
             }
@@ -418,10 +425,16 @@ impl Task {
 /// Registers a task's output blocks. Returns false if they exceed the quota.
 fn note_written(context: &mut Context<'_>, blocks: &mut Blocks, task: &Task, output: &TaskOutput) -> bool {
     match (task.function.key(), output) {
-        (Some(key), TaskOutput::Counted { digest, partial_bytes, .. }) => {
+        (
+            Some(key),
+            TaskOutput::Counted { digest, partial_bytes, .. }
+            | TaskOutput::CountedPack { digest, partial_bytes, .. },
+        ) => {
+            let documents =
+                if let TaskOutput::CountedPack { documents, .. } = output { &documents[..] } else { &[] };
             for (name, bytes) in [
                 (BlockName::Partial(*digest), *partial_bytes),
-                (BlockName::Receipt(key), RECEIPT_BYTES as u64),
+                (BlockName::Receipt(key), receipt_bytes(documents) as u64),
             ] {
                 blocks.written(name, bytes, context.now);
                 task.claim_partial(context, blocks, name);

@@ -1,4 +1,5 @@
 use super::*;
+use crate::compute::RECEIPT_BYTES;
 use crate::contract::BlockOp;
 use crate::data::blocks::holdings;
 use crate::testing::desk::{Desk, node};

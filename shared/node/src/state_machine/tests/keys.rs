@@ -244,11 +244,14 @@ fn a_full_state_takes_what_makes_it_smaller() {
     let mut store = Store::new();
     let value = Bytes::from(vec![7; limits::VALUE_BYTES_MAX]);
     let large = || KeyOperation::Put { value: value.clone(), ttl: None };
-    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
+    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: limits::EARLY_STATE_BYTES_MAX });
     let fits =
         (0..200).take_while(|n| store.change(&key(&format!("{n}")), Condition::Any, large()) != full).count();
     assert!((128..140).contains(&fits), "{fits}");
     assert_eq!(store.put("new", "v"), full);
+    let mut raised = Store { machine: store.machine.clone(), changes: Vec::new(), ..store };
+    raised.apply(Command::RaiseLevel { level: Level::RETENTION });
+    assert!(matches!(raised.put("new", "v"), Outcome::Put { .. }), "this level has a higher limit");
     assert!(matches!(store.put("1", "small"), Outcome::Put { created: false, .. }));
     assert_eq!(store.change(&key("0"), Condition::Any, KeyOperation::Delete), Outcome::Done);
     assert!(matches!(store.put("new", "v"), Outcome::Put { created: true, .. }));

@@ -6,6 +6,7 @@ mod programs;
 mod quarantine;
 mod results;
 mod sessions;
+mod snapshots;
 
 use super::*;
 use Command::*;
@@ -171,12 +172,12 @@ fn a_full_state_takes_no_document_and_forgets_old_jobs_first() {
         let (id, name) = (document(n), "large".to_owned());
         AddDocument { id, name, blocks: vec![block; limits::DOCUMENT_CHUNKS_MAX], retention: Retention::Keep }
     };
-    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: limits::STATE_BYTES_MAX });
+    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: limits::EARLY_STATE_BYTES_MAX });
     let added = (2..=u8::MAX).take_while(|n| run(&mut machine, vec![large(*n)]) == Outcome::Done).count();
     assert!((100..250).contains(&added), "{added} of half a megabyte");
     assert_eq!(run(&mut machine, vec![submit(2, &[1])]), full);
     assert!(machine.state().jobs.is_empty(), "the ended job made room, though not enough");
-    assert!((machine.snapshot().len() as u64) < limits::STATE_BYTES_MAX + (2 << 20));
+    assert!((machine.snapshot().len() as u64) < limits::EARLY_STATE_BYTES_MAX + (2 << 20));
     assert_eq!(run(&mut machine, vec![DeleteDocument { id: document(2) }, large(u8::MAX)]), Outcome::Done);
 }
 

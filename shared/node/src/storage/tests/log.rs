@@ -13,25 +13,25 @@ fn node(number: u8) -> NodeId {
     NodeId::from_bytes([number; 10])
 }
 
-fn entry(index: u64, term: u64, command: &str) -> Entry {
+pub fn entry(index: u64, term: u64, command: &str) -> Entry {
     let payload = Payload::Command(Bytes::copy_from_slice(command.as_bytes()));
     Entry { term: Term::new(term), index: Index::new(index), payload }
 }
 
-fn append(entries: &[Entry]) -> PersistOp {
+pub fn append(entries: &[Entry]) -> PersistOp {
     PersistOp::Raft(StorageOp::Append(entries.to_vec().into()))
 }
 
-fn vote(term: u64, vote: u8) -> PersistOp {
+pub fn vote(term: u64, vote: u8) -> PersistOp {
     PersistOp::Raft(StorageOp::HardState(HardState { term: Term::new(term), vote: Some(node(vote)) }))
 }
 
-fn snapshot(index: u64, data: Vec<u8>) -> Snapshot {
+pub fn snapshot(index: u64, data: Vec<u8>) -> Snapshot {
     let membership = Membership::of_voters([node(1), node(2)]);
     Snapshot { meta: SnapshotMeta { last: Position::new(2, index), membership }, data: data.into() }
 }
 
-fn open_log(disk: &MemoryDisk) -> (LogStore, Option<ClusterId>, Stored) {
+pub fn open_log(disk: &MemoryDisk) -> (LogStore, Option<ClusterId>, Stored) {
     LogStore::open(disk.backend()).expect("the log opens")
 }
 

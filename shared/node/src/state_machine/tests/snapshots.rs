@@ -1,0 +1,46 @@
+//! Snapshots that are encoded in slices.
+
+use super::keys::{Store, key};
+use crate::program::Level;
+use crate::state_machine::*;
+use base::ids::Hash;
+use base::rng::Rng;
+use base::time::Duration;
+
+fn change_at_random(store: &mut Store, rng: &mut Rng) {
+    let ttl = (rng.below(3) == 0).then(|| Duration::from_secs(rng.below(30)));
+    let operation = match rng.below(6) {
+        0 | 1 => KeyOperation::Delete,
+        2 => KeyOperation::Cache(CacheOperation::Touch { until: ttl.map_or(Until::Deleted, Until::After) }),
+        _ => KeyOperation::Put { value: vec![7; rng.below(40) as usize].into(), ttl },
+    };
+    store.change(&key(&rng.below(60).to_string()), Condition::Any, operation);
+    if rng.below(10) == 0 {
+        store.now = store.now + Duration::from_secs(5);
+        store.apply(Command::ExpireKeys);
+    }
+}
+
+#[test]
+fn changes_between_the_slices_do_not_reach_the_snapshot() {
+    let mut slices = 0;
+    for seed in 0..200 {
+        let (mut rng, mut store) = (Rng::from_u64(seed), Store::new());
+        store.apply(Command::RaiseLevel { level: Level::NEWEST });
+        store.apply(super::add(1, Retention::Keep));
+        for _ in 0..3 {
+            (0..rng.below(150)).for_each(|_| change_at_random(&mut store, &mut rng));
+            let expected = store.machine.snapshot();
+            let encoded = loop {
+                slices += 1;
+                match store.machine.encode_slice(1 + rng.below(200) as usize) {
+                    Some(encoded) => break encoded,
+                    None => (0..rng.below(10)).for_each(|_| change_at_random(&mut store, &mut rng)),
+                }
+            };
+            assert_eq!(encoded, (expected.clone(), Hash::of(&expected)), "seed {seed}");
+            assert!(!store.machine.is_encoding());
+        }
+    }
+    assert!(slices > 3000, "{slices}");
+}
