@@ -32,7 +32,7 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         }
         Some("cluster") => check(clusters(workspace)?.args(arguments))?,
         Some("questions") => questions(workspace, arguments)?,
-        Some("failover" | "writes") => servers(workspace, arguments)?,
+        Some("failover" | "growth" | "writes") => servers(workspace, arguments)?,
         Some("words") if arguments.get(1).is_some_and(|option| option == "--equal") => {
             let (mut words, directory) = texts(workspace)?;
             check(words.arg("equal").arg(directory))?;
@@ -51,7 +51,7 @@ fn servers(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
         apt::install(workspace, &["etcd-server"], "tens of megabytes")
             .context("this benchmark needs etcd: install etcd-server, or put `etcd` on PATH")?;
     }
-    check(clusters(workspace)?.args(arguments))
+    check(clusters(workspace)?.args(arguments).env("BENCH_TARGET", workspace.target()))
 }
 
 /// A cluster of tabs, with the page as it is released.

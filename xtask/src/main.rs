@@ -38,6 +38,8 @@ Usage: cargo xtask COMMAND
   bench writes [--rounds N] [--seconds N] [--value-bytes N]
                                durable writes per second of 1, 8 and 64 clients, compared with etcd
   bench writes --tabs [...]    the same in a cluster of three Chromium tabs
+  bench growth [--texts N] [--text-bytes N] [--keys N] [--members N] [--words N]
+                               the cost per unit up to these sizes, compared with etcd and DuckDB; 0 skips one
   bench storage [--rounds N]   block and log storage, compared with a simple log and plain files
   bench corpus [--rounds N] [--megabytes N]
                                five corpus questions, compared with DuckDB, NLTK and SciPy; the answers must match

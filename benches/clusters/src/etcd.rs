@@ -3,6 +3,7 @@
 use crate::client::Client;
 use crate::client::grpc::Grpc;
 use crate::servers::MEMBERS;
+use crate::wordraft::peak_bytes;
 use anyhow::{Context as _, ensure};
 use std::net::TcpListener;
 use std::process::Command;
@@ -57,6 +58,14 @@ impl Etcd {
             statuses.iter().position(|status| status.is_leader()).context("no leader")
         })
         .await
+    }
+
+    pub async fn term(&self) -> anyhow::Result<u64> {
+        Ok(Grpc::new(&self.members[0].addresses[0]).status().await?.term)
+    }
+
+    pub fn peaks(&self) -> anyhow::Result<Vec<u64>> {
+        self.members.iter().map(|member| peak_bytes(&member.process)).collect()
     }
 
     pub fn kill(&mut self, member: usize) {

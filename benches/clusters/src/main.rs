@@ -6,6 +6,7 @@ mod counting;
 mod etcd;
 mod failover;
 mod figures;
+mod growth;
 mod questions;
 mod servers;
 mod tabs;
@@ -19,7 +20,7 @@ use anyhow::{Context, bail};
 async fn main() -> anyhow::Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let Some((benchmark, options)) = arguments.split_first() else {
-        bail!("usage: clusters cluster|failover|questions|writes|tabs [--OPTION N]…")
+        bail!("usage: clusters cluster|failover|growth|questions|writes|tabs [--OPTION N]…")
     };
     match benchmark.as_str() {
         "cluster" => {
@@ -32,6 +33,13 @@ async fn main() -> anyhow::Result<()> {
         "failover" => {
             let [rounds] = numbers(options, 1, [("--rounds", 20)])?;
             failover::report(rounds).await
+        }
+        "growth" => {
+            let sizes =
+                [("--texts", 100_000), ("--keys", 1_000_000), ("--members", 120), ("--words", 20_000_000)];
+            let [texts, keys, members, words, text_bytes] =
+                numbers(options, 0, [sizes[0], sizes[1], sizes[2], sizes[3], ("--text-bytes", 2000)])?;
+            growth::report(&growth::Options { texts, text_bytes, keys, members, words }).await
         }
         "questions" => {
             let names = [("--rounds", 5), ("--megabytes", 1000), ("--texts", 20)];

@@ -48,6 +48,22 @@ impl Servers {
         }
     }
 
+    pub async fn term(&self) -> anyhow::Result<u64> {
+        match self {
+            Servers::Wordraft(wordraft) => wordraft.term().await,
+            Servers::Etcd(etcd) => etcd.term().await,
+        }
+    }
+
+    /// The peak memory of the largest process, in bytes.
+    pub fn peak(&mut self) -> anyhow::Result<u64> {
+        let peaks: Vec<u64> = match self {
+            Servers::Wordraft(wordraft) => wordraft.peaks()?.into_iter().map(|(_, peak)| peak).collect(),
+            Servers::Etcd(etcd) => etcd.peaks()?,
+        };
+        Ok(peaks.into_iter().max().unwrap_or_default())
+    }
+
     /// kill -9.
     pub fn kill(&mut self, member: usize) {
         match self {

@@ -2,9 +2,12 @@
 
 use crate::client::Client;
 use crate::servers::MEMBERS;
-use anyhow::Context;
+use anyhow::{Context, ensure};
+use http::Method;
 use serde_json::Value;
-use testkit::{Cluster, Process, TestNode, TestRelay};
+use std::time::Duration;
+use testkit::cluster::PATIENCE;
+use testkit::{Answer, Cluster, Process, TestNode, TestRelay, until};
 
 const NAMES: [&str; MEMBERS] = ["Ash", "Birch", "Cedar"];
 
@@ -143,6 +146,30 @@ impl Wordraft {
         self.members[member].cluster = cluster;
     }
 
+    /// Kills a member for good, and starts a new one with an empty disk in its place.
+    pub async fn replace(&mut self, member: usize) -> anyhow::Result<()> {
+        let id = self.member(member).see("its id", |_| true).await["node"].clone();
+        self.kill(member);
+        let mut process = TestNode::start_with(&self.relay.link(), NAMES[member], &["--http", "127.0.0.1:0"]);
+        self.members[member] =
+            Member { cluster: process.cluster().await, process: Some(process), door: None };
+        let (other, path) = (
+            self.member((member + 1) % MEMBERS),
+            format!("cluster/members/{}", id.as_str().context("an id")?),
+        );
+        until("the former member to be removed", PATIENCE, async || {
+            let answer = Answer::of(other.room().request(Method::DELETE, &path)).await?;
+            ensure!(answer.status < 300, "{answer:?}");
+            Ok(())
+        })
+        .await;
+        Ok(())
+    }
+
+    pub async fn term(&self) -> anyhow::Result<u64> {
+        self.member(0).see("the term", |_| true).await["term"].as_u64().context("a view has a term")
+    }
+
     fn process(&mut self, member: usize) -> &mut TestNode {
         self.members[member].process.as_mut().expect("a process of its own")
     }
@@ -152,7 +179,14 @@ fn door_in(line: &str) -> Option<String> {
     Some(line.split_once("memcached=")?.1.split_whitespace().next()?.to_owned())
 }
 
-fn peak_bytes(process: &Process) -> anyhow::Result<u64> {
+pub fn processor_time(process: &Process) -> anyhow::Result<Duration> {
+    let stat = std::fs::read_to_string(format!("/proc/{}/stat", process.pid()))?;
+    // User and system time, in hundredths of a second.
+    let ticks = stat.rsplit(") ").next().unwrap_or_default().split(' ').skip(11).take(2);
+    Ok(Duration::from_millis(10 * ticks.map(str::parse::<u64>).sum::<Result<u64, _>>()?))
+}
+
+pub fn peak_bytes(process: &Process) -> anyhow::Result<u64> {
     let status = std::fs::read_to_string(format!("/proc/{}/status", process.pid()))?;
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB"));
     Ok(peak.context("Linux tells the peak of a process")?.parse::<u64>()? << 10)

@@ -18,7 +18,7 @@ pub mod text;
 pub mod wait;
 
 pub use browser::{Browser, Tab};
-pub use cli::{Finished, wordraft};
+pub use cli::{Finished, wordraft, wordraft_binary};
 pub use cluster::Cluster;
 pub use http::{Answer, Http};
 pub use line::SlowLine;

@@ -55,6 +55,8 @@ pub struct Status {
     /// 0 while there is none.
     #[prost(uint64, tag = "4")]
     pub leader: u64,
+    #[prost(uint64, tag = "6")]
+    pub term: u64,
     #[prost(uint64, tag = "7")]
     pub applied: u64,
 }

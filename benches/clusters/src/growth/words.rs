@@ -1,0 +1,51 @@
+//! A text in which every word is different, counted and exported by one process, and by DuckDB.
+
+use super::print_head;
+use others::measure::{Cost, run};
+use others::python::{DUCKDB, Python};
+use std::io::{BufWriter, Write as _};
+use std::path::Path;
+use std::process::Command;
+
+/// Writes the same word list as `count --csv`, most frequent first.
+const DUCKDB_SCRIPT: &str = r#"
+import sys, duckdb
+duckdb.execute("SET enable_progress_bar = false")
+duckdb.sql("""
+    SELECT word, count(*) AS n FROM (
+        SELECT unnest(string_split(lower(line), ' ')) AS word
+        FROM read_csv($1, columns = {'line': 'VARCHAR'}, header = false, auto_detect = false)
+    ) WHERE word <> '' GROUP BY word ORDER BY n DESC, word
+""", params=[sys.argv[1]]).write_csv(sys.argv[2])
+"#;
+
+pub fn report(sizes: &[usize]) -> anyhow::Result<()> {
+    print_head(
+        sizes,
+        "distinct words | `count --output`: µs | bytes | `words --output`: µs | bytes | DuckDB: µs | bytes",
+    );
+    let python =
+        Python::new(&Path::new(&std::env::var_os("BENCH_TARGET").unwrap_or_default()).join("bench-peers"));
+    for &size in sizes {
+        python.ensure_package(DUCKDB)?;
+        let folder = tempfile::tempdir()?;
+        let (text, table) = (folder.path().join("words.txt"), folder.path().join("words.csv"));
+        let mut out = BufWriter::new(std::fs::File::create(&text)?);
+        for number in 0..size as u32 {
+            let end = if number % 10 == 9 { '\n' } else { ' ' };
+            write!(out, "w{:08x}{end}", number.wrapping_mul(0x9E37_79B1))?;
+        }
+        out.flush()?;
+        let ours = |command: &str| {
+            let mut wordraft = Command::new(testkit::wordraft_binary());
+            run(wordraft.args([command, "--local"]).arg(&text).arg("--output").arg(&table))
+        };
+        let costs =
+            [ours("count")?, ours("words")?, run(python.script(DUCKDB_SCRIPT).arg(&text).arg(&table))?];
+        let each = |(Cost { cpu_seconds, peak_bytes, .. }, _): (Cost, _)| {
+            format!("{:.2} | {}", cpu_seconds * 1e6 / size as f64, peak_bytes / size as u64)
+        };
+        println!("| {size} | {} |", costs.map(each).join(" | "));
+    }
+    Ok(())
+}
