@@ -43,8 +43,8 @@ pub struct Model {
     pub changed: Option<Changed>,
     /// Whether the full lists of texts and jobs have been loaded.
     pub is_loaded: bool,
-    /// Deleted texts that this tab had added.
-    pub own_deleted: BTreeSet<DocumentId>,
+    /// The names of deleted texts that this tab had added.
+    pub own_deleted: BTreeMap<DocumentId, String>,
     pub fields: AllFields,
     pub jobs: BTreeMap<JobId, Rc<Job>>,
     /// Jobs started implicitly by questions: see [`Job::is_common`].
@@ -304,7 +304,8 @@ impl Model {
     /// Reports that someone else has deleted one of this tab's texts. Further deletions join the same notice.
     fn note_deletion(&mut self, what: &What) {
         let What::DocumentRemoved { document, by: Some(by) } = what else { return };
-        if !self.own_deleted.remove(document) || self.me.as_ref().is_some_and(|me| me.name == *by) {
+        let Some(name) = self.own_deleted.remove(document) else { return };
+        if self.me.as_ref().is_some_and(|me| me.name == *by) {
             return;
         }
         let mut notice =
@@ -315,9 +316,7 @@ impl Model {
                     details: Vec::new(),
                 }
             });
-        notice
-            .details
-            .push(format!("{by} deleted {}", self.deleted.get(document).map_or("a text", String::as_str)));
+        notice.details.push(format!("{by} deleted {name}"));
         self.problems.push(notice);
     }
 
@@ -376,8 +375,8 @@ impl Model {
             Event::DocumentRemoved(id) => {
                 let document = self.documents.remove(&id);
                 let is_own = |text: &Document| text.by.as_ref().is_some_and(|by| self.is_me(by.id));
-                if document.as_deref().is_some_and(is_own) {
-                    self.own_deleted.insert(id);
+                if let Some(text) = document.as_deref().filter(|text| is_own(text)) {
+                    self.own_deleted.insert(id, text.name.clone());
                 }
                 // Earlier events are history, which a newcomer replays.
                 if self.is_loaded {

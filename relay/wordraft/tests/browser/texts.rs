@@ -242,5 +242,9 @@ async fn people_see_their_own_count_and_who_deleted_their_text() {
     let is_essay = |text: &&serde_json::Value| text["name"].as_str().unwrap().starts_with("my own");
     let essay = listed["documents"].as_array().unwrap().iter().find(is_essay).unwrap();
     relay.room().delete(&format!("documents/{}", essay["id"].as_str().unwrap())).await.unwrap().ok();
-    assert!(tab.text(".problem li").await.ends_with("deleted my own essay …"));
+    tab.until(
+        "document.querySelector('.problem li')?.innerText.endsWith('deleted my own essay …')",
+        PATIENCE,
+    )
+    .await;
 }
