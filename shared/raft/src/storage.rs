@@ -71,7 +71,9 @@ impl Stored {
         match op {
             StorageOp::HardState(hard_state) => self.hard_state = hard_state,
             StorageOp::Append(entries) => {
-                if let Some(first) = entries.first().map(|entry| entry.index) {
+                if let Some(first) = entries.first().map(|entry| entry.index)
+                    && self.entries.last().is_some_and(|last| last.index >= first)
+                {
                     self.entries.truncate(self.entries.partition_point(|entry| entry.index < first));
                 }
                 self.entries.extend_from_slice(&entries);
@@ -95,9 +97,9 @@ pub enum StorageOp {
     HardState(HardState),
     /// Truncates the stored log at the first entry's index, then appends these entries. Never empty.
     Append(Entries),
-    /// Installs a snapshot from the leader, replacing the stored snapshot and *all* stored entries.
+    /// Replaces the stored snapshot and *all* stored entries, usually with a snapshot from the leader.
     Snapshot(Snapshot),
-    /// Stores a local snapshot and compacts the log.
+    /// Stores a local snapshot and compacts the log. Earlier writes have stored all the entries that it covers.
     CompactTo {
         /// Replaces the stored snapshot.
         snapshot: Snapshot,
@@ -238,6 +240,12 @@ impl Writes {
             ops.push(StorageOp::HardState(hard_state));
         }
         if let Some(snapshot) = self.installed.take() {
+            ops.push(StorageOp::Snapshot(snapshot));
+        }
+        // If compaction overtook the writes, the stored log would have a gap or a stale suffix, so the snapshot replaces it.
+        let has_overtaken =
+            |(_, kept): &mut (_, Index)| self.first_unwritten.is_some_and(|first| first < *kept);
+        if let Some((snapshot, _)) = self.compacted.take_if(has_overtaken) {
             ops.push(StorageOp::Snapshot(snapshot));
         }
         if let Some(first) = self.first_unwritten.take() {

@@ -17,31 +17,16 @@
 //! room for them. Recovery ignores a draft. If the draft is before the live generation, that one is then cut off in steps, since
 //! file systems take long to free much space. Zeros separate it from the log meanwhile.
 
+mod layout;
+
 use super::StorageError;
+use layout::{
+    ALIGNMENT, FILL, FRONT, Generation, HEADER_BYTES, NoRecord, SECTOR, SLOTS, Window, checksum, damaged,
+    header, is_blank, read_slots, record_bytes,
+};
 use redb::StorageBackend;
 use std::io;
 use std::ops::Range;
-
-/// The version of the layout. Files of other versions are rejected.
-const FORMAT: u32 = 1;
-const MAGIC: [u8; 8] = *b"wordraft";
-
-/// In different blocks of the file system.
-const SLOTS: [u64; 2] = [0, 4096];
-const SLOT_BYTES: usize = 41;
-
-/// A disk writes a sector as a whole or not at all.
-const SECTOR: u64 = 512;
-
-/// The start of the record area.
-const FRONT: u64 = 8192;
-
-/// Length of the body, check of the length, checksum of the body.
-const HEADER_BYTES: usize = 16;
-
-/// Padding. Each record has at least one such byte, which reveals a missing end.
-const FILL: u8 = 0xA5;
-const ALIGNMENT: u64 = 8;
 
 /// The file is preallocated with zeros in steps of this size, because overwrites sync faster than allocations: 135 µs
 /// instead of 205 for 4 KB on ext4.
@@ -55,9 +40,6 @@ const CUT_PACE: u64 = 64;
 
 /// The capacity that the record buffer keeps between writes.
 const RECORD_BYTES_KEPT: usize = 1 << 20;
-
-/// The read-ahead size.
-const WINDOW_BYTES: u64 = 256 << 10;
 
 #[derive(Debug)]
 pub(super) struct Journal {
@@ -76,26 +58,6 @@ pub(super) struct Journal {
     record: Vec<u8>,
     /// A write or sync has failed, so the file's content is unknown until it is reopened.
     failed: bool,
-}
-
-/// The content of a slot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Generation {
-    number: u64,
-    start: u64,
-    /// The end of its initial records, which were durable before it was published.
-    base_end: u64,
-    /// The old data after it has been cleared, so appends are allowed.
-    settled: bool,
-}
-
-/// The reason why an offset holds no valid record.
-enum NoRecord {
-    /// Never written, or torn.
-    Unwritten,
-    /// The start of a new generation that was never published.
-    OfNext,
-    Corrupt,
 }
 
 impl Journal {
@@ -181,10 +143,11 @@ impl Journal {
         })
     }
 
-    /// Whether this record can be appended without running into the draft.
+    /// Whether this record can be appended, and leaves a blank header before the draft.
     pub fn can_append(&self, body: &[u8]) -> bool {
         let is_clear = |draft: &Range<u64>| {
-            draft.start < self.live.start || self.tail + record_bytes(body) <= draft.start
+            draft.start < self.live.start
+                || self.tail + record_bytes(body) + HEADER_BYTES as u64 <= draft.start
         };
         self.draft.as_ref().is_none_or(is_clear)
     }
@@ -299,7 +262,7 @@ impl Journal {
     }
 
     fn window(&self) -> Window<'_> {
-        Window { file: &*self.file, length: self.length, start: 0, bytes: Vec::new() }
+        Window::new(&*self.file, self.length)
     }
 
     fn write_slot(&self, at: u64) -> Result<(), StorageError> {
@@ -353,158 +316,4 @@ impl Journal {
         }
         Ok((last, at))
     }
-}
-
-impl Generation {
-    fn to_slot(self) -> [u8; SLOT_BYTES] {
-        let mut slot = [0; SLOT_BYTES];
-        slot[..8].copy_from_slice(&MAGIC);
-        slot[8..12].copy_from_slice(&FORMAT.to_le_bytes());
-        for (place, value) in slot[12..36].chunks_mut(8).zip([self.number, self.start, self.base_end]) {
-            place.copy_from_slice(&value.to_le_bytes());
-        }
-        slot[36] = self.settled.into();
-        let check = blake3::hash(&slot[..37]);
-        slot[37..].copy_from_slice(&check.as_bytes()[..4]);
-        slot
-    }
-
-    /// `None` if the slot is blank, torn or corrupt.
-    fn from_slot(slot: [u8; SLOT_BYTES], length: u64) -> Result<Option<Generation>, StorageError> {
-        let format = u32::from_le_bytes(take(&slot, 8));
-        if slot[..8] == MAGIC && format != FORMAT {
-            return Err(StorageError::OtherFormat { theirs: format.into(), ours: FORMAT.into() });
-        }
-        let [number, start, base_end] = [12, 20, 28].map(|at| u64::from_le_bytes(take(&slot, at)));
-        let generation = Generation { number, start, base_end, settled: slot[36] == 1 };
-        let is_sound = slot == generation.to_slot()
-            && number < u64::MAX
-            && FRONT <= start
-            && start <= base_end
-            && base_end <= length;
-        Ok(is_sound.then_some(generation))
-    }
-}
-
-fn read_slots(file: &impl StorageBackend, length: u64) -> Result<[Option<Generation>; 2], StorageError> {
-    let mut slots = [None; 2];
-    let mut are_blank = true;
-    for (slot, at) in slots.iter_mut().zip(SLOTS) {
-        let mut bytes = [0; SLOT_BYTES];
-        let there = length.saturating_sub(at).min(SLOT_BYTES as u64) as usize;
-        if there > 0 {
-            file.read(at, &mut bytes[..there])?;
-        }
-        are_blank &= is_blank(&bytes);
-        *slot = Generation::from_slot(bytes, length)?;
-    }
-    match slots {
-        [None, None] if !are_blank => {
-            Err(StorageError::Damaged("the file does not begin like a log".to_owned()))
-        }
-        _ => Ok(slots),
-    }
-}
-
-/// A part of the file, read ahead.
-struct Window<'a> {
-    file: &'a dyn StorageBackend,
-    length: u64,
-    start: u64,
-    bytes: Vec<u8>,
-}
-
-impl Window<'_> {
-    /// `None` past the end of the file.
-    fn bytes(&mut self, at: u64, count: u64) -> Result<Option<&[u8]>, StorageError> {
-        let Some(end) = at.checked_add(count).filter(|end| *end <= self.length) else { return Ok(None) };
-        if at < self.start || end > self.start + self.bytes.len() as u64 {
-            let ahead = count.max(WINDOW_BYTES).min(self.length - at);
-            self.bytes.resize(ahead as usize, 0);
-            self.start = at;
-            self.file.read(at, &mut self.bytes)?;
-        }
-        let from = (at - self.start) as usize;
-        Ok(Some(&self.bytes[from..from + count as usize]))
-    }
-
-    /// The body of the record at offset `at`.
-    fn record(&mut self, generation: u64, at: u64) -> Result<Result<&[u8], NoRecord>, StorageError> {
-        let Some(found) = self.bytes(at, HEADER_BYTES as u64)? else { return Ok(Err(NoRecord::Unwritten)) };
-        let (length, check) = (u32::from_le_bytes(take(found, 0)), take::<8>(found, 8));
-        if found != header(generation, at, length, &check) {
-            let is_of_next = found == header(generation + 1, at, length, &check);
-            return Ok(Err(if is_of_next { NoRecord::OfNext } else { classify_failure(at, found) }));
-        }
-        let whole = (HEADER_BYTES as u64 + u64::from(length) + 1).next_multiple_of(ALIGNMENT);
-        let Some(record) = self.bytes(at, whole)? else { return Ok(Err(NoRecord::Unwritten)) };
-        let body = &record[HEADER_BYTES..HEADER_BYTES + length as usize];
-        if checksum(generation, at, body) != check {
-            return Ok(Err(classify_failure(at, record)));
-        }
-        // Returning `body` would extend its borrow over all branches.
-        Ok(Ok(&self.bytes[(at - self.start) as usize..][HEADER_BYTES..HEADER_BYTES + length as usize]))
-    }
-
-    /// Whether a later record exists, which proves that the one at `at` was acknowledged.
-    fn has_record_after(&mut self, generation: u64, at: u64) -> Result<bool, StorageError> {
-        let mut at = at;
-        loop {
-            at += ALIGNMENT;
-            let Some(found) = self.bytes(at, HEADER_BYTES as u64)? else { return Ok(false) };
-            let length = u32::from_le_bytes(take(found, 0));
-            let is_of = |generation| length != 0 && found == header(generation, at, length, &take(found, 8));
-            // No record lies beyond the start of a draft.
-            if let Some(of) = [generation, generation + 1].into_iter().find(|generation| is_of(*generation)) {
-                return Ok(of == generation);
-            }
-        }
-    }
-}
-
-/// Classifies an invalid record or header: torn if its end or a sector is missing, otherwise corrupt.
-fn classify_failure(at: u64, bytes: &[u8]) -> NoRecord {
-    let first = (SECTOR - at % SECTOR).min(bytes.len() as u64) as usize;
-    let (first, rest) = bytes.split_at(first);
-    let is_cut_off = bytes.last() != Some(&FILL) && bytes.len() > HEADER_BYTES;
-    if is_cut_off || is_blank(first) || rest.chunks(SECTOR as usize).any(is_blank) {
-        NoRecord::Unwritten
-    } else {
-        NoRecord::Corrupt
-    }
-}
-
-fn is_blank(bytes: &[u8]) -> bool {
-    bytes.iter().all(|byte| *byte == 0)
-}
-
-fn record_bytes(body: &[u8]) -> u64 {
-    (HEADER_BYTES as u64 + body.len() as u64 + 1).next_multiple_of(ALIGNMENT)
-}
-
-/// The check covers generation and offset, so that stale or misplaced records are invalid.
-fn header(generation: u64, at: u64, length: u32, checksum: &[u8; 8]) -> [u8; HEADER_BYTES] {
-    let mut header = [0; HEADER_BYTES];
-    header[..4].copy_from_slice(&length.to_le_bytes());
-    header[8..].copy_from_slice(checksum);
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(&generation.to_le_bytes()).update(&at.to_le_bytes()).update(&header);
-    header[4..8].copy_from_slice(&hasher.finalize().as_bytes()[..4]);
-    header
-}
-
-fn checksum(generation: u64, at: u64, body: &[u8]) -> [u8; 8] {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(&generation.to_le_bytes()).update(&at.to_le_bytes()).update(body);
-    take(hasher.finalize().as_bytes(), 0)
-}
-
-fn take<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
-    let mut taken = [0; N];
-    taken.copy_from_slice(&bytes[at..at + N]);
-    taken
-}
-
-fn damaged(at: u64) -> StorageError {
-    StorageError::Damaged(format!("what it holds at byte {at} does not match its checksum"))
 }

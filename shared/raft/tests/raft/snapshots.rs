@@ -249,3 +249,31 @@ fn a_damaged_disk_does_not_start() {
     forgetful.hard_state.term = Term::new(2);
     assert!(matches!(start(forgetful), Err(NewError::Stored(_))));
 }
+
+#[test]
+fn a_compaction_that_overtakes_the_writes_replaces_the_stored_log() {
+    let ([me, leader], now, term) =
+        ([1, 2].map(|n| base::ids::NodeId::from_bytes([n; 10])), base::time::Time::ZERO, raft::Term::new(1));
+    let config = raft::Config { kept_tail_entries: 3, ..raft::Config::default() };
+    let founder = raft::Stored::founder(leader);
+    let mut previous = founder.entries[0].position();
+    let mut follower = raft::Raft::new(me, config, founder, base::rng::Rng::from_u64(1), now).unwrap();
+    let mut in_flight = None;
+    for _ in 0..base::limits::RAFT_WRITES_IN_FLIGHT_MAX + 10 {
+        let entry =
+            raft::Entry { term, index: previous.index.next(), payload: raft::Payload::Command("x".into()) };
+        let (last, commit) = (entry.position(), entry.index);
+        follower
+            .step(now, leader, raft::Message::Append { term, previous, entries: vec![entry].into(), commit })
+            .unwrap();
+        in_flight = follower.take_output().persist.map(|(sequence, _)| sequence).or(in_flight);
+        previous = last;
+    }
+    follower.compact(now, previous.index, "state".into()).unwrap();
+    follower.persisted(now, in_flight.unwrap());
+    let (_, writes) = follower.take_output().persist.unwrap();
+    let [raft::StorageOp::Snapshot(snapshot), raft::StorageOp::Append(_), ..] = &writes[..] else {
+        panic!("{writes:?}")
+    };
+    assert_eq!(snapshot.meta.last, previous);
+}

@@ -64,6 +64,23 @@ fn an_abandoned_draft_is_not_taken_for_a_part_of_the_log() {
 }
 
 #[test]
+fn an_append_may_end_anywhere_before_the_draft() {
+    // The draft begins about half its size after the log.
+    let mut deferred = Vec::new();
+    for bytes in (3 * MEGABYTE / 2 - 120..3 * MEGABYTE / 2 + 40).step_by(8) {
+        let disk = MemoryDisk::new();
+        let (mut log, _, _) = open_log(&disk);
+        log.apply(&[append(&[entry(1, 2, "covered")]), compact(1, 3 * MEGABYTE)]).unwrap();
+        disk.fail_syncs_after(1);
+        let _failed = log.apply(&[append(&[entry(2, 2, &"x".repeat(bytes))])]);
+        disk.crash(&mut Rng::from_u64(bytes as u64));
+        let stored = open_log(&disk).2;
+        deferred.push(stored.entries.len() == 2);
+    }
+    assert!(deferred.contains(&true) && deferred.contains(&false), "{deferred:?}");
+}
+
+#[test]
 fn a_snapshot_of_entries_that_were_never_written_is_stored_at_once() {
     let disk = MemoryDisk::new();
     let (mut log, _, _) = open_log(&disk);
