@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "50f938bc00d98e3c37adb3291230cd1fac17d1f39f0b905fcc999b0dad41dd8e";
+pub const DIGEST: &str = "54acf5226d031322109257dd8649819f740f8c85d8c4bc29254a4df77bfd3029";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -8,7 +8,7 @@ use super::forwarding::Forwarding;
 use super::membership::machines::Machine;
 use super::membership::reservation::Reservation;
 use super::observe::names::LoggedMembers;
-use crate::state_machine::{Author, Command, State, StateMachine};
+use crate::state_machine::{Author, Command, Indexes, State, StateMachine};
 use crate::wire::peer::{LostEntries, PeerMessage};
 use crate::wire::session::{Class, Profile};
 use base::ids::{Kind, NodeId};
@@ -29,9 +29,9 @@ pub(super) struct Context<'a> {
     pub rng: &'a mut Rng,
     pub profile: &'a Profile,
     pub peers: &'a Peers,
-    /// The replicated state as of `applied`.
+    /// The replicated state, as far as this node has applied the log.
     pub state: &'a State,
-    pub applied: Index,
+    pub indexes: &'a Indexes,
     pub clock: &'a ClusterClock,
     pub leader: Option<NodeId>,
     pub term: Term,
@@ -128,7 +128,7 @@ impl Env {
             profile: &self.profile,
             peers: &self.peers,
             state: self.machine.state(),
-            applied: self.applied,
+            indexes: self.machine.indexes(),
             clock: &self.clock,
             leader: self.leader,
             term: self.term,

@@ -29,6 +29,7 @@ pub mod recording;
 mod requests;
 mod settle;
 pub mod state_machine;
+mod steps;
 pub mod storage;
 #[cfg(test)]
 mod testing;
@@ -256,13 +257,16 @@ impl Node {
     fn advance(&mut self, ready: &mut Ready) {
         self.consensus.raft.set_priority(self.priority());
         if self.slice_deadline().is_some_and(|due| due <= self.env.now) {
-            self.encode_slice();
+            self.encode_slice(ready);
         }
+        self.requests.advance(&mut self.env.context(ready));
         self.duties.advance(&mut self.env, &mut self.consensus);
         if self.data.tick(&mut self.env.context(ready)) {
             self.view_publisher.touch();
         }
-        self.gossip.advance(&mut self.env, &self.consensus, &self.data, ready);
+        if self.gossip.advance(&mut self.env, &self.consensus, &self.data, ready) {
+            self.view_publisher.touch();
+        }
         self.inquiries.advance(self.env.now, ready);
         if let Some(cluster) =
             self.bootstrap.cluster().filter(|_| self.connected && self.bootstrap.is_confirmed())
@@ -341,6 +345,7 @@ impl Node {
             (self.slice_deadline(), DeadlineReason::Raft),
             (self.duties.deadline(), DeadlineReason::Autopilot),
             (self.proposals.deadline(), DeadlineReason::Request),
+            (self.requests.deadline(), DeadlineReason::Request),
             (self.membership_requests.deadline(self.env.leader), DeadlineReason::Request),
             (self.gossip.deadline(), DeadlineReason::Gossip),
             (self.inquiries.deadline(), DeadlineReason::Request),

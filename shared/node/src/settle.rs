@@ -12,7 +12,7 @@ use super::proposals::is_too_large;
 use crate::state_machine::Change;
 use crate::wire::peer::Verdict;
 use base::time::{Duration, Time};
-use raft::{Entry, Snapshot};
+use raft::{Entry, Snapshot, Status};
 
 /// Bounds the rounds per input. Any remaining work has a deadline, and continues with the next input.
 const ROUNDS_MAX: usize = 16;
@@ -29,8 +29,16 @@ impl Node {
     fn settle_raft(&mut self, ready: &mut Ready) {
         for _ in 0..ROUNDS_MAX {
             self.send_proposals(ready);
-            let Some(committed) = self.consensus.collect(self.env.now, ready) else { return };
-            self.view_publisher.touch();
+            if self.requests.wants_snapshot() {
+                self.begin_snapshot(ready);
+            }
+            let is_encoding = self.env.machine.is_encoding();
+            let Some(committed) = self.consensus.collect(self.env.now, is_encoding, ready) else { return };
+            // Building the view takes longer the more members there are, so heartbeats alone do not refresh it.
+            let Status { leader, last, commit, .. } = self.consensus.status();
+            if !committed.is_empty() || leader.is_none() || last.index != *commit {
+                self.view_publisher.touch();
+            }
             if let Err(error) = self.apply_committed(committed, ready) {
                 self.halted = true;
                 ready.events.push(Event::Fatal(error.to_string()));
@@ -85,12 +93,20 @@ impl Node {
         }
         if self.env.machine.is_encoding() {
             // Encode faster than the log grows, whatever the load.
-            self.encode_snapshot(2 * committed.entries.iter().map(Entry::size).sum::<usize>());
-        } else if committed.want_snapshot {
-            self.snapshot_index = self.env.applied;
-            self.encode_slice();
+            self.encode_snapshot(2 * committed.entries.iter().map(Entry::size).sum::<usize>(), ready);
+        } else if self.consensus.wants_snapshot() {
+            self.begin_snapshot(ready);
         }
         Ok(())
+    }
+
+    /// Does nothing while another is in progress.
+    fn begin_snapshot(&mut self, ready: &mut Ready) {
+        if !self.env.machine.is_encoding() {
+            self.snapshot_index = self.env.applied;
+            self.requests.snapshot_begun();
+            self.encode_slice(ready);
+        }
     }
 
     /// When the next slice of the snapshot in progress is due.
@@ -98,17 +114,19 @@ impl Node {
         self.env.machine.is_encoding().then_some(self.slice_at)
     }
 
-    pub(super) fn encode_slice(&mut self) {
+    pub(super) fn encode_slice(&mut self, ready: &mut Ready) {
         self.slice_at = self.env.now + SLICE_INTERVAL;
-        self.encode_snapshot(self.env.config.raft.snapshot_chunk_bytes);
+        self.encode_snapshot(self.env.config.raft.snapshot_chunk_bytes, ready);
     }
 
-    /// Encodes more of the snapshot, and compacts the log once it is complete.
-    fn encode_snapshot(&mut self, bytes: usize) {
-        if let Some((data, hash)) = self.env.machine.encode_slice(bytes) {
+    /// Encodes more of the snapshot. Once it is complete, it goes to the clients that asked for it, and to Raft.
+    fn encode_snapshot(&mut self, bytes: usize, ready: &mut Ready) {
+        let Some((data, hash)) = self.env.machine.encode_slice(bytes) else { return };
+        let data = data.into();
+        self.requests.snapshot_encoded(self.snapshot_index, &data, ready);
+        if self.consensus.wants_snapshot() {
             // Raft rejects a stale snapshot, and asks again when it needs one.
-            let _stale =
-                self.consensus.raft.compact_hashed(self.env.now, self.snapshot_index, data.into(), hash);
+            let _stale = self.consensus.raft.compact_hashed(self.env.now, self.snapshot_index, data, hash);
         }
     }
 

@@ -25,6 +25,7 @@ pub(super) struct Consensus {
     in_flight: VecDeque<(PersistSequence, Option<raft::PersistSequence>)>,
     durable: PersistSequence,
     tally: Tally,
+    wants_snapshot: bool,
 }
 
 /// The part of Raft's output that the node processes itself, in field order.
@@ -33,8 +34,13 @@ pub(super) struct Committed {
     pub install: Option<raft::Snapshot>,
     pub entries: Vec<Entry>,
     pub reads: Vec<ReadOutcome>,
-    pub want_snapshot: bool,
     pub state_changed: bool,
+}
+
+impl Committed {
+    pub fn is_empty(&self) -> bool {
+        self.install.is_none() && self.entries.is_empty() && self.reads.is_empty() && !self.state_changed
+    }
 }
 
 impl Consensus {
@@ -55,6 +61,7 @@ impl Consensus {
             sequence: PersistSequence::default(),
             in_flight: VecDeque::new(),
             durable: PersistSequence::default(),
+            wants_snapshot: false,
         })
     }
 
@@ -97,6 +104,11 @@ impl Consensus {
         &self.status
     }
 
+    /// As of the last [`Consensus::collect`].
+    pub fn wants_snapshot(&self) -> bool {
+        self.wants_snapshot
+    }
+
     pub fn tally(&self) -> &Tally {
         &self.tally
     }
@@ -135,9 +147,12 @@ impl Consensus {
     }
 
     /// Moves Raft's messages and writes into `ready` and returns the rest; `None` if Raft has no output.
-    pub fn collect(&mut self, now: Time, ready: &mut Ready) -> Option<Committed> {
+    pub fn collect(&mut self, now: Time, is_encoding: bool, ready: &mut Ready) -> Option<Committed> {
         let mut output = std::mem::take(&mut self.output);
         self.raft.fill_output(&mut output);
+        self.wants_snapshot = output.want_snapshot;
+        // Raft keeps asking until the snapshot is complete.
+        output.want_snapshot &= !is_encoding;
         let quiet = output.is_empty();
         self.tally.round_trips.ask(&self.status.membership, &output.send_now, now);
         envelop(&mut output.send_now, &mut ready.send_now);
@@ -150,7 +165,6 @@ impl Consensus {
             install: output.install.take(),
             entries: std::mem::take(&mut output.committed),
             reads: std::mem::take(&mut output.reads),
-            want_snapshot: output.want_snapshot,
             state_changed: output.state_changed,
         };
         self.output = output;
@@ -217,7 +231,7 @@ mod tests {
             consensus.raft.tick(now);
             let _not_yet_leading = consensus.raft.propose(now, [Bytes::new()]);
             let mut ready = Ready::default();
-            consensus.collect(now, &mut ready);
+            consensus.collect(now, false, &mut ready);
             let persist = ready.persist.expect("something is written");
             consensus.persisted(now, persist.sequence);
             consensus.output.persist.as_ref().map(|(_, list)| (list.as_ptr(), list.capacity()))

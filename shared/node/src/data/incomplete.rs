@@ -7,7 +7,8 @@ use super::blocks::backlog::{Backlog, PAGE_INTERVAL};
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement;
 use crate::context::Context;
-use crate::wire::peer::{IncompleteText, Manifest};
+use crate::program::Level;
+use crate::wire::peer::{BlockMessage, IncompleteText, Manifest, PeerMessage};
 use base::ids::{DocumentId, Kind, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,13 +31,23 @@ const MEMBERS_NAMED_MAX: usize = 8;
 pub(super) struct LossDetector {
     due: Option<Time>,
     backlog: Backlog,
-    /// Texts with missing blocks, and the members that have announced their holdings since.
-    suspects: BTreeMap<DocumentId, BTreeSet<NodeId>>,
+    /// Texts with missing blocks.
+    suspects: BTreeMap<DocumentId, Suspect>,
+    /// The suspects of this page that each member is yet to confirm.
+    questions: BTreeMap<NodeId, Vec<DocumentId>>,
     /// Members that have announced holdings to this leader.
     heard: BTreeSet<NodeId>,
     /// When members disconnected.
     left: BTreeMap<NodeId, Time>,
     found: BTreeMap<DocumentId, MissingBlocks>,
+}
+
+#[derive(Debug)]
+struct Suspect {
+    /// The members that have announced their holdings since it became one.
+    answered: BTreeSet<NodeId>,
+    /// When to ask the others. Most suspects are cleared before then, by announcements that were on their way.
+    ask_at: Time,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +81,7 @@ impl LossDetector {
     pub fn receive(&mut self, from: NodeId, manifest: Manifest, has_changed: bool, now: Time) {
         self.heard.insert(from);
         let Manifest::Document(document) = manifest else { return };
-        let is_suspect = self.suspects.get_mut(&document).map(|answered| answered.insert(from)).is_some();
+        let is_suspect = self.suspects.get_mut(&document).map(|it| it.answered.insert(from)).is_some();
         if has_changed || is_suspect {
             self.schedule_scan(document, now);
         }
@@ -78,15 +89,15 @@ impl LossDetector {
 
     /// Discards the member's confirmations: its holdings may differ when it returns.
     pub fn peer_left(&mut self, node: NodeId, now: Time) {
-        for answered in self.suspects.values_mut() {
-            answered.remove(&node);
+        for suspect in self.suspects.values_mut() {
+            suspect.answered.remove(&node);
         }
         self.left.insert(node, now);
         self.schedule_full_scan(now);
     }
 
     /// Scans a page if due. After the last one, returns the incomplete texts.
-    pub fn tick(&mut self, context: &Context<'_>, map: &HolderMap) -> Option<Vec<IncompleteText>> {
+    pub fn tick(&mut self, context: &mut Context<'_>, map: &HolderMap) -> Option<Vec<IncompleteText>> {
         self.due.take_if(|due| *due <= context.now)?;
         let here = placement::places(context).into_iter().map(|place| place.node).collect();
         let away = expected(context);
@@ -95,6 +106,9 @@ impl LossDetector {
             if let Manifest::Document(id) = manifest {
                 self.scan(context, map, id, (&here, &away));
             }
+        }
+        for (node, texts) in std::mem::take(&mut self.questions) {
+            context.control(node, &PeerMessage::Block(BlockMessage::Confirm { texts }));
         }
         if !self.backlog.is_empty() {
             self.due = Some(context.now + PAGE_INTERVAL);
@@ -128,8 +142,16 @@ impl LossDetector {
             self.found.remove(&id);
             return;
         }
-        let answered = self.suspects.entry(id).or_default();
-        if here.iter().any(|node| *node != context.me && !answered.contains(node)) {
+        let ask_at = context.now + RESCAN_INTERVAL;
+        let suspect = self.suspects.entry(id).or_insert(Suspect { answered: BTreeSet::new(), ask_at });
+        let is_silent = |node: &&NodeId| **node != context.me && !suspect.answered.contains(node);
+        if here.iter().any(|node| is_silent(&node)) {
+            if suspect.ask_at <= context.now && context.state.programs.level() >= Level::RETENTION {
+                here.iter()
+                    .filter(is_silent)
+                    .for_each(|node| self.questions.entry(*node).or_default().push(id));
+                suspect.ask_at = ask_at;
+            }
             return;
         }
         let (mut lost, mut members) = (BTreeSet::new(), BTreeSet::new());

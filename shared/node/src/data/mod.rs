@@ -5,9 +5,10 @@
 
 pub(super) mod blocks;
 mod incomplete;
+#[cfg(test)]
+mod paging_tests;
 mod results;
 mod scheduler;
-mod steps;
 pub(super) mod tasks;
 mod uploads;
 mod worker;
@@ -134,6 +135,13 @@ impl DataPlane {
             BlockMessage::Incomplete { texts } => {
                 if context.leader == Some(from) {
                     self.set_incomplete(texts);
+                }
+            }
+            BlockMessage::Confirm { texts } => {
+                let is_known =
+                    |id: &_| context.leader == Some(from) && context.state.documents.contains_key(id);
+                for id in texts.into_iter().filter(is_known) {
+                    self.blocks.announcer.at_once(Manifest::Document(id), context.now);
                 }
             }
             message => self.blocks.message(context, from, message, bulk),

@@ -61,12 +61,7 @@ pub(super) struct Reporter {
 impl Reporter {
     /// Marks the results that contain this block as being read.
     pub fn read(&mut self, context: &Context<'_>, block: Hash) {
-        let names_it = |state: &JobState| match state {
-            JobState::Done(result) => result.table.iter().any(|part| part.hash == block),
-            _ => false,
-        };
-        let read = context.state.jobs.values().filter(|job| names_it(&job.state));
-        self.read_at.extend(read.map(|job| (job.id, context.now)));
+        self.read_at.extend(context.indexes.results_with(block).map(|job| (job, context.now)));
     }
 
     /// The report that is due now, if there is one.

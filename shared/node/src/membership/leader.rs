@@ -12,7 +12,6 @@ use crate::program::{Level, Program};
 use crate::state_machine::{Command, MemberRecord};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Kind, NodeId};
-use base::limits;
 use base::time::{Duration, Time};
 use raft::{Index, PeerState, PeerStatus, Status, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -246,13 +245,8 @@ impl LeaderDuties {
             return;
         }
         self.expiry_due = env.now + env.config.expiry_interval;
-        let stamp = env.stamp();
-        let is_over = |at: Option<Time>| at.is_some_and(|at| at <= stamp);
-        let state = env.machine.state();
-        let is_old = |removed_at: &Time| stamp.since(*removed_at) >= limits::REMOVED_DOCUMENT_AGE_MAX;
-        if state.documents.values().any(|document| is_over(document.expires_at))
-            || state.removed.values().any(is_old)
-        {
+        let (now, indexes) = (env.stamp(), env.machine.indexes());
+        if indexes.expired(now).chain(indexes.old_tombstones(now)).next().is_some() {
             env.submissions.push(Submission { command: Command::Expire, request: None });
         }
     }

@@ -93,10 +93,16 @@ impl Gossip {
         }
     }
 
-    /// Sends changes at a limited rate, and repeats an unchanged status periodically.
-    pub fn advance(&mut self, env: &mut Env, consensus: &Consensus, data: &DataPlane, ready: &mut Ready) {
+    /// Sends changes at a limited rate, and repeats an unchanged status periodically. Returns whether it sent a status.
+    pub fn advance(
+        &mut self,
+        env: &mut Env,
+        consensus: &Consensus,
+        data: &DataPlane,
+        ready: &mut Ready,
+    ) -> bool {
         if self.due.is_some_and(|due| due > env.now) {
-            return;
+            return false;
         }
         self.due = Some(env.now + env.config.gossip_interval);
         let own = own_status(env, consensus, data);
@@ -118,12 +124,12 @@ impl Gossip {
         {
             broadcast(env, Message::Votes(votes), knows_machines, ready);
         }
-        let Some(update) = self.update(env) else { return };
+        let Some(update) = self.update(env) else { return false };
         let idle = env.config.gossip_idle_interval;
         let is_due =
             self.sent.as_ref().is_none_or(|(sent, at)| *sent != update || env.now.since(*at) >= idle);
         if !is_due {
-            return;
+            return false;
         }
         match &update {
             Update::ToLeader(leader, status) => {
@@ -139,6 +145,7 @@ impl Gossip {
             }
         }
         self.sent = Some((update, env.now));
+        true
     }
 
     fn update(&self, env: &Env) -> Option<Update> {

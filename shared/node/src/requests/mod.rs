@@ -1,6 +1,7 @@
 //! Turns client requests into proposals and reads, and builds the replies from the replicated state.
 
 pub(super) mod keys;
+mod listings;
 
 use super::api::{Consistency, Reply, Request, RequestError};
 use super::config::Mutation;
@@ -13,7 +14,10 @@ use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::limits;
 use base::time::Time;
+use bytes::Bytes;
 use keys::Watches;
+use listings::{Listing, Listings};
+use raft::Index;
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
@@ -21,11 +25,36 @@ pub(super) struct Requests {
     /// Requests that wait for a job to end.
     awaiting: BTreeMap<RequestId, JobId>,
     watches: Watches,
+    listings: Listings,
+    /// Requests for the whole state, and whether the snapshot in progress is recent enough for each.
+    snapshots: BTreeMap<RequestId, bool>,
 }
 
 impl Requests {
     pub fn waiting(&self) -> usize {
-        self.awaiting.len() + self.watches.len()
+        self.awaiting.len() + self.watches.len() + self.listings.len() + self.snapshots.len()
+    }
+
+    pub fn advance(&mut self, context: &mut Context<'_>) {
+        self.listings.advance(context);
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.listings.deadline()
+    }
+
+    pub fn wants_snapshot(&self) -> bool {
+        !self.snapshots.is_empty()
+    }
+
+    pub fn snapshot_begun(&mut self) {
+        self.snapshots.values_mut().for_each(|is_recent| *is_recent = true);
+    }
+
+    pub fn snapshot_encoded(&mut self, applied: Index, snapshot: &Bytes, ready: &mut Ready) {
+        for (request, _) in self.snapshots.extract_if(.., |_, is_recent| *is_recent) {
+            ready.replies.push((request, Ok(Reply::State { applied, snapshot: snapshot.clone() })));
+        }
     }
 
     /// Starts a request that concerns the replicated state. Returns any other request unhandled.
@@ -154,13 +183,13 @@ impl Requests {
     fn answer(&mut self, context: &mut Context<'_>, request: RequestId, question: Query) {
         let state = context.state;
         let reply = match question {
-            Query::Documents => Ok(Reply::Documents(state.documents.values().cloned().collect())),
-            Query::Fields(None) => Ok(Reply::Fields(state.fields.all().clone())),
+            Query::Documents => return self.listings.begin(context, request, Listing::Documents([].into())),
+            Query::Fields(None) => return self.listings.begin(context, request, Listing::Fields([].into())),
             Query::Fields(Some(id)) => {
                 let fields = state.fields.all().get(&id).map(|fields| (id, fields.clone()));
                 Ok(Reply::Fields(fields.into_iter().collect()))
             }
-            Query::Jobs => Ok(Reply::Jobs(state.jobs.values().cloned().collect())),
+            Query::Jobs => return self.listings.begin(context, request, Listing::Jobs([].into())),
             Query::Document(id) => document(state, id),
             Query::Job(id) => job(state, id),
             Query::EndOfJob(id) => {
@@ -172,7 +201,10 @@ impl Requests {
             }
             Query::Key(key) => keys::get(context, &key, reading_time(context)),
             Query::Keys(query) => Ok(keys::list(context, &query)),
-            Query::State => Ok(Reply::State { applied: context.applied, snapshot: state.encode().into() }),
+            Query::State => {
+                self.snapshots.insert(request, false);
+                return;
+            }
             Query::Watch { prefix, after } => {
                 self.watches.watch(context, request, prefix, Some(after));
                 return;
@@ -184,6 +216,7 @@ impl Requests {
     /// Answers the watches and job waiters that these changes affect.
     pub fn applied(&mut self, context: &mut Context<'_>, changes: &[Change]) {
         self.watches.applied(context, changes);
+        self.listings.applied(context.state, changes);
         for change in changes {
             let Change::JobEnded(ended) = change else { continue };
             let waiting = self.awaiting.extract_if(.., |_, job| job == ended);
@@ -196,12 +229,15 @@ impl Requests {
     /// Handles an installed snapshot. `changes` is its difference from the previous state.
     pub fn restored(&mut self, context: &mut Context<'_>, changes: &[Change]) {
         self.watches.restored(context);
+        self.listings.restart();
         self.applied(context, changes);
     }
 
     pub fn abandon(&mut self, id: RequestId) {
         self.awaiting.remove(&id);
         self.watches.abandon(id);
+        self.listings.abandon(id);
+        self.snapshots.remove(&id);
     }
 }
 

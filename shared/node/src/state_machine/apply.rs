@@ -5,7 +5,9 @@ use super::fields::TextFields;
 use super::jobs::JobKind;
 use super::key::KeyEvent;
 use super::policies::{MemberPolicy, PolicyRecord};
+use super::records::Indexes;
 use super::sessions::{Admission, Call};
+use super::snapshot::{Encoder, Slot};
 use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
 use super::sums::{Fingerprint, Sums};
 use crate::naming::{distinct, friendly_name};
@@ -21,6 +23,8 @@ use std::collections::BTreeMap;
 pub struct StateMachine {
     pub(super) state: State,
     pub(super) sums: Sums,
+    pub(super) indexes: Indexes,
+    pub(super) encoder: Slot<Encoder>,
 }
 
 /// An effect of applying a command, reported to watchers.
@@ -74,7 +78,7 @@ impl StateMachine {
         state.programs.restore(&mut sums);
         state.fields.restore(&mut sums);
         state.policies.restore(&mut sums);
-        Ok(StateMachine { state, sums })
+        Ok(StateMachine { indexes: Indexes::of(&state), state, sums, encoder: Slot::default() })
     }
 
     /// Prepares the state for a new cluster: removes all members, and skips key versions that the old cluster may have used.
@@ -272,8 +276,7 @@ impl StateMachine {
             return Err(Rejection::Invalid("the name of the file type is too long".to_owned()));
         }
         self.sums.check_room()?;
-        self.sums.add(document.fingerprint());
-        self.state.documents.insert(id, document);
+        self.insert_document(document);
         changes.push(Change::DocumentAdded(id));
         Ok(())
     }
@@ -288,6 +291,9 @@ impl StateMachine {
         }
         self.sums.check_room()?;
         let described = texts.keys().copied().collect();
+        if let Some(encoder) = &mut self.encoder.0 {
+            texts.keys().for_each(|id| encoder.fields.preserve(id, self.state.fields.all()));
+        }
         self.state.fields.set(texts, &mut self.sums)?;
         changes.push(Change::DocumentsDescribed(described));
         Ok(())
@@ -302,28 +308,19 @@ impl StateMachine {
         if let Some(job) = self.running_job_of(id) {
             return Err(Rejection::DocumentInUse { document: id, job });
         }
-        let document = self.state.documents.remove(&id).ok_or(Rejection::NoDocument(id))?;
-        self.sums.remove(document.fingerprint());
-        self.state.fields.forget(id, &mut self.sums);
-        self.sums.add(Fingerprint::of("removed", &id, &at));
-        self.state.removed.insert(id, at);
+        self.remove_document(at, id).ok_or(Rejection::NoDocument(id))?;
         changes.push(Change::DocumentRemoved(id));
         Ok(())
     }
 
     fn expire(&mut self, at: Time, changes: &mut Vec<Change>) {
-        let over: Vec<DocumentId> = (self.state.documents.values())
-            .filter(|document| document.expires_at.is_some_and(|expires_at| expires_at <= at))
-            .map(|document| document.id)
-            .collect();
-        for id in over {
+        for id in self.indexes.expired(at).collect::<Vec<_>>() {
             // A document that a running job uses is left for the next expiry.
             let _in_use = self.delete_document(at, id, changes);
         }
-        let is_old =
-            |_: &DocumentId, removed_at: &mut Time| at.since(*removed_at) >= limits::REMOVED_DOCUMENT_AGE_MAX;
-        let forgotten: Vec<(DocumentId, Time)> = self.state.removed.extract_if(.., is_old).collect();
-        forgotten.iter().for_each(|(id, at)| self.sums.remove(Fingerprint::of("removed", id, at)));
+        for id in self.indexes.old_tombstones(at).collect::<Vec<_>>() {
+            self.remove_tombstone(id);
+        }
     }
 
     fn set_policy(

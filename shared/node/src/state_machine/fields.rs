@@ -2,6 +2,7 @@
 
 use super::command::Rejection;
 use super::sums::{Fingerprint, Sums};
+use crate::steps::Map;
 use base::ids::DocumentId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -18,11 +19,11 @@ pub type TextFields = BTreeMap<String, String>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Fields {
-    texts: BTreeMap<DocumentId, TextFields>,
+    texts: Map<DocumentId, TextFields>,
 }
 
 impl Fields {
-    pub fn all(&self) -> &BTreeMap<DocumentId, TextFields> {
+    pub fn all(&self) -> &Map<DocumentId, TextFields> {
         &self.texts
     }
 

@@ -67,8 +67,7 @@ impl Job {
 
 impl StateMachine {
     pub(super) fn running_job_of(&self, document: DocumentId) -> Option<JobId> {
-        let counts_it = |job: &&Job| job.state == JobState::Running && job.documents.contains(&document);
-        self.state.jobs.values().find(counts_it).map(|job| job.id)
+        self.indexes.jobs_of(document).find(|id| self.state.jobs[id].state == JobState::Running)
     }
 
     pub(super) fn submit_job(
@@ -109,11 +108,7 @@ impl StateMachine {
         }
         self.forget_oldest_jobs(changes)?;
         self.sums.check_room()?;
-        let job = Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by };
-        self.sums.add(job.fingerprint());
-        if let Some(before) = self.state.jobs.insert(id, job) {
-            self.sums.remove(before.fingerprint());
-        }
+        self.insert_job(Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by });
         changes.push(Change::JobSubmitted(id));
         Ok(())
     }
@@ -146,8 +141,7 @@ impl StateMachine {
     }
 
     fn remove_job(&mut self, id: JobId, changes: &mut Vec<Change>) {
-        if let Some(job) = self.state.jobs.remove(&id) {
-            self.sums.remove(job.fingerprint());
+        if self.take_job(id).is_some() {
             changes.push(Change::JobForgotten(id));
         }
     }
@@ -168,16 +162,10 @@ impl StateMachine {
         end: JobState,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        let job = self.state.jobs.get_mut(&id).ok_or(Rejection::NoJob(id))?;
-        if job.state != JobState::Running {
-            return Ok(());
+        if self.state.jobs.get(&id).ok_or(Rejection::NoJob(id))?.state == JobState::Running {
+            self.set_job_state(id, end);
+            changes.push(Change::JobEnded(id));
         }
-        let before = job.fingerprint();
-        job.state = end;
-        let after = job.fingerprint();
-        self.sums.remove(before);
-        self.sums.add(after);
-        changes.push(Change::JobEnded(id));
         Ok(())
     }
 
@@ -186,23 +174,17 @@ impl StateMachine {
         if self.state.programs.level() < Level::RETENTION {
             return;
         }
-        let done = self.state.jobs.values().filter(|job| matches!(job.state, JobState::Done(_)));
-        let counted = done.filter(|job| job.documents.contains(&document));
-        for id in counted.map(|job| job.id).collect::<Vec<_>>() {
+        for id in self.indexes.jobs_of(document).collect::<Vec<_>>() {
             self.delete_result(at, id, Deletion::WithText(document), changes);
         }
     }
 
     /// Its totals stay, so that lists can show what was deleted.
     pub(super) fn delete_result(&mut self, at: Time, id: JobId, why: Deletion, changes: &mut Vec<Change>) {
-        let Some(job) = self.state.jobs.get_mut(&id) else { return };
+        let Some(job) = self.state.jobs.get(&id) else { return };
         let JobState::Done(result) = &job.state else { return };
         let deleted = DeletedResult { at, why, totals: result.summary.totals, micros: result.micros };
-        let before = job.fingerprint();
-        job.state = JobState::Deleted(deleted);
-        let after = job.fingerprint();
-        self.sums.remove(before);
-        self.sums.add(after);
+        self.set_job_state(id, JobState::Deleted(deleted));
         changes.push(Change::ResultDeleted(id));
     }
 }

@@ -6,20 +6,22 @@
 use super::apply::Change;
 use super::command::{Outcome, Rejection};
 use super::key::{Condition, Entry, Key, KeyChange, KeyEvent, KeyHappened, KeyOperation, Version};
-use super::snapshot::EncoderSlot;
+use super::snapshot::{MapEncoder, Slot};
 use super::state::Author;
 use super::sums::{Fingerprint, Sums};
+use crate::steps::Map;
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use serde::{Deserialize, Deserializer, Serialize};
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Keys {
-    entries: BTreeMap<Key, Entry>,
+    #[serde(deserialize_with = "sorted_pairs")]
+    entries: Map<Key, Entry>,
     /// The version of the latest change.
     version: Version,
     /// An index of `entries` by expiry time.
@@ -28,16 +30,21 @@ pub struct Keys {
     #[serde(skip)]
     authors: Authors,
     #[serde(skip)]
-    pub(super) encoder: EncoderSlot,
+    pub(super) encoder: Slot<MapEncoder<Key, Entry>>,
+}
+
+/// Postcard writes a map like a list of pairs, and building a map from a sorted list needs no search.
+fn sorted_pairs<'de, D: Deserializer<'de>>(pairs: D) -> Result<Map<Key, Entry>, D::Error> {
+    Ok(Vec::<(Key, Entry)>::deserialize(pairs)?.into_iter().collect())
 }
 
 impl Keys {
     /// Builds the store from a snapshot's entries.
-    pub(super) fn of(entries: BTreeMap<Key, Entry>, version: Version) -> Keys {
+    pub(super) fn of(entries: Map<Key, Entry>, version: Version) -> Keys {
         Keys { entries, version, ..Keys::default() }
     }
 
-    pub(super) fn entries(&self) -> &BTreeMap<Key, Entry> {
+    pub(super) fn entries(&self) -> &Map<Key, Entry> {
         &self.entries
     }
 
@@ -138,17 +145,18 @@ impl Keys {
         if value.len() > limits::VALUE_BYTES_MAX {
             return Err(Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 });
         }
-        let before = self.entries.get(&key).map(|entry| fingerprint(&key, entry));
+        let current = self.entries.get(&key);
+        let before = current.map(|entry| fingerprint(&key, entry));
         if before.is_none() && self.entries.len() >= limits::KEYS_MAX {
             return Err(Rejection::TooManyKeys { keys_max: limits::KEYS_MAX as u32 });
         }
-        let is_over = self.entries.get(&key).is_some_and(|entry| entry.is_over(at));
+        let is_over = current.is_some_and(|entry| entry.is_over(at));
         // The expiry of the old value is a separate change, with the earlier version.
         let version = if is_over { self.version.next().next() } else { self.version.next() };
         let entry = Entry { value: value.clone(), version, expires_at, flags, by: by.clone() };
         let after = fingerprint(&key, &entry);
         // A full state still accepts changes that do not grow it.
-        let grows = self.entries.get(&key).is_none_or(|entry| value.len() > entry.value.len());
+        let grows = current.is_none_or(|entry| value.len() > entry.value.len());
         if grows {
             sums.check_room()?;
         }
@@ -190,7 +198,7 @@ impl Keys {
 
     fn before_change(&mut self, key: &Key) {
         if let Some(encoder) = &mut self.encoder.0 {
-            encoder.preserve(key, self.entries.get(key));
+            encoder.preserve(key, &self.entries);
         }
     }
 
@@ -211,7 +219,7 @@ impl Keys {
 
     /// Rebuilds derived data after loading a snapshot.
     pub(super) fn restore(&mut self, sums: &mut Sums) {
-        for (key, entry) in &mut self.entries {
+        for (key, entry) in self.entries.iter_mut() {
             entry.by = entry.by.take().map(|by| self.authors.share(Arc::unwrap_or_clone(by)));
             sums.add(fingerprint(key, entry));
             self.ends.extend(entry.expires_at.map(|at| (at, key.clone())));

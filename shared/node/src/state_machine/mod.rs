@@ -13,6 +13,7 @@ mod keys;
 mod policies;
 mod programs;
 mod quarantine;
+mod records;
 mod sessions;
 mod snapshot;
 mod state;
@@ -34,6 +35,7 @@ pub use keys::Keys;
 pub use policies::{MemberPolicy, Policies, PolicyRecord};
 pub use programs::Programs;
 pub use quarantine::{Quarantine, Quarantined};
+pub(crate) use records::Indexes;
 pub use sessions::{Call, Sequence, SessionId, Sessions};
 pub use state::{
     Author, DeletedResult, Deletion, Document, Job, JobOptions, JobResult, JobState, MemberRecord, Origin,

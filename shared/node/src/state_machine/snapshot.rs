@@ -1,32 +1,31 @@
-//! Encodes a snapshot in slices, while the state keeps changing.
-//!
-//! Only the keys are sliced, since they are most of a large state. The result is what [`State::encode`] gave at the start.
+//! Encodes a snapshot in slices, while the state keeps changing. The result is what [`State::encode`] gave at the start.
 
 use super::apply::StateMachine;
-use super::key::{Entry, Key};
-use super::state::State;
+use super::fields::TextFields;
+use super::state::{Document, Job, State};
 use super::versions::version;
 use crate::program::Level;
+use crate::steps::Map;
 use base::codec;
-use base::ids::Hash;
+use base::ids::{DocumentId, Hash, JobId};
+use base::time::Time;
+use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-/// A snapshot in progress.
+/// A snapshot in progress. The encoder of the keys is with the keys, which change through many paths.
 #[derive(Debug)]
 pub(super) struct Encoder {
     bytes: Vec<u8>,
     hasher: blake3::Hasher,
-    /// The last key that is encoded.
-    cursor: Option<Key>,
-    /// The former entries of the later keys that have changed since the start. `None`: the key did not exist.
-    former: BTreeMap<Key, Option<Entry>>,
-    /// The encoded fields that follow the keys.
-    end: Vec<u8>,
+    pub documents: MapEncoder<DocumentId, Document>,
+    pub removed: MapEncoder<DocumentId, Time>,
+    pub jobs: MapEncoder<JobId, Job>,
+    pub fields: MapEncoder<DocumentId, TextFields>,
 }
 
 impl Encoder {
-    fn new(state: &State, capacity: usize) -> Encoder {
+    fn new(state: &mut State, capacity: usize) -> Encoder {
         let State {
             documents,
             removed,
@@ -40,45 +39,82 @@ impl Encoder {
             fields,
             policies,
         } = state;
-        let (mut bytes, mut end) = (Vec::with_capacity(capacity), Vec::new());
-        bytes.push(version(programs.level()));
         // Postcard writes a struct as its fields, and a map as its length and its pairs.
-        codec::append(&mut bytes, &(documents, removed, jobs, members, quarantined, keys.len()));
-        codec::append(&mut end, &(keys.version(), sessions, now, programs, fields, policies));
-        Encoder { bytes, hasher: blake3::Hasher::new(), cursor: None, former: BTreeMap::new(), end }
-    }
-
-    /// Must be called before each change of a key.
-    pub fn preserve(&mut self, key: &Key, entry: Option<&Entry>) {
-        if Some(key) > self.cursor.as_ref() && !self.former.contains_key(key) {
-            self.former.insert(key.clone(), entry.cloned());
+        let mut bytes = Vec::with_capacity(capacity);
+        codec::append(&mut bytes, &(version(programs.level()), documents.len()));
+        let after_keys = (keys.version(), sessions, now, programs, fields.all().len());
+        keys.encoder.0 = Some(Box::new(MapEncoder::followed_by(&after_keys)));
+        Encoder {
+            bytes,
+            hasher: blake3::Hasher::new(),
+            documents: MapEncoder::followed_by(&removed.len()),
+            removed: MapEncoder::followed_by(&jobs.len()),
+            jobs: MapEncoder::followed_by(&(members, quarantined, keys.len())),
+            fields: MapEncoder::followed_by(policies),
         }
     }
 
     /// Encodes about `slice_bytes` more. Returns whether the snapshot is complete.
-    fn advance(&mut self, entries: &BTreeMap<Key, Entry>, slice_bytes: usize) -> bool {
-        let from = self.cursor.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-        let mut entries = entries.range::<Key, _>((from, Bound::Unbounded)).peekable();
-        let (until, mut last, mut is_complete) = (self.bytes.len() + slice_bytes, None, false);
-        while !is_complete && self.bytes.len() < until {
-            let is_next = |key: &Key| entries.peek().is_none_or(|(next, _)| key <= *next);
+    fn advance(&mut self, state: &mut State, slice_bytes: usize) -> bool {
+        let (until, bytes) = (self.bytes.len() + slice_bytes, &mut self.bytes);
+        let mut keys = state.keys.encoder.0.take().expect("it was set with this encoder");
+        let is_complete = self.documents.advance(&state.documents, bytes, until)
+            && self.removed.advance(&state.removed, bytes, until)
+            && self.jobs.advance(&state.jobs, bytes, until)
+            && keys.advance(state.keys.entries(), bytes, until)
+            && self.fields.advance(state.fields.all(), bytes, until);
+        state.keys.encoder.0 = (!is_complete).then_some(keys);
+        self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
+        is_complete
+    }
+}
+
+/// Encodes the pairs that a map had at the start.
+#[derive(Debug)]
+pub(super) struct MapEncoder<K, V> {
+    /// The last key that is encoded.
+    cursor: Option<K>,
+    /// The former values of the later keys that have changed since the start. `None`: the key did not exist.
+    former: BTreeMap<K, Option<V>>,
+    /// The encoded fields that follow the map, until they have been written.
+    end: Option<Vec<u8>>,
+}
+
+impl<K: Clone + Ord + Serialize, V: Clone + Serialize> MapEncoder<K, V> {
+    fn followed_by(fields: &impl Serialize) -> MapEncoder<K, V> {
+        let mut end = Vec::new();
+        codec::append(&mut end, fields);
+        MapEncoder { cursor: None, former: BTreeMap::new(), end: Some(end) }
+    }
+
+    /// Must be called before each change of a key.
+    pub fn preserve(&mut self, key: &K, map: &Map<K, V>) {
+        if self.end.is_some() && Some(key) > self.cursor.as_ref() && !self.former.contains_key(key) {
+            self.former.insert(key.clone(), map.get(key).cloned());
+        }
+    }
+
+    /// Encodes until `bytes` has this length. Returns whether the map is complete.
+    fn advance(&mut self, map: &Map<K, V>, bytes: &mut Vec<u8>, until: usize) -> bool {
+        let from = self.cursor.clone().map_or(Bound::Unbounded, Bound::Excluded);
+        let (mut pairs, mut last) = (map.range((from, Bound::Unbounded)).peekable(), None);
+        while self.end.is_some() && bytes.len() < until {
+            let is_next = |key: &K| pairs.peek().is_none_or(|(next, _)| key <= *next);
             if self.former.keys().next().is_some_and(is_next)
                 && let Some((key, former)) = self.former.pop_first()
             {
-                entries.next_if(|(next, _)| **next == key);
-                former.iter().for_each(|entry| codec::append(&mut self.bytes, &(&key, entry)));
+                pairs.next_if(|(next, _)| **next == key);
+                former.iter().for_each(|value| codec::append(bytes, &(&key, value)));
                 (self.cursor, last) = (Some(key), None);
-            } else if let Some(pair) = entries.next() {
-                codec::append(&mut self.bytes, &pair);
+            } else if let Some(pair) = pairs.next() {
+                codec::append(bytes, &pair);
                 last = Some(pair.0);
             } else {
-                self.bytes.append(&mut self.end);
-                is_complete = true;
+                bytes.extend(self.end.take().unwrap_or_default());
             }
         }
         self.cursor = last.cloned().or(self.cursor.take());
-        self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
-        is_complete
+        self.end.is_none()
     }
 }
 
@@ -86,7 +122,7 @@ impl StateMachine {
     /// Encodes the next slice of a snapshot, and returns the snapshot and its hash after the last slice. The snapshot is of the
     /// state at the first call.
     pub(crate) fn encode_slice(&mut self, slice_bytes: usize) -> Option<(Vec<u8>, Hash)> {
-        let mut encoder = match self.state.keys.encoder.0.take() {
+        let mut encoder = match self.encoder.0.take() {
             Some(encoder) => encoder,
             // The earlier formats are frozen.
             None if self.state.programs.level() < Level::RETENTION => {
@@ -94,37 +130,43 @@ impl StateMachine {
                 let hash = Hash::of(&snapshot);
                 return Some((snapshot, hash));
             }
-            None => Box::new(Encoder::new(&self.state, self.sums.bytes as usize)),
+            None => Box::new(Encoder::new(&mut self.state, self.sums.bytes as usize)),
         };
-        if encoder.advance(self.state.keys.entries(), slice_bytes) {
+        if encoder.advance(&mut self.state, slice_bytes) {
             return Some((encoder.bytes, Hash::from_bytes(*encoder.hasher.finalize().as_bytes())));
         }
-        self.state.keys.encoder.0 = Some(encoder);
+        self.encoder.0 = Some(encoder);
         None
     }
 
     pub(crate) fn abandon_snapshot(&mut self) {
-        self.state.keys.encoder.0 = None;
+        (self.encoder.0, self.state.keys.encoder.0) = (None, None);
     }
 
     /// Whether a snapshot has been started, and is not complete.
     pub(crate) fn is_encoding(&self) -> bool {
-        self.state.keys.encoder.0.is_some()
+        self.encoder.0.is_some()
     }
 }
 
-/// The snapshot in progress, if any. It is not part of the replicated state, so copies and comparisons leave it out.
-#[derive(Debug, Default)]
-pub(super) struct EncoderSlot(pub Option<Box<Encoder>>);
+/// Holds an encoder. That is not part of the replicated state, so copies and comparisons leave it out.
+#[derive(Debug)]
+pub(super) struct Slot<T>(pub Option<Box<T>>);
 
-impl Clone for EncoderSlot {
-    fn clone(&self) -> EncoderSlot {
-        EncoderSlot(None)
+impl<T> Default for Slot<T> {
+    fn default() -> Slot<T> {
+        Slot(None)
     }
 }
 
-impl PartialEq for EncoderSlot {
-    fn eq(&self, _: &EncoderSlot) -> bool {
+impl<T> Clone for Slot<T> {
+    fn clone(&self) -> Slot<T> {
+        Slot(None)
+    }
+}
+
+impl<T> PartialEq for Slot<T> {
+    fn eq(&self, _: &Slot<T>) -> bool {
         true
     }
 }

@@ -12,6 +12,7 @@ use super::sums::Fingerprint;
 use super::versions::StoredOrigin;
 use crate::block::BlockRef;
 use crate::program::Level;
+use crate::steps::Map;
 use base::ids::{DocumentId, JobId, Kind, NodeId};
 use base::limits;
 use base::time::Time;
@@ -22,11 +23,11 @@ use words::{CharacterCounts, Mode, Summary, TableReader, Totals};
 /// Everything a snapshot holds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct State {
-    pub documents: BTreeMap<DocumentId, Document>,
+    pub documents: Map<DocumentId, Document>,
     /// Tombstones, kept for [`base::limits::REMOVED_DOCUMENT_AGE_MAX`], so that a delayed duplicate command cannot restore a
     /// document whose blocks are deleted.
-    pub removed: BTreeMap<DocumentId, Time>,
-    pub jobs: BTreeMap<JobId, Job>,
+    pub removed: Map<DocumentId, Time>,
+    pub jobs: Map<JobId, Job>,
     pub members: BTreeMap<NodeId, MemberRecord>,
     /// Members that counted wrong.
     pub quarantined: Quarantined,

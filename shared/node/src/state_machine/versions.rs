@@ -107,6 +107,7 @@ mod version5 {
     use crate::block::BlockRef;
     use crate::state_machine::quarantine::Quarantined;
     use crate::state_machine::{self, Key, MemberRecord, Sessions, State, Version};
+    use crate::steps::Map;
     use base::codec::{self, DecodeError};
     use base::ids::{DocumentId, JobId, NodeId};
     use base::limits;
@@ -120,7 +121,7 @@ mod version5 {
     #[derive(Deserialize)]
     struct Snapshot {
         documents: BTreeMap<DocumentId, Document>,
-        removed: BTreeMap<DocumentId, Time>,
+        removed: Map<DocumentId, Time>,
         jobs: BTreeMap<JobId, Job>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
@@ -195,6 +196,7 @@ mod version6 {
     use crate::state_machine::{
         self, JobKind, JobOptions, JobState, MemberRecord, Programs, Sessions, State,
     };
+    use crate::steps::Map;
     use base::codec::{self, DecodeError};
     use base::ids::{DocumentId, JobId, NodeId};
     use base::limits;
@@ -207,7 +209,7 @@ mod version6 {
     #[derive(Deserialize)]
     struct Snapshot {
         documents: BTreeMap<DocumentId, Document>,
-        removed: BTreeMap<DocumentId, Time>,
+        removed: Map<DocumentId, Time>,
         jobs: BTreeMap<JobId, Job>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
@@ -226,7 +228,7 @@ mod version6 {
         state: JobState,
     }
 
-    pub fn jobs(jobs: BTreeMap<JobId, Job>) -> BTreeMap<JobId, state_machine::Job> {
+    pub fn jobs(jobs: BTreeMap<JobId, Job>) -> Map<JobId, state_machine::Job> {
         let job = |Job { id, documents, options, submitted_at, state }| {
             let kind = JobKind::Words;
             (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
@@ -275,6 +277,7 @@ mod version7 {
         self, Fields, JobKind, JobOptions, JobState, Key, MemberRecord, Origin, Programs, Sessions, State,
         Version,
     };
+    use crate::steps::Map;
     use base::codec::{self, DecodeError};
     use base::ids::{DocumentId, JobId, NodeId};
     use base::limits;
@@ -288,7 +291,7 @@ mod version7 {
     #[derive(Deserialize)]
     struct Snapshot {
         documents: BTreeMap<DocumentId, Document>,
-        removed: BTreeMap<DocumentId, Time>,
+        removed: Map<DocumentId, Time>,
         jobs: BTreeMap<JobId, Job>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
@@ -348,9 +351,7 @@ mod version7 {
         (entries.collect::<BTreeMap<_, _>>(), keys.version())
     }
 
-    pub fn documents(
-        documents: BTreeMap<DocumentId, Document>,
-    ) -> BTreeMap<DocumentId, state_machine::Document> {
+    pub fn documents(documents: BTreeMap<DocumentId, Document>) -> Map<DocumentId, state_machine::Document> {
         let document = |Document { id, name, bytes, blocks, added_at, expires_at, origin }| {
             let by = None;
             (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by })

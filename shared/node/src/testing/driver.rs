@@ -2,7 +2,7 @@
 
 use super::{COMPUTE, Cluster, Coming, Disk, SYNC};
 use crate::compute::{self, Blocks};
-use crate::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, PersistOp, Ready};
+use crate::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, PersistOp, Ready, steps};
 use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -84,7 +84,7 @@ impl Cluster {
         let Some(member) = self.members.get_mut(&id) else { return };
         let (run, Some(node)) = (member.run, member.node.as_mut()) else { return };
         let mut ready = Ready::default();
-        node.handle(now + ahead, input, &mut ready);
+        self.steps_max = self.steps_max.max(steps::count(|| node.handle(now + ahead, input, &mut ready)));
         let Ready {
             send_now,
             persist,

@@ -15,7 +15,7 @@ use crate::compute::faulty::FaultyCounter;
 use crate::program::{Level, Program};
 use crate::state_machine::{Command, Stamped};
 use crate::wire::session::Profile;
-use base::ids::{ClusterId, Kind, NodeId};
+use base::ids::{ClusterId, Hash, Kind, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -42,6 +42,8 @@ pub(super) struct Cluster {
     pub ahead: BTreeMap<NodeId, Duration>,
     /// Frames for which this returns false are dropped.
     pub link: Box<dyn Fn(NodeId, NodeId) -> bool>,
+    /// The most [steps](crate::steps) that an input has taken.
+    pub steps_max: usize,
     rng: Rng,
     members: BTreeMap<NodeId, Member>,
     relay: Relay,
@@ -98,6 +100,7 @@ impl Cluster {
             liars: BTreeMap::new(),
             ahead: BTreeMap::new(),
             link: Box::new(|_, _| true),
+            steps_max: 0,
             rng: Rng::from_u64(seed),
             members: BTreeMap::new(),
             relay: Relay::default(),
@@ -218,6 +221,12 @@ impl Cluster {
     /// The number of blocks that a member's disk rejected for lack of space.
     pub fn refused_by(&self, id: NodeId) -> u32 {
         self.members[&id].disk.refused
+    }
+
+    /// Adds blocks to a stopped node's disk.
+    pub fn add_blocks(&mut self, id: NodeId, blocks: impl Iterator<Item = Bytes>) {
+        let disk = &mut self.members.get_mut(&id).expect("a member of this test").disk;
+        disk.blocks.extend(blocks.map(|bytes| (BlockName::Content(Hash::of(&bytes)), bytes)));
     }
 
     /// Edits a stopped node's log.

@@ -11,6 +11,7 @@ mod damage;
 mod disk_space;
 mod elections;
 mod founding;
+mod growth;
 mod keys;
 mod leaving;
 mod levels;

@@ -139,6 +139,10 @@ pub enum BlockMessage {
     Incomplete {
         texts: Vec<IncompleteText>,
     },
+    /// From the leader: asks for the `Holdings` of these texts, even if they are empty. Since the same level.
+    Confirm {
+        texts: Vec<DocumentId>,
+    },
 }
 
 /// A text with parts that no connected member has.

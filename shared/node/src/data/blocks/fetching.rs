@@ -56,6 +56,11 @@ pub(super) enum Step {
 pub(super) struct Fetches {
     fetches: BTreeMap<BlockName, Fetch>,
     queue: VecDeque<BlockName>,
+    /// A task may need thousands of blocks, so they have their own queue. The two take turns.
+    task_queue: VecDeque<BlockName>,
+    is_turn_of_tasks: bool,
+    /// The blocks that peers have asked this node to copy.
+    copies: BTreeSet<BlockName>,
     asked: BTreeMap<Ticket, BlockName>,
     /// The current request size, adapted to [`FETCH_TIME`].
     range_bytes: usize,
@@ -91,27 +96,37 @@ impl User {
 
 impl Default for Fetches {
     fn default() -> Fetches {
-        let (fetches, queue, asked) = Default::default();
-        Fetches { fetches, queue, asked, range_bytes: limits::FETCH_BYTES_MIN }
+        let (fetches, queue, task_queue, is_turn_of_tasks, copies, asked) = Default::default();
+        Fetches {
+            fetches,
+            queue,
+            task_queue,
+            is_turn_of_tasks,
+            copies,
+            asked,
+            range_bytes: limits::FETCH_BYTES_MIN,
+        }
     }
 }
 
 impl Fetches {
     /// Queues a fetch. `sources` may come from a peer, so only online nodes are accepted.
     pub fn add(&mut self, context: &Context<'_>, name: BlockName, sources: &[NodeId], user: User) {
-        let fetch = self.fetches.entry(name).or_insert_with(|| {
-            // Readers go first: they wait for one block, a task for many.
-            match user {
-                User::Reader(_) => self.queue.push_front(name),
-                _ => self.queue.push_back(name),
-            }
-            Fetch {
-                users: BTreeSet::new(),
-                sources: VecDeque::new(),
-                phase: Phase::Queued,
-                got: BytesMut::new(),
-            }
+        let fetch = self.fetches.entry(name).or_insert_with(|| Fetch {
+            users: BTreeSet::new(),
+            sources: VecDeque::new(),
+            phase: Phase::Queued,
+            got: BytesMut::new(),
         });
+        let is_queued = fetch.users.iter().any(|other| (*other == User::Worker) == (user == User::Worker));
+        match user {
+            _ if is_queued || fetch.phase != Phase::Queued => {}
+            // Readers go first: a client is waiting.
+            User::Reader(_) => self.queue.push_front(name),
+            User::Peer { .. } | User::Keeper(_) => self.queue.push_back(name),
+            User::Worker => self.task_queue.push_back(name),
+        }
+        self.copies.extend(matches!(user, User::Peer { .. }).then_some(name));
         fetch.users.insert(user);
         let online = sources.iter().filter(|source| context.is_online(**source));
         for source in online.take(limits::ROOM_MEMBERS_MAX) {
@@ -125,7 +140,7 @@ impl Fetches {
     /// Whether a peer's request to copy `name` must be refused as busy.
     pub fn is_full(&self, name: BlockName) -> bool {
         let users = self.fetches.get(&name).map_or(0, |fetch| fetch.users.len());
-        self.fetches.len() >= limits::COPIES_WAITING_MAX || users >= limits::FETCH_USERS_MAX
+        self.copies.len() >= limits::COPIES_WAITING_MAX || users >= limits::FETCH_USERS_MAX
     }
 
     pub fn abandon(&mut self, request: RequestId) {
@@ -148,21 +163,33 @@ impl Fetches {
             };
             self.fetches.remove(name);
         }
-        self.queue.retain(|name| self.fetches.contains_key(name));
+        self.task_queue.retain(|name| self.fetches.contains_key(name));
     }
 
     /// Starts queued fetches up to the limit. Returns those that fail immediately.
     pub fn pump(&mut self, context: &mut Context<'_>) -> Vec<(BlockName, Step)> {
         let mut over = Vec::new();
         while self.asked.len() < limits::FETCHES_MAX
-            && let Some(name) = self.queue.pop_front()
+            && let Some(name) = self.dequeue()
         {
+            // The other queue may have started it.
+            if self.fetches.get(&name).is_none_or(|fetch| fetch.phase != Phase::Queued) {
+                continue;
+            }
             match self.ask_next(context, name) {
                 Step::Wait => {}
                 step => over.push((name, step)),
             }
         }
         over
+    }
+
+    fn dequeue(&mut self) -> Option<BlockName> {
+        self.is_turn_of_tasks = !self.is_turn_of_tasks;
+        match self.is_turn_of_tasks {
+            true => self.task_queue.pop_front().or_else(|| self.queue.pop_front()),
+            false => self.queue.pop_front().or_else(|| self.task_queue.pop_front()),
+        }
     }
 
     /// Restarts the fetch from the next source. Sources are never mixed, so that damage can be attributed to one.
@@ -328,6 +355,7 @@ impl Fetches {
     }
 
     fn end(&mut self, name: BlockName, result: Result<Bytes, FetchError>) -> Step {
+        self.copies.remove(&name);
         match self.fetches.remove(&name) {
             Some(fetch) => Step::Done(fetch.users, result),
             None => Step::Wait,

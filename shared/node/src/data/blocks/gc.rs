@@ -84,6 +84,8 @@ impl GarbageCollector {
         let names = sweep.collect_page(context, inventory, up_to_date);
         let mut any = delete(context, inventory, names);
         if inventory.after(sweep.after).is_none() {
+            // The next sweep may have become due meanwhile.
+            self.due = self.due.max(Some(sweep.next_page_at));
             self.sweep = None;
             let excess = inventory.partial_bytes().saturating_sub(limits::PARTIALS_BYTES_MAX);
             any |= excess > 0 && evict_partials(context, inventory, excess);

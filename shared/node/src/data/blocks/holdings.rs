@@ -4,10 +4,11 @@ use super::backlog::{Backlog, PAGE_INTERVAL, Walk};
 use crate::context::Context;
 use crate::contract::{BlockName, Ticket};
 use crate::data::blocks::inventory::Inventory;
-use crate::data::{steps, tasks};
+use crate::data::tasks;
 use crate::state_machine::{JobState, State};
+use crate::steps;
 use crate::wire::peer::Manifest;
-use base::ids::NodeId;
+use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -137,6 +138,11 @@ pub(crate) struct Announcer {
     /// When to announce the next page of `refreshed` again.
     refresh_at: Option<Time>,
     refreshed: Walk,
+    /// Blocks that were dropped, while `search` looks for the manifests that name them.
+    dropped: BTreeSet<BlockName>,
+    search: Backlog,
+    /// The receipts of running jobs. Listing them goes over all texts of a job, and each finished task is announced.
+    receipts: BTreeMap<JobId, Vec<BlockName>>,
 }
 
 /// Batches consecutive changes into one announcement.
@@ -169,8 +175,49 @@ impl Announcer {
 
     pub fn acknowledged(&mut self, ticket: Ticket, now: Time) {
         self.unacknowledged.remove(&ticket);
-        if !self.backlog.is_empty() {
+        if self.has_work() {
             self.due.get_or_insert(now);
+        }
+    }
+
+    fn has_work(&self) -> bool {
+        !self.backlog.is_empty() || !self.search.is_empty()
+    }
+
+    /// Announces the manifests that name a block which is no longer stored.
+    pub fn dropped(&mut self, name: BlockName, now: Time) {
+        self.dropped.insert(name);
+        self.search.add_all();
+        self.due = Some(now);
+    }
+
+    fn search_page(&mut self, context: &Context<'_>) {
+        for manifest in self.search.take(context.state) {
+            if self.dropped.iter().any(|name| manifest.may_name(*name))
+                && self.blocks(context, manifest).iter().any(|name| self.dropped.contains(name))
+            {
+                self.backlog.add(manifest);
+            }
+        }
+        if self.search.is_empty() {
+            self.dropped.clear();
+        }
+    }
+
+    /// Must be called when a job ends, and when its tasks may change.
+    pub fn forget_receipts(&mut self, is_stale: impl Fn(JobId) -> bool) {
+        self.receipts.retain(|job, _| !is_stale(*job));
+    }
+
+    fn blocks(&mut self, context: &Context<'_>, manifest: Manifest) -> Vec<BlockName> {
+        let list = || blocks_of(context.state, manifest, context.config.task_bytes);
+        match manifest {
+            Manifest::Partials(id)
+                if context.state.jobs.get(&id).is_some_and(|job| job.state == JobState::Running) =>
+            {
+                self.receipts.entry(id).or_insert_with(list).clone()
+            }
+            _ => list(),
         }
     }
 
@@ -218,19 +265,19 @@ impl Announcer {
             }
             return Vec::new();
         }
+        self.search_page(context);
         let (changed, others) = self.backlog.take_apart(context.state);
-        let goes_on = !self.backlog.is_empty() && self.unacknowledged.len() < IN_FLIGHT_MAX;
+        let goes_on = self.has_work() && self.unacknowledged.len() < IN_FLIGHT_MAX;
         self.due = goes_on.then(|| context.now + PAGE_INTERVAL);
         // Skip empty bitmaps, unless they may correct an earlier announcement.
-        let held = |manifest| held(context, inventory, manifest);
-        let others = others.into_iter().map(held).filter(|(_, bits)| !bits.is_empty());
-        batches(others.chain(changed.into_iter().map(held)))
+        let mut held = |manifest| (manifest, bitmap(self.blocks(context, manifest), inventory));
+        let others: Vec<_> = others.into_iter().map(&mut held).filter(|(_, bits)| !bits.is_empty()).collect();
+        batches(others.into_iter().chain(changed.into_iter().map(held)))
     }
 }
 
-/// The bitmap of a manifest's local blocks; empty if there are none.
-fn held(context: &Context<'_>, inventory: &Inventory, manifest: Manifest) -> (Manifest, Bytes) {
-    let blocks = blocks_of(context.state, manifest, context.config.task_bytes);
+/// A bit for each of these blocks that is stored here; empty if there are none.
+fn bitmap(blocks: Vec<BlockName>, inventory: &Inventory) -> Bytes {
     let mut bits = vec![0u8; blocks.len().div_ceil(8)];
     for (index, name) in blocks.into_iter().enumerate() {
         if inventory.contains(name) {
@@ -240,7 +287,7 @@ fn held(context: &Context<'_>, inventory: &Inventory, manifest: Manifest) -> (Ma
     if bits.iter().all(|byte| *byte == 0) {
         bits.clear();
     }
-    (manifest, bits.into())
+    bits.into()
 }
 
 fn batches(sent: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, Bytes)>> {
@@ -264,7 +311,7 @@ fn batches(sent: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, 
 mod tests {
     use super::*;
     use crate::state_machine::Document;
-    use base::ids::{DocumentId, JobId};
+    use base::ids::DocumentId;
 
     fn node(n: u8) -> NodeId {
         NodeId::from_bytes([n; 10])

@@ -1,7 +1,7 @@
 //! An in-memory index of the local block store, with the claims and access times that garbage collection needs.
 
 use crate::contract::BlockName;
-use crate::data::steps;
+use crate::steps;
 use crate::wire::peer::Manifest;
 use base::ids::Hash;
 use base::time::{Duration, Time};

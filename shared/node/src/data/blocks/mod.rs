@@ -171,11 +171,7 @@ impl Blocks {
             return false;
         }
         context.block(BlockOp::Delete { names: vec![name] });
-        for manifest in holdings::manifests(context.state).filter(|manifest| manifest.may_name(name)) {
-            if holdings::blocks_of(context.state, manifest, context.config.task_bytes).contains(&name) {
-                self.announcer.at_once(manifest, context.now);
-            }
-        }
+        self.announcer.dropped(name, context.now);
         true
     }
 
@@ -284,6 +280,7 @@ impl Blocks {
                 Change::DocumentAdded(id) => self.has_come(context, Manifest::Document(*id)),
                 Change::JobSubmitted(id) => self.announcer.at_once(Manifest::Partials(*id), context.now),
                 Change::JobEnded(id) => {
+                    self.announcer.forget_receipts(|job| job == *id);
                     self.inventory.release_all_claims(Manifest::Partials(*id));
                     let job = context.state.jobs.get(id);
                     if job.is_some_and(|job| matches!(job.state, JobState::Done(_))) {
@@ -295,14 +292,14 @@ impl Blocks {
                 }
                 Change::DocumentRemoved(_) | Change::JobForgotten(_) => self.gc.soon(context.now),
                 Change::ResultDeleted(_) => self.gc.at_once(context.now),
+                Change::LevelRaised(_) => self.announcer.forget_receipts(|_| true),
                 Change::DocumentsDescribed(_)
                 | Change::PolicyChanged(_)
                 | Change::Reported(_)
                 | Change::MemberChanged(_)
                 | Change::Quarantined(_)
                 | Change::Pardoned(_)
-                | Change::Key(_)
-                | Change::LevelRaised(_) => {}
+                | Change::Key(_) => {}
             }
         }
     }
@@ -320,6 +317,7 @@ impl Blocks {
             let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
             self.inventory.release_claims(blocks, manifest);
         }
+        self.announcer.forget_receipts(|_| true);
         self.announcer.everything(context.now);
         self.gc.restart();
         self.gc.soon(context.now);

@@ -46,7 +46,8 @@ impl Blocks {
             | BlockMessage::Holdings { .. }
             | BlockMessage::Heard { .. }
             | BlockMessage::Results { .. }
-            | BlockMessage::Incomplete { .. } => {}
+            | BlockMessage::Incomplete { .. }
+            | BlockMessage::Confirm { .. } => {}
         }
     }
 

@@ -35,10 +35,25 @@ impl Store {
         self.machine.apply(Stamped { at: self.now, by: ME, command }, &mut self.changes)
     }
 
-    pub fn change(&mut self, key: &Key, condition: Condition, operation: KeyOperation) -> Outcome {
+    pub fn renew_session(&mut self) {
+        let Outcome::Opened(session) = self.apply(Command::OpenSession) else {
+            unreachable!("it always opens")
+        };
+        (self.session, self.sequence) = (session, Sequence::default());
+    }
+
+    fn call(&mut self) -> Call {
         self.sequence = self.sequence.next();
-        let call = Call { session: self.session, sequence: self.sequence, lowest_open: self.sequence };
-        let change = KeyChange { key: key.clone(), condition, operation };
+        Call { session: self.session, sequence: self.sequence, lowest_open: self.sequence }
+    }
+
+    pub fn set_field(&mut self, text: base::ids::DocumentId, value: &str) -> Outcome {
+        let (call, texts) = (self.call(), [(text, [("field".into(), value.into())].into())].into());
+        self.apply(Command::SetFields { call, texts })
+    }
+
+    pub fn change(&mut self, key: &Key, condition: Condition, operation: KeyOperation) -> Outcome {
+        let (call, change) = (self.call(), KeyChange { key: key.clone(), condition, operation });
         self.apply(Command::ChangeKey { call, change })
     }
 

@@ -15,6 +15,22 @@ fn change_at_random(store: &mut Store, rng: &mut Rng) {
         _ => KeyOperation::Put { value: vec![7; rng.below(40) as usize].into(), ttl },
     };
     store.change(&key(&rng.below(60).to_string()), Condition::Any, operation);
+    let (text, job) = (rng.below(120) as u8, rng.below(20) as u8);
+    let (id, result) = (super::job(job), Box::default());
+    match rng.below(12) {
+        0..3 => store.apply(super::add(text, [Retention::Keep, Retention::Transient][usize::from(text % 2)])),
+        3 => store.apply(Command::DeleteDocument { id: super::document(text) }),
+        4 | 5 => store.apply(super::submit(job, &[text])),
+        6 => store.apply(Command::FinishJob { id, result }),
+        7 => store.apply(Command::ForgetJob { id }),
+        8 => store.apply(Command::DeleteResults { jobs: vec![id] }),
+        _ => store.set_field(super::document(text), ["", "a", "bb"][usize::from(job % 3)]),
+    };
+    if rng.below(100) == 0 {
+        store.now = store.now + Duration::from_secs(13 * 60 * 60);
+        store.apply(Command::Expire);
+        store.renew_session();
+    }
     if rng.below(10) == 0 {
         store.now = store.now + Duration::from_secs(5);
         store.apply(Command::ExpireKeys);
@@ -40,6 +56,11 @@ fn changes_between_the_slices_do_not_reach_the_snapshot() {
             };
             assert_eq!(encoded, (expected.clone(), Hash::of(&expected)), "seed {seed}");
             assert!(!store.machine.is_encoding());
+            assert_eq!(
+                StateMachine::restore(&store.machine.snapshot()).as_ref(),
+                Ok(&store.machine),
+                "the indexes"
+            );
         }
     }
     assert!(slices > 3000, "{slices}");

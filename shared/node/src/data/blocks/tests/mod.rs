@@ -414,3 +414,17 @@ fn partials_of_a_running_job_stay_until_it_ends() {
     story.blocks.applied(&story.desk.context(), &[Change::JobEnded(job)]);
     assert_eq!(story.sweep(limits::PARTIAL_AGE_MAX), [claimed]);
 }
+
+#[test]
+fn a_copy_does_not_wait_for_all_blocks_of_a_pack() {
+    let mut story = Story::new();
+    (0..5000u32).for_each(|number| story.fetch(content(&number.to_le_bytes()), &[1], User::Worker));
+    let asked = story.desk.sent();
+    story.receive(2, copy(Ticket(1), Hash::of(SMALL), vec![node(3)]), &[]);
+    assert!(story.desk.sent().is_empty(), "it is queued, not refused");
+    for (_, message, _) in &asked[..2] {
+        let PeerMessage::Block(BlockMessage::Get { ticket, .. }) = message else { panic!("{message:?}") };
+        story.receive(1, BlockMessage::Missing { ticket: *ticket }, &[]);
+    }
+    assert!(story.desk.sent().iter().any(|(to, _, _)| *to == node(3)));
+}

@@ -1,0 +1,147 @@
+//! Copies the lists of all texts, fields or jobs for a reply, one page per input.
+//!
+//! Records that change after they were copied are copied again, so a list shows the state at the time of the reply.
+
+use crate::api::Reply;
+use crate::context::Context;
+use crate::contract::RequestId;
+use crate::state_machine::{Change, Document, Job, State, TextFields};
+use crate::steps::Map;
+use base::codec;
+use base::ids::{DocumentId, JobId};
+use base::time::{Duration, Time};
+use serde::Serialize;
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Bound;
+
+/// Copying this much takes about a millisecond.
+const PAGE_BYTES: usize = 512 << 10;
+
+/// The cost of a record's allocations, in bytes.
+const RECORD_COST: usize = 128;
+
+const PAGE_INTERVAL: Duration = Duration::from_millis(1);
+
+#[derive(Debug, Default)]
+pub(super) struct Listings {
+    waiting: VecDeque<(RequestId, Listing)>,
+    due: Time,
+}
+
+#[derive(Debug)]
+pub(super) enum Listing {
+    Documents(BTreeMap<DocumentId, Document>),
+    Fields(BTreeMap<DocumentId, TextFields>),
+    Jobs(BTreeMap<JobId, Job>),
+}
+
+impl Listings {
+    pub fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Takes an empty listing. A short list is answered at once.
+    pub fn begin(&mut self, context: &mut Context<'_>, request: RequestId, listing: Listing) {
+        if let Some(listing) = listing.copy_page(context, request) {
+            self.waiting.push_back((request, listing));
+            self.due = context.now + PAGE_INTERVAL;
+        }
+    }
+
+    pub fn advance(&mut self, context: &mut Context<'_>) {
+        if self.due <= context.now
+            && let Some((request, listing)) = self.waiting.pop_front()
+        {
+            self.due = context.now + PAGE_INTERVAL;
+            listing
+                .copy_page(context, request)
+                .into_iter()
+                .for_each(|rest| self.waiting.push_front((request, rest)));
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.waiting.front().map(|_| self.due)
+    }
+
+    pub fn applied(&mut self, state: &State, changes: &[Change]) {
+        for (_, listing) in &mut self.waiting {
+            changes.iter().for_each(|change| listing.update(state, change));
+        }
+    }
+
+    /// Starts over, because the state was replaced.
+    pub fn restart(&mut self) {
+        for (_, listing) in &mut self.waiting {
+            match listing {
+                Listing::Documents(copy) => copy.clear(),
+                Listing::Fields(copy) => copy.clear(),
+                Listing::Jobs(copy) => copy.clear(),
+            }
+        }
+    }
+
+    pub fn abandon(&mut self, id: RequestId) {
+        self.waiting.retain(|(request, _)| *request != id);
+    }
+}
+
+impl Listing {
+    /// Replies if the list is complete, and otherwise returns it.
+    fn copy_page(mut self, context: &mut Context<'_>, request: RequestId) -> Option<Listing> {
+        let is_complete = match &mut self {
+            Listing::Documents(copy) => copy_page(&context.state.documents, copy),
+            Listing::Fields(copy) => copy_page(context.state.fields.all(), copy),
+            Listing::Jobs(copy) => copy_page(&context.state.jobs, copy),
+        };
+        let reply = match self {
+            _ if !is_complete => return Some(self),
+            Listing::Documents(copy) => Reply::Documents(copy.into_values().collect()),
+            Listing::Fields(copy) => Reply::Fields(copy),
+            Listing::Jobs(copy) => Reply::Jobs(copy.into_values().collect()),
+        };
+        context.reply(request, Ok(reply));
+        None
+    }
+
+    fn update(&mut self, state: &State, change: &Change) {
+        match (self, change) {
+            (Listing::Documents(copy), Change::DocumentAdded(id) | Change::DocumentRemoved(id)) => {
+                update(&state.documents, copy, id);
+            }
+            (Listing::Fields(copy), Change::DocumentRemoved(id)) => update(state.fields.all(), copy, id),
+            (Listing::Fields(copy), Change::DocumentsDescribed(ids)) => {
+                ids.iter().for_each(|id| update(state.fields.all(), copy, id));
+            }
+            (
+                Listing::Jobs(copy),
+                Change::JobSubmitted(id)
+                | Change::JobEnded(id)
+                | Change::JobForgotten(id)
+                | Change::ResultDeleted(id),
+            ) => update(&state.jobs, copy, id),
+            _ => {}
+        }
+    }
+}
+
+/// Continues after the last key of the copy. Returns whether it is complete.
+fn copy_page<K: Copy + Ord, V: Clone + Serialize>(map: &Map<K, V>, copy: &mut BTreeMap<K, V>) -> bool {
+    let from = copy.last_key_value().map_or(Bound::Unbounded, |(last, _)| Bound::Excluded(*last));
+    let mut bytes = 0;
+    map.range((from, Bound::Unbounded)).all(|(key, value)| {
+        copy.insert(*key, value.clone());
+        bytes += RECORD_COST + codec::encoded_bytes(value);
+        bytes < PAGE_BYTES
+    })
+}
+
+/// Copies a record again, unless a later page will.
+fn update<K: Copy + Ord, V: Clone>(map: &Map<K, V>, copy: &mut BTreeMap<K, V>, key: &K) {
+    if copy.last_key_value().is_some_and(|(last, _)| key <= last) {
+        match map.get(key) {
+            Some(value) => copy.insert(*key, value.clone()),
+            None => copy.remove(key),
+        };
+    }
+}
