@@ -3,17 +3,22 @@
 //! [`Column`] finds the header and passes each cell below it to a [`CellSink`], which makes it either a line of one text
 //! or a text of its own. All table formats therefore behave alike.
 
-use crate::encoding::{DetectedEncoding, Evidence};
+mod records;
+mod row_texts;
+
+pub use row_texts::Rows;
+
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
-use crate::{Kind, Metadata, Note, TextSink};
 use base::limits;
-use serde_json::Value;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::cell::Cell;
+use std::io::{self, Read};
 
 /// How many rows may precede the header. Tables often start with a title or empty rows.
 const ROWS_ABOVE_MAX: usize = 20;
+/// The header is looked for in this much of a table.
+const HEAD_BYTES: u64 = 1 << 20;
 const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// How many column names an error message lists.
 const NAMED_MAX: usize = 12;
@@ -120,24 +125,72 @@ fn named<'a>(columns: impl Iterator<Item = &'a str>) -> String {
     if columns.is_empty() { "no columns".to_owned() } else { columns.join(", ") }
 }
 
-/// Reads one column of delimited text or JSON.
-pub fn read(text: &str, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
-    if text.trim_start().starts_with(['{', '[']) {
-        return records(text, name, cells);
+/// Reads one column of delimited text or JSON, row by row. `text` is UTF-8.
+pub fn read(text: impl Read, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
+    let (mut head, row_bytes) = (Vec::new(), Cell::new(0));
+    let mut text = TableText { text, row_bytes: &row_bytes, is_after_cr: false };
+    text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(unwrapped)?;
+    let (start, text) = (String::from_utf8_lossy(&head), head.as_slice().chain(text));
+    if start.trim_start().starts_with(['{', '[']) {
+        return records::read(text, name, cells, &row_bytes);
     }
     let mut column = Column::new(name);
-    for row in rows(text, text.lines().find(|line| is_header(line, name))) {
+    for row in rows(text, start.lines().find(|line| is_header(line, name)).unwrap_or(&start)) {
+        row_bytes.set(0);
         column.take(&row?.iter().collect::<Vec<_>>(), cells)?;
     }
     column.end()
 }
 
-/// Parses delimited text. The delimiter is detected from `header`, or else from the first non-blank line.
-pub fn rows(text: &str, header: Option<&str>) -> impl Iterator<Item = Result<csv::StringRecord, Refusal>> {
+/// Converts CRLF and CR to LF, and limits the size of a row: after a stray quote, the rest of the file is one.
+struct TableText<'a, R> {
+    text: R,
+    /// The bytes read since the last row ended.
+    row_bytes: &'a Cell<u64>,
+    is_after_cr: bool,
+}
+
+impl<R: Read> Read for TableText<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.row_bytes.get() > limits::FILE_BYTES_MAX {
+            let why =
+                format!("a row is longer than {} MB; a quote may be missing", limits::FILE_BYTES_MAX >> 20);
+            return Err(io::Error::other(Refusal::damaged("table", why)));
+        }
+        let read = self.text.read(buffer)?;
+        self.row_bytes.update(|bytes| bytes + read as u64);
+        if !self.is_after_cr && !buffer[..read].contains(&b'\r') {
+            return Ok(read);
+        }
+        let mut kept = 0;
+        for at in 0..read {
+            let byte = buffer[at];
+            buffer[kept] = if byte == b'\r' { b'\n' } else { byte };
+            kept += usize::from(!(self.is_after_cr && byte == b'\n'));
+            self.is_after_cr = byte == b'\r';
+        }
+        // Returning 0 would mean the end.
+        if kept == 0 && read > 0 { self.read(buffer) } else { Ok(kept) }
+    }
+}
+
+/// Parses delimited text. The delimiter is detected from the first non-blank line of `header`.
+pub fn rows<R: Read>(
+    text: R,
+    header: &str,
+) -> impl Iterator<Item = Result<csv::StringRecord, Refusal>> + use<R> {
     let mut table = csv::ReaderBuilder::new();
-    table.delimiter(delimiter_of(header.unwrap_or(text))).has_headers(false).flexible(true);
-    let rows = table.from_reader(text.as_bytes()).into_records();
-    rows.map(|row| row.map_err(|error| Refusal::damaged("table", error)))
+    table.delimiter(delimiter_of(header)).has_headers(false).flexible(true);
+    let refusal = |error: csv::Error| match (error.to_string(), error.into_kind()) {
+        (_, csv::ErrorKind::Io(error)) => unwrapped(error),
+        (why, _) => Refusal::damaged("table", why),
+    };
+    table.from_reader(text).into_records().map(move |row| row.map_err(refusal))
+}
+
+/// Recovers a refusal that a `Read` adapter has wrapped, so that the rest of an archive is still read.
+fn unwrapped(error: io::Error) -> Refusal {
+    error.downcast().unwrap_or_else(Refusal::Io)
 }
 
 /// Returns the most frequent delimiter in the first non-blank line.
@@ -150,124 +203,6 @@ pub fn delimiter_of(text: &str) -> u8 {
 fn is_header(line: &str, name: &str) -> bool {
     line.split(|letter: char| DELIMITERS.iter().any(|delimiter| letter == char::from(*delimiter)))
         .any(|cell| is_same(cell.trim().trim_matches('"'), name.trim()))
-}
-
-/// Reads one field of each record in JSON Lines or a JSON array.
-fn records(text: &str, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
-    let (mut known, mut is_found, mut row) = (Vec::new(), false, 0);
-    let mut take = |record: Value| -> Result<(), Refusal> {
-        let Value::Object(fields) = record else { return Ok(()) };
-        row += 1;
-        match fields.iter().find(|(field, _)| is_same(field, name.trim())) {
-            Some((wanted, value)) => {
-                is_found = true;
-                let others = fields.iter().filter(|(field, value)| *field != wanted && !value.is_null());
-                let mut others = others.map(|(field, value)| (field.as_str(), display_value(value)));
-                cells.take(row, &display_value(value), &mut others)?;
-            }
-            None if known.is_empty() => known = fields.keys().cloned().collect(),
-            None => {}
-        }
-        Ok(())
-    };
-    for value in serde_json::Deserializer::from_str(text).into_iter::<Value>() {
-        match value.map_err(|error| Refusal::damaged("JSON file", error))? {
-            Value::Array(records) => records.into_iter().try_for_each(&mut take)?,
-            record => take(record)?,
-        }
-    }
-    match is_found {
-        true => Ok(()),
-        false => Err(Refusal::NoColumn {
-            name: name.trim().to_owned(),
-            others: named(known.iter().map(String::as_str)),
-        }),
-    }
-}
-
-fn display_value(value: &Value) -> Cow<'_, str> {
-    match value {
-        Value::Null => Cow::Borrowed(""),
-        Value::String(text) => Cow::Borrowed(text),
-        other => Cow::Owned(other.to_string()),
-    }
-}
-
-/// Columns that supply a text's name, in order of preference.
-const NAMES: [&str; 3] = ["name", "title", "id"];
-
-/// Turns each row into a separate text. Rows are buffered, so that a table that fails halfway yields no texts.
-pub struct Rows<'a> {
-    table: &'a str,
-    rows: Vec<Row>,
-    /// How often each name has occurred, for numbering duplicates.
-    names: BTreeMap<String, usize>,
-    /// The number of rows skipped for having no text.
-    empty: usize,
-}
-
-struct Row {
-    name: String,
-    text: String,
-    fields: Vec<(String, String)>,
-}
-
-impl<'a> Rows<'a> {
-    pub fn of(table: &'a str) -> Rows<'a> {
-        Rows { table, rows: Vec::new(), names: BTreeMap::new(), empty: 0 }
-    }
-
-    /// Passes the buffered rows to `texts`.
-    pub fn emit(
-        self,
-        kind: Kind,
-        mut encoding: Option<DetectedEncoding>,
-        texts: &mut dyn TextSink,
-    ) -> Result<(), Refusal> {
-        if self.rows.is_empty() {
-            return Err(Refusal::NoText { what: "a table with nothing in this column" });
-        }
-        let empty = Some(self.empty).filter(|empty| *empty > 0);
-        let mut notes: Vec<Note> = empty.map(|empty| Note::RowsWithoutText { empty }).into_iter().collect();
-        for Row { name, text, fields } in self.rows {
-            texts.begin(&name, kind)?;
-            texts.text(text.as_bytes())?;
-            // Warnings, including that of a guessed encoding, go with the first row only.
-            texts.end(Metadata { encoding, notes: std::mem::take(&mut notes), fields })?;
-            encoding = encoding.map(|found| DetectedEncoding { by: Evidence::Told, ..found });
-        }
-        Ok(())
-    }
-}
-
-impl CellSink for Rows<'_> {
-    fn take(
-        &mut self,
-        row: usize,
-        cell: &str,
-        others: &mut dyn Iterator<Item = (&str, Cow<'_, str>)>,
-    ) -> Result<(), Refusal> {
-        if cell.trim().is_empty() {
-            self.empty += 1;
-            return Ok(());
-        }
-        if self.rows.len() == limits::TABLE_TEXTS_MAX {
-            return Err(Refusal::TooManyRows { max: limits::TABLE_TEXTS_MAX });
-        }
-        let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-        let fields: Vec<(String, String)> =
-            others.map(|(name, cell)| (one_line(name), one_line(&cell))).collect();
-        let named = |wanted: &&str| fields.iter().find(|(name, _)| name.to_lowercase() == **wanted);
-        let name = match NAMES.iter().find_map(named) {
-            Some((_, name)) => name.clone(),
-            None => format!("{}, row {row}", self.table),
-        };
-        let same = self.names.entry(name.clone()).or_default();
-        *same += 1;
-        let name = if *same == 1 { name } else { format!("{name} ({same})") };
-        self.rows.push(Row { name, text: cell.to_owned(), fields });
-        Ok(())
-    }
 }
 
 /// Replaces the delimiters of a CSV stream with tabs. Otherwise the two cells `1,1990` would be counted as one number.
@@ -315,9 +250,44 @@ impl CsvToTabs {
 mod tests {
     use super::*;
     use crate::testing::{Collected, text_of};
+    use crate::{Kind, Note};
+
+    fn by_row(table: impl Read, column: &str, texts: &mut Collected) -> Result<(), Refusal> {
+        let encoding = Cell::new(None);
+        let mut rows = Rows::new("t.csv", Kind::Plain, &encoding, texts);
+        read(table, column, &mut rows)?;
+        rows.finish()
+    }
+
+    #[test]
+    fn a_small_table_fails_as_a_whole_and_a_large_one_is_passed_on_while_it_is_read() {
+        let record = format!("{{\"text\":\"{}\"}}", "sea ".repeat(25_000));
+        for (head, end) in [("", "\r\n"), ("[", ",")] {
+            for (rows, passed) in [(20, 0..1), (300, 200..300)] {
+                let (table, mut texts) =
+                    (format!("{head}{}{{", format!("{record}{end}").repeat(rows)), Collected::default());
+                let message = by_row(table.as_bytes(), "text", &mut texts).unwrap_err().to_string();
+                assert!(message.contains(&format!("record {} is", rows + 1)), "{message}");
+                assert!(passed.contains(&texts.texts.len()), "{} of {rows}", texts.texts.len());
+            }
+        }
+    }
+
+    #[test]
+    fn line_ends_are_converted_wherever_a_read_ends() {
+        let (text, row_bytes) = (b"a\r\n\r\nb\rc\n\r", Cell::new(0));
+        for cut in 0..text.len() {
+            let (pieces, mut converted) =
+                (text[..cut].chain(&text[cut..=cut]).chain(&text[cut + 1..]), String::new());
+            TableText { text: pieces, row_bytes: &row_bytes, is_after_cr: false }
+                .read_to_string(&mut converted)
+                .unwrap();
+            assert_eq!(converted, "a\n\nb\nc\n\n");
+        }
+    }
 
     fn column(text: &str, name: &str) -> Result<String, String> {
-        text_of(|out| read(text, name, out)).map_err(|refusal| refusal.to_string())
+        text_of(|out| read(text.as_bytes(), name, out)).map_err(|refusal| refusal.to_string())
     }
 
     #[test]
@@ -343,9 +313,8 @@ mod tests {
             "{\"x\":1}\n{\"Year\":1990,\"Answer\":\"yes, please\",\"name\":\"Ann\"}\n{\"Year\":1991,\"Answer\":\"no\",\"name\":\"Ann\"}\n\
              {\"Answer\":null}\n{\"Answer\":\"maybe\",\"Year\":null}",
         ] {
-            let (mut texts, mut rows) = (Collected::default(), Rows::of("t.csv"));
-            read(table, "answer", &mut rows).unwrap();
-            rows.emit(Kind::Plain, None, &mut texts).unwrap();
+            let mut texts = Collected::default();
+            by_row(table.as_bytes(), "answer", &mut texts).unwrap();
             let found = texts.texts.iter().zip(&texts.fields).map(|((name, _, text), fields)| {
                 let year = fields.iter().find(|(name, _)| name == "Year").map_or("", |(_, year)| year);
                 (std::str::from_utf8(text).unwrap(), name.as_str(), year)
@@ -353,12 +322,11 @@ mod tests {
             assert_eq!(found.collect::<Vec<_>>(), expected, "{table}");
             assert_eq!(texts.notes, [Note::RowsWithoutText { empty: 1 }], "{table}");
         }
-        let mut empty = Rows::of("t");
-        read("text,year\n,1990\n", "text", &mut empty).unwrap();
-        assert!(empty.emit(Kind::Plain, None, &mut Collected::default()).is_err());
+        let read = |table: &str| by_row(table.as_bytes(), "text", &mut Collected::default());
+        assert!(matches!(read("text,year\n,1990\n"), Err(Refusal::NoText { .. })));
         let long = "text\n".to_owned() + &"x\n".repeat(limits::TABLE_TEXTS_MAX);
-        assert!(read(&long, "text", &mut Rows::of("t")).is_ok());
-        assert!(matches!(read(&(long + "x"), "text", &mut Rows::of("t")), Err(Refusal::TooManyRows { .. })));
+        assert!(read(&long).is_ok());
+        assert!(matches!(read(&(long + "x")), Err(Refusal::TooManyRows { .. })));
     }
 
     #[test]

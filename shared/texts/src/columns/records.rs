@@ -1,0 +1,105 @@
+//! Reads one field of each record in JSON Lines or a JSON array, one record at a time.
+
+use super::{CellSink, is_same, named, unwrapped};
+use crate::refusal::Refusal;
+use serde::de::{self, SeqAccess, Visitor};
+use serde::{Deserialize as _, Deserializer as _};
+use serde_json::Value;
+use std::borrow::Cow;
+use std::cell::Cell;
+use std::fmt;
+use std::io::{BufRead as _, BufReader, Read};
+
+/// Sets `row_bytes` to 0 after each record.
+pub fn read(
+    text: impl Read,
+    name: &str,
+    cells: &mut dyn CellSink,
+    row_bytes: &Cell<u64>,
+) -> Result<(), Refusal> {
+    Records { name, cells, row_bytes, row: 0, known: Vec::new(), is_found: false, refusal: None }.read(text)
+}
+
+struct Records<'a> {
+    name: &'a str,
+    cells: &'a mut dyn CellSink,
+    row_bytes: &'a Cell<u64>,
+    row: usize,
+    /// The fields of a record that lacks the wanted one, for the error message.
+    known: Vec<String>,
+    is_found: bool,
+    /// Why `cells` stopped the parser.
+    refusal: Option<Refusal>,
+}
+
+impl Records<'_> {
+    fn read(mut self, text: impl Read) -> Result<(), Refusal> {
+        let mut text = BufReader::new(text);
+        while let Some(&first) = text.fill_buf().map_err(unwrapped)?.first() {
+            if first.is_ascii_whitespace() {
+                text.consume(1);
+                continue;
+            }
+            let mut json = serde_json::Deserializer::from_reader(&mut text);
+            let read = match first {
+                b'[' => json.deserialize_seq(&mut self),
+                _ => Value::deserialize(&mut json).and_then(|record| self.take(record)),
+            };
+            read.map_err(|error| match self.refusal.take() {
+                Some(refusal) => refusal,
+                None if error.is_io() => unwrapped(error.into()),
+                // The parser counts lines from the start of each value.
+                None => Refusal::damaged(
+                    "JSON file",
+                    format!("record {} is malformed or incomplete", self.row + 1),
+                ),
+            })?;
+        }
+        let others = named(self.known.iter().map(String::as_str));
+        if self.is_found {
+            Ok(())
+        } else {
+            Err(Refusal::NoColumn { name: self.name.trim().to_owned(), others })
+        }
+    }
+
+    fn take<E: de::Error>(&mut self, record: Value) -> Result<(), E> {
+        self.row_bytes.set(0);
+        let Value::Object(fields) = record else { return Ok(()) };
+        self.row += 1;
+        match fields.iter().find(|(field, _)| is_same(field, self.name.trim())) {
+            Some((wanted, value)) => {
+                self.is_found = true;
+                let others = fields.iter().filter(|(field, value)| *field != wanted && !value.is_null());
+                let mut others = others.map(|(field, value)| (field.as_str(), display_value(value)));
+                self.refusal = self.cells.take(self.row, &display_value(value), &mut others).err();
+            }
+            None if self.known.is_empty() => self.known = fields.keys().cloned().collect(),
+            None => {}
+        }
+        if self.refusal.is_some() { Err(E::custom("refused")) } else { Ok(()) }
+    }
+}
+
+impl<'de> Visitor<'de> for &mut Records<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an array")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut records: A) -> Result<(), A::Error> {
+        while let Some(record) = records.next_element()? {
+            self.take(record)?;
+        }
+        Ok(())
+    }
+}
+
+fn display_value(value: &Value) -> Cow<'_, str> {
+    match value {
+        Value::Null => Cow::Borrowed(""),
+        Value::String(text) => Cow::Borrowed(text),
+        other => Cow::Owned(other.to_string()),
+    }
+}
