@@ -21,6 +21,7 @@ pub mod http;
 pub mod intake;
 mod keep_alive;
 mod listener;
+mod long_work;
 pub mod machine;
 pub mod memcached;
 mod memory;

@@ -72,6 +72,16 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     /// Computes the answer. The caller has run [`check`](Question::check).
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error>;
 
+    /// Computes the answer without a limit, and passes it to `take` as one page or more.
+    fn ask_for_all<C: Corpus, T>(
+        &self,
+        corpus: &C,
+        options: &Options,
+        take: impl FnOnce(Self::Answer, &mut dyn Iterator<Item = Self::Answer>) -> T,
+    ) -> Result<T, C::Error> {
+        Ok(take(self.ask(corpus, options)?, &mut std::iter::empty()))
+    }
+
     /// Validates the parameters, before any text is read or uploaded.
     fn check(&self, _mode: Mode) -> Result<(), Error> {
         Ok(())
@@ -106,13 +116,18 @@ pub trait Answer: Serialize + DeserializeOwned + Send + 'static {
     /// The table that `--output` and the page export.
     fn sheet(&self) -> Sheet<'_>;
 
-    /// If another page follows: the number of rows so far, and the cursor to it.
+    /// If another page follows: the number of rows in this one, and the cursor to it.
     fn next_page(&self) -> Option<(usize, &str)> {
         None
     }
 
     /// Appends that page.
     fn append(&mut self, _page: Self) {}
+
+    /// Removes the cursor, and the array that [`Paging::rows`] names. Needed if [`Paging::max`] is unlimited.
+    fn take_rows(&mut self) -> Vec<impl Serialize + use<Self>> {
+        Vec::<()>::new()
+    }
 }
 
 /// Which part of an answer is wanted. Each interface has its own syntax for these.

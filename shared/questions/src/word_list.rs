@@ -3,20 +3,22 @@
 //! A page of words is selected from the count of all texts. Each text is then counted alone to look up only those words, so
 //! a server's memory depends on the page and not on the corpus.
 
+mod all;
+mod selection;
+
+pub use selection::{Rank, Selected, Selection, Selector};
+
 use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Count, Error, Hidden, Options, Paging, Question, Scan, invalid_cursor};
+use crate::{Answer, Corpus, Count, Error, Options, Paging, Question, Scan, invalid_cursor};
 use base::ids::JobId;
 use base::limits;
 use measures::{DispersionAccumulator, Part, per_million};
 use parking_lot::Mutex;
 use search::Counter;
 use serde::{Deserialize, Serialize};
-use std::fmt;
-use std::ops::ControlFlow;
-use std::str::FromStr;
 use tables::Sheet;
-use words::{Entry, Mode, ReportWord, Table, Top, WordMap, prefix_as_counted};
+use words::{Mode, ReportWord, Table, WordMap, prefix_as_counted};
 
 /// List words with their frequency, range and dispersion
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -121,13 +123,25 @@ impl Question for WordList {
         };
         let mut page = self.select(&count, options)?;
         if let Some([] | [_]) = corpus.texts() {
-            page.list.texts = 1;
-            page.dispersions.iter_mut().for_each(|word| word.add(word.all()));
+            page.texts = 1;
+            page.words.iter_mut().for_each(|(_, word)| word.add(word.all()));
         } else {
             let page = Mutex::new(&mut page);
             count_each(corpus, count.mode(), |table| page.lock().look_up(&table))?;
         }
         Ok(page.finish())
+    }
+
+    fn ask_for_all<C: Corpus, T>(
+        &self,
+        corpus: &C,
+        options: &Options,
+        take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
+    ) -> Result<T, C::Error> {
+        let selection = self.selection(corpus.mode(), options, None);
+        let all =
+            all::AllWords::of(corpus.mode(), &count_each(corpus, corpus.mode(), |table| table)?, &selection);
+        Ok(all.pages(take))
     }
 
     fn report<'a>(&self, list: &'a FrequencyList) -> Result<Vec<Block<'a>>, Error> {
@@ -165,23 +179,30 @@ fn parse_cursor(cursor: &str) -> Result<(JobId, Rank), Error> {
 }
 
 impl WordList {
+    fn selection(&self, mode: Mode, options: &Options, after: Option<Rank>) -> Selection {
+        let (prefix, hidden) = (prefix_as_counted(mode, &self.prefix), options.hidden.clone());
+        Selection { prefix, min: self.min, order: self.order, after, only: None, hidden }
+    }
+
     fn select<C: Count>(&self, count: &C, options: &Options) -> Result<Page, C::Error> {
         let (mode, total) = (count.mode(), count.totals().total);
         let after = options.cursor.as_deref().map(parse_cursor).transpose()?.map(|(_, rank)| rank);
-        let (prefix, hidden) = (prefix_as_counted(mode, &self.prefix), options.hidden.clone());
-        let selection = Selection { prefix, min: self.min, order: self.order, after, only: None, hidden };
-        let mut selector = selection.first(options.limit);
-        count.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry))?;
-        let (words, last) = selector.finish();
+        let selection = self.selection(mode, options, after);
+        let select = |selection: &Selection| {
+            let mut selector = selection.first(options.limit);
+            let visited =
+                count.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry));
+            visited.map(|()| selector.finish())
+        };
+        let (words, last) = match selection.shortcut().as_ref().map(select).transpose()? {
+            Some(full @ (_, Some(_))) => full,
+            _ => select(&selection)?,
+        };
         let cursor = count.job().zip(last).map(|(job, last)| format!("{job}-{last}"));
-        let list = FrequencyList { mode, total, texts: 0, words: Vec::new(), cursor, formulas: Vec::new() };
-        let mut page = Page { list, dispersions: Vec::new(), rows: WordMap::default() };
+        let mut page = Page { mode, total, texts: 0, cursor, words: Vec::new(), rows: WordMap::default() };
         for (row, (word, rank)) in (1..).zip(words) {
             page.rows.add(&word, row);
-            page.dispersions.push(DispersionAccumulator::of(Part { words: total, hits: rank.count }));
-            let ReportWord { word, hex, count, .. } = ReportWord::new(&word, rank.count);
-            let per_million = per_million(count, total);
-            page.list.words.push(FrequencyView { word, hex, count, per_million, texts: 0, dp: None });
+            page.words.push((word, DispersionAccumulator::of(Part { words: total, hits: rank.count })));
         }
         Ok(page)
     }
@@ -189,8 +210,11 @@ impl WordList {
 
 /// A page whose words are being looked up in each text.
 struct Page {
-    list: FrequencyList,
-    dispersions: Vec<DispersionAccumulator>,
+    mode: Mode,
+    total: u64,
+    texts: u64,
+    cursor: Option<String>,
+    words: Vec<(Vec<u8>, DispersionAccumulator)>,
     /// The row of each word, from 1.
     rows: WordMap,
 }
@@ -198,26 +222,44 @@ struct Page {
 impl Page {
     fn look_up(&mut self, text: &Table) {
         let (words, mut entries) = (text.totals().total, text.entries());
-        self.list.texts += u64::from(words > 0);
+        self.texts += u64::from(words > 0);
         while let Some(entry) = entries.next_entry() {
             if let Some(row) = self.rows.count(entry.word).checked_sub(1) {
-                self.dispersions[row as usize].add(Part { words, hits: entry.count });
+                self.words[row as usize].1.add(Part { words, hits: entry.count });
             }
         }
     }
 
-    fn finish(mut self) -> FrequencyList {
-        let FrequencyList { total, texts, .. } = self.list;
-        for (word, dispersion) in self.list.words.iter_mut().zip(self.dispersions) {
-            (word.texts, word.dp) = (dispersion.parts(), (texts > 1).then(|| dispersion.dp()));
+    fn finish(self) -> FrequencyList {
+        let list = FrequencyList::new(self.mode, self.total, self.texts);
+        let words =
+            self.words.iter().map(|(word, it)| list.view(word, it.all().hits, it.parts(), it.dp())).collect();
+        FrequencyList { words, cursor: self.cursor, ..list }
+    }
+}
+
+impl FrequencyList {
+    fn view(&self, word: &[u8], count: u64, texts: u64, dp: f64) -> FrequencyView {
+        let ReportWord { word, hex, count, .. } = ReportWord::new(word, count);
+        FrequencyView {
+            word,
+            hex,
+            count,
+            per_million: per_million(count, self.total),
+            texts,
+            dp: (self.texts > 1).then_some(dp),
         }
+    }
+
+    /// A list without words.
+    fn new(mode: Mode, total: u64, texts: u64) -> FrequencyList {
         let formulas = vec![
             format!("per million = count / {total} · 1,000,000"),
             format!(
                 "DP = half the sum, over {texts} texts, of |the text's share of the word − its share of all words|"
             ),
         ];
-        FrequencyList { formulas, ..self.list }
+        FrequencyList { mode, total, texts, words: Vec::new(), cursor: None, formulas }
     }
 }
 
@@ -239,105 +281,9 @@ impl Answer for FrequencyList {
         self.words.extend(page.words);
         self.cursor = page.cursor;
     }
-}
 
-/// A word's sort key in both orders, since offsets in a table follow byte order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rank {
-    /// The word's frequency.
-    pub count: u64,
-    offset: u64,
-}
-
-impl fmt::Display for Rank {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.count, self.offset)
-    }
-}
-
-impl FromStr for Rank {
-    type Err = Error;
-
-    fn from_str(text: &str) -> Result<Rank, Error> {
-        match text.split_once('-').map(|(count, offset)| (count.parse(), offset.parse())) {
-            Some((Ok(count), Ok(offset))) => Ok(Rank { count, offset }),
-            _ => Err(invalid_cursor()),
-        }
-    }
-}
-
-/// Which words of a count to list.
-#[derive(Clone, Debug)]
-pub struct Selection {
-    /// Only words with this prefix.
-    pub prefix: Vec<u8>,
-    /// The minimum frequency.
-    pub min: u64,
-    /// The order of the words.
-    pub order: Order,
-    /// Only words after this one.
-    pub after: Option<Rank>,
-    /// Only words with exactly this frequency. Both orders agree on them, so a page does not need the whole table.
-    pub only: Option<u64>,
-    /// Words to leave out.
-    pub hidden: Hidden,
-}
-
-impl Selection {
-    /// Starts collecting the first `limit` words.
-    pub fn first(&self, limit: usize) -> Selector<'_> {
-        Selector { selection: self, limit, matches: 0, top: Top::new(limit) }
-    }
-
-    /// The offset in the table before which no word matches.
-    pub fn offset(&self) -> u64 {
-        self.after.filter(|_| self.is_in_table_order()).map_or(0, |after| after.offset)
-    }
-
-    fn is_in_table_order(&self) -> bool {
-        self.order == Order::Word || self.only.is_some()
-    }
-
-    fn matches(&self, entry: &Entry<'_>) -> bool {
-        entry.count >= self.min
-            && self.only.is_none_or(|count| entry.count == count)
-            && self.after.is_none_or(|after| match self.order {
-                Order::Word => entry.offset > after.offset,
-                Order::Count => (after.count, entry.offset) > (entry.count, after.offset),
-            })
-            && !self.hidden.hides(entry.word)
-    }
-}
-
-/// Collects one page of a [`Selection`] from the entries of a table.
-pub struct Selector<'a> {
-    selection: &'a Selection,
-    limit: usize,
-    matches: usize,
-    top: Top<(Vec<u8>, Rank)>,
-}
-
-/// The words of a page and, if more follow, the rank of the last.
-pub type Selected = (Vec<(Vec<u8>, Rank)>, Option<Rank>);
-
-impl Selector<'_> {
-    /// Takes the next entry in byte order, and breaks when no later one matters.
-    pub fn offer(&mut self, entry: Entry<'_>) -> ControlFlow<()> {
-        let (Entry { word, count, offset, .. }, selection) = (entry, self.selection);
-        let (has_prefix, in_order) = (word.starts_with(&selection.prefix), selection.is_in_table_order());
-        if has_prefix && selection.matches(&entry) {
-            self.matches += 1;
-            // `Top` keeps equal scores in the order of arrival.
-            self.top.offer(if in_order { 1 } else { count }, || (word.to_vec(), Rank { count, offset }));
-        }
-        let is_done = in_order && self.matches > self.limit || !has_prefix && *word > *selection.prefix;
-        if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    }
-
-    /// Returns the page.
-    pub fn finish(self) -> Selected {
-        let words = self.top.finish();
-        let last = words.last().filter(|_| self.matches > self.limit).map(|(_, rank)| *rank);
-        (words, last)
+    fn take_rows(&mut self) -> Vec<impl Serialize + use<>> {
+        self.cursor = None;
+        std::mem::take(&mut self.words)
     }
 }

@@ -1,7 +1,7 @@
 //! Exports results as Excel workbooks, CSV or JSON.
 //!
-//! [`write()`] takes a word list as an iterator, since it can have millions of rows. Smaller results are built in
-//! memory as a [`Sheet`]. Both write to any [`io::Write`], so the command line and the browser share this code.
+//! [`write()`] takes a word list as an iterator, since it can have millions of rows. Other results are a [`Sheet`], which
+//! an iterator can continue. Both write to any [`io::Write`], so the command line and the browser share this code.
 //!
 //! Words come from untrusted texts, so CSV output is [escaped](escape_formulas) against formula injection.
 
@@ -16,7 +16,7 @@ pub use workbook::ROWS_MAX;
 #[doc(hidden)] // The released names.
 pub use self::{Format as Form, escape_formulas as marked};
 use measures::per_million;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer as _};
 use std::borrow::Cow;
 use std::io;
 use words::{CountReport, ReportWord};
@@ -71,28 +71,46 @@ pub fn write<'a>(
     format: Format,
     report: &CountReport,
     rows: impl Iterator<Item = Row<'a>>,
-    mut out: impl io::Write + Send,
+    out: impl io::Write + Send,
 ) -> io::Result<u64> {
     match format {
         Format::Workbook => workbook::write(report, rows, out).map_err(io::Error::other).map(|()| 0),
         Format::Csv => write_csv(report, rows, out),
         Format::Json => {
-            let top = rows.map(|(word, count)| ReportWord::new(&word, count)).collect();
-            serde_json::to_writer(&mut out, &CountReport { top, ..report.clone() })?;
-            Ok(0)
+            let top = rows.map(|(word, count)| ReportWord::new(&word, count));
+            write_json(&CountReport { top: Vec::new(), ..report.clone() }, "top", top, out).map(|()| 0)
         }
     }
+}
+
+/// Writes `outline` as JSON, with `rows` in its empty array `field`.
+pub fn write_json(
+    outline: &impl Serialize,
+    field: &str,
+    rows: impl Iterator<Item = impl Serialize>,
+    mut out: impl io::Write,
+) -> io::Result<()> {
+    // Quotes within strings are escaped, so only the field itself can match.
+    let (outline, name) = (serde_json::to_string(outline)?, format!("\"{field}\":"));
+    let (before, after) = outline.split_once(&format!("{name}[]")).ok_or(io::ErrorKind::InvalidInput)?;
+    write!(out, "{before}{name}")?;
+    serde_json::Serializer::new(&mut out).collect_seq(rows)?;
+    out.write_all(after.as_bytes())
 }
 
 /// Parses a word list in the CSV form that the API and the page use: a header, then `word,count` rows. Returns `None`
 /// if a row is malformed.
 pub fn rows_of_csv(table: &[u8]) -> Option<Vec<Row<'static>>> {
-    let rows = csv::Reader::from_reader(table).into_byte_records().map(|row| {
+    read_rows(table).collect()
+}
+
+/// Like [`rows_of_csv`], one row at a time. A row is `None` if it is malformed or cannot be read.
+pub fn read_rows(table: impl io::Read) -> impl Iterator<Item = Option<Row<'static>>> {
+    csv::Reader::from_reader(table).into_byte_records().map(|row| {
         let row = row.ok()?;
         let count = std::str::from_utf8(row.get(1)?).ok()?.parse().ok()?;
         Some((row.get(0)?.to_vec().into(), count))
-    });
-    rows.collect()
+    })
 }
 
 /// The header row of a word list.

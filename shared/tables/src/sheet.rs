@@ -2,6 +2,7 @@
 
 use super::{csv_writer, escape_and_count, workbook};
 use measures::{ComparedTexts, ComparedWord, ComparisonReport};
+use std::borrow::Cow;
 use std::io;
 
 /// A table with a header row.
@@ -55,19 +56,36 @@ impl<T: Into<Cell>> From<Option<T>> for Cell {
 impl Sheet<'_> {
     /// Writes the table as CSV. Returns how many cells were [escaped](super::escape_formulas).
     pub fn write_csv(&self, out: impl io::Write) -> io::Result<u64> {
+        self.write_csv_with(std::iter::empty(), out)
+    }
+
+    /// Like [`Sheet::write_csv`], with `more` rows after its own.
+    pub fn write_csv_with(
+        &self,
+        more: impl Iterator<Item = Vec<Cell>>,
+        out: impl io::Write,
+    ) -> io::Result<u64> {
         let mut out = csv_writer(out)?;
         let mut formulas = 0;
         // Headers can be the names of texts or fields.
         out.write_record(
             self.head.iter().map(|name| escape_and_count(name.as_bytes().into(), &mut formulas)),
         )?;
-        for row in &self.rows {
-            for cell in row {
+        // Formatting is the slowest step, and in a sorted table most numbers equal the one above.
+        let mut above = Vec::new();
+        for row in self.rows_with(more) {
+            above.resize(row.len(), (None, String::new()));
+            for (cell, (bits, formatted)) in row.iter().zip(&mut above) {
                 match cell {
                     Cell::Text(text) | Cell::Before(text) => {
                         out.write_field(escape_and_count(text.as_bytes().into(), &mut formulas))?
                     }
-                    Cell::Number(number) => out.write_field(number.to_string())?,
+                    Cell::Number(number) => {
+                        if bits.replace(number.to_bits()) != Some(number.to_bits()) {
+                            *formatted = number.to_string();
+                        }
+                        out.write_field(&formatted)?
+                    }
                     Cell::Empty => out.write_field("")?,
                 }
             }
@@ -77,9 +95,22 @@ impl Sheet<'_> {
         Ok(formulas)
     }
 
-    /// Writes the table as an .xlsx workbook. Rows beyond [`ROWS_MAX`](super::ROWS_MAX) are omitted.
+    /// Writes the table as an .xlsx workbook, with [`ROWS_MAX`](super::ROWS_MAX) rows per worksheet.
     pub fn write_workbook(&self, out: impl io::Write + Send) -> io::Result<()> {
-        workbook::write_sheet(self, out).map_err(io::Error::other)
+        self.write_workbook_with(std::iter::empty(), out)
+    }
+
+    /// Like [`Sheet::write_workbook`], with `more` rows after its own. They do not affect the widths of the columns.
+    pub fn write_workbook_with(
+        &self,
+        more: impl Iterator<Item = Vec<Cell>>,
+        out: impl io::Write + Send,
+    ) -> io::Result<()> {
+        workbook::write_sheet(self, self.rows_with(more), out).map_err(io::Error::other)
+    }
+
+    fn rows_with(&self, mut more: impl Iterator<Item = Vec<Cell>>) -> impl Iterator<Item = Cow<'_, [Cell]>> {
+        self.rows.iter().map(Cow::from).chain(std::iter::from_fn(move || more.next().map(Cow::from)))
     }
 }
 

@@ -35,13 +35,17 @@ pub fn write<'a>(
     workbook.save_to_writer(out)
 }
 
-/// Writes a workbook with this table only.
-pub fn write_sheet(table: &Sheet<'_>, out: impl io::Write + Send) -> Result<(), XlsxError> {
+/// Writes a workbook with these rows only, under the header of `table`.
+pub fn write_sheet(
+    table: &Sheet<'_>,
+    rows: impl Iterator<Item = impl AsRef<[Cell]>>,
+    out: impl io::Write + Send,
+) -> Result<(), XlsxError> {
     let mut workbook = Workbook::new();
     let before = Format::new().set_align(FormatAlign::Right);
     let columns = table.head.iter().copied().zip(widths(table)).collect::<Vec<_>>();
-    write_rows(&mut workbook, table.name, &columns, table.rows.iter(), |sheet, row, cells| {
-        for (column, cell) in (0..).zip(cells) {
+    write_rows(&mut workbook, table.name, &columns, rows, |sheet, row, cells| {
+        for (column, cell) in (0..).zip(cells.as_ref()) {
             match cell {
                 Cell::Text(text) => write_text(sheet, row, column, text)?,
                 Cell::Before(text) => {

@@ -1,9 +1,10 @@
 //! Ranks words by descending count, with ties in byte order: either the top k, or all of them.
 
+use super::codec::{Decoder, put_varint};
 use super::reader::Cursor;
 use super::table::{Entry, Table};
 use std::cmp::{Ordering, Reverse};
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BinaryHeap};
 
 /// Keeps the `limit` items with the highest counts. Ties go to the earlier offer, so a table's entries stay in byte order.
 #[derive(Clone, Debug)]
@@ -97,11 +98,11 @@ impl Top<CountedWord> {
     }
 }
 
-/// All words of a table by count. One arena and 24 bytes per word.
+/// All words of a table by count, in little more memory than their letters. Few counts are distinct, so this is a bucket sort.
 #[derive(Debug, Default)]
 pub struct ByCount {
-    arena: Vec<u8>,
-    words: Vec<(u64, usize, usize)>,
+    /// For each count, its words in order of insertion, each after its length.
+    buckets: BTreeMap<Reverse<u64>, Vec<u8>>,
 }
 
 impl ByCount {
@@ -116,23 +117,27 @@ impl ByCount {
         while let Some(entry) = entries.next_entry() {
             all.add(entry);
         }
-        all.sort();
         all
     }
 
     /// Takes the next entry of the table.
     pub fn add(&mut self, entry: Entry<'_>) {
-        self.words.push((entry.count, self.arena.len(), entry.word.len()));
-        self.arena.extend_from_slice(entry.word);
+        let bucket = self.buckets.entry(Reverse(entry.count)).or_default();
+        put_varint(bucket, entry.word.len() as u64);
+        bucket.extend_from_slice(entry.word);
     }
 
-    /// Sorts by descending count. Ties keep their insertion order.
-    pub fn sort(&mut self) {
-        self.words.sort_unstable_by_key(|&(count, start, _)| (Reverse(count), start));
-    }
+    #[doc(hidden)] // Released. The list is always sorted.
+    pub fn sort(&mut self) {}
 
-    /// Iterates over the words and counts in their current order.
+    /// Iterates over the words by descending count. Ties keep their insertion order.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], u64)> {
-        self.words.iter().map(|&(count, start, bytes)| (&self.arena[start..start + bytes], count))
+        self.buckets.iter().flat_map(|(&Reverse(count), bucket)| {
+            let mut words = Decoder::new(bucket);
+            std::iter::from_fn(move || {
+                let bytes = words.length("word", usize::MAX).ok()?;
+                Some((words.take(bytes, "word").ok()?, count))
+            })
+        })
     }
 }

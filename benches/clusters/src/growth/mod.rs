@@ -21,7 +21,7 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
     let up_to =
         |max: usize, sizes: &[usize]| sizes.iter().copied().filter(|size| *size <= max).collect::<Vec<_>>();
     // First, because a process inherits the peak memory of the one that starts it.
-    words::report(&up_to(options.words, &[10_000, 100_000, 1_000_000, 20_000_000]))?;
+    words::report(&up_to(options.words, &[10_000, 100_000, 1_000_000, 20_000_000])).await?;
     texts::report(&up_to(options.texts, &[100, 1000, 10_000, 100_000]), options.text_bytes).await?;
     keys::report(&up_to(options.keys, &[10_000, 100_000, 1_000_000])).await?;
     members::report(&up_to(options.members, &[3, 30, 120])).await

@@ -16,7 +16,6 @@ const QUESTIONS: [&[&str]; 5] = [
     &["find", "w1000"],
     &["frequencies", "w1000", "--by", "year"],
 ];
-const ROWS_PER_FILE: usize = 10_000;
 const VOCABULARY: f64 = 50_000.0;
 const WRITE_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -28,12 +27,9 @@ pub async fn report(sizes: &[usize], text_bytes: usize) -> anyhow::Result<()> {
         let mut cluster = Wordraft::start(Layout::Apart).await;
         let (leader, term) = (cluster.leader().await, cluster.term().await?);
         let link = cluster.link((leader + 1) % 3);
-        let mut times = vec![Duration::ZERO];
-        for first in (0..texts).step_by(ROWS_PER_FILE) {
-            let file = table(first..texts.min(first + ROWS_PER_FILE), text_bytes)?;
-            let add = ["documents", "add", &file.path().to_string_lossy(), "--rows", "--column", "text"];
-            times[0] += run(&link, &add).await.0;
-        }
+        let file = table(texts, text_bytes)?;
+        let add = ["documents", "add", &file.path().to_string_lossy(), "--rows", "--column", "text"];
+        let mut times = vec![run(&link, &add).await.0];
         let (is_done, mut answers) = (Cell::new(false), Vec::new());
         let ask = async {
             for question in QUESTIONS {
@@ -78,11 +74,11 @@ async fn write_keys(mut client: Client, is_done: &Cell<bool>) -> anyhow::Result<
 }
 
 /// A CSV file with a text and a year per row. Word frequencies follow Zipf's law.
-fn table(rows: std::ops::Range<usize>, text_bytes: usize) -> anyhow::Result<NamedTempFile> {
+fn table(rows: usize, text_bytes: usize) -> anyhow::Result<NamedTempFile> {
     let mut file = NamedTempFile::with_suffix(".csv")?;
     let mut out = BufWriter::new(&mut file);
     writeln!(out, "name,year,text")?;
-    for row in rows {
+    for row in 0..rows {
         let (mut state, mut text) = (row as u64, String::new());
         while text.len() < text_bytes {
             state = state.wrapping_mul(0x5851_F42D_4C95_7F2D).wrapping_add(1);

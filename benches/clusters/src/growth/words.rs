@@ -1,11 +1,13 @@
-//! A text in which every word is different, counted and exported by one process, and by DuckDB.
+//! A text in which every word is different, counted and exported by one process, by a cluster, and by DuckDB.
 
-use super::print_head;
+use super::{microseconds_each, print_head};
+use crate::wordraft::{Layout, Wordraft};
 use others::measure::{Cost, run};
 use others::python::{DUCKDB, Python};
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
 use std::process::Command;
+use std::time::Instant;
 
 /// Writes the same word list as `count --csv`, most frequent first.
 const DUCKDB_SCRIPT: &str = r#"
@@ -19,10 +21,11 @@ duckdb.sql("""
 """, params=[sys.argv[1]]).write_csv(sys.argv[2])
 "#;
 
-pub fn report(sizes: &[usize]) -> anyhow::Result<()> {
+pub async fn report(sizes: &[usize]) -> anyhow::Result<()> {
     print_head(
         sizes,
-        "distinct words | `count --output`: µs | bytes | `words --output`: µs | bytes | DuckDB: µs | bytes",
+        "distinct words | `count --output`: µs | bytes | `words --output`: µs | bytes | DuckDB: µs | bytes \
+         | cluster: µs | client MB | server MB",
     );
     let python =
         Python::new(&Path::new(&std::env::var_os("BENCH_TARGET").unwrap_or_default()).join("bench-peers"));
@@ -45,7 +48,19 @@ pub fn report(sizes: &[usize]) -> anyhow::Result<()> {
         let each = |(Cost { cpu_seconds, peak_bytes, .. }, _): (Cost, _)| {
             format!("{:.2} | {}", cpu_seconds * 1e6 / size as f64, peak_bytes / size as u64)
         };
-        println!("| {size} | {} |", costs.map(each).join(" | "));
+        let mut cluster = Wordraft::start(Layout::Apart).await;
+        let (link, begun) = (cluster.link(cluster.leader().await), Instant::now());
+        let mut words = Command::new(testkit::wordraft_binary());
+        let client =
+            run(words.args(["words", "--relay", &link]).arg(&text).arg("--output").arg(&table))?.0.peak_bytes;
+        let time = microseconds_each(begun.elapsed(), size);
+        let server = cluster.peaks()?.iter().map(|(_, peak)| *peak).max().unwrap_or_default();
+        println!(
+            "| {size} | {} | {time:.1} | {} | {} |",
+            costs.map(each).join(" | "),
+            client / 1_000_000,
+            server / 1_000_000
+        );
     }
     Ok(())
 }

@@ -6,6 +6,7 @@
 
 use super::format::{Manifest, Missing, RECORD_BYTES_MAX, Writer};
 use crate::driver::NodeHandle;
+use crate::long_work;
 use crate::service::ServiceResult;
 use base::ids::{ClusterId, Hash};
 use bytes::Bytes;
@@ -64,14 +65,14 @@ pub async fn collect(
     let blocks = blocks_of(first.machine.state());
     let bytes = blocks.values().map(|block| u64::from(block.bytes)).sum::<u64>() + first.bytes.len() as u64;
     let (out, mut pieces) = mpsc::channel(1);
-    tokio::spawn(async move {
+    tokio::spawn(long_work::run_async(async move {
         let (writer, header) = Writer::new();
         // The client may disconnect at any time.
         let _gone = Collector { node, cluster, writer, taken: BTreeSet::new(), allow_incomplete, out }
             .run(header, first)
             .await;
         drop(permit);
-    });
+    }));
     Ok(Backup { bytes, pieces: stream::poll_fn(move |context| pieces.poll_recv(context)) })
 }
 

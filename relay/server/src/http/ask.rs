@@ -7,6 +7,7 @@ use super::jobs::check_top;
 use super::keep_alive;
 use super::query::Query;
 use crate::api::{StopWordList, StopWordLists};
+use crate::long_work;
 use crate::service::{Blocking, CorpusError, StoredCorpus, StoredCount, stop_list, stop_lists};
 use axum::Json;
 use axum::http::StatusCode;
@@ -25,7 +26,7 @@ use words::Mode;
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct CorpusParameters {
-    /// Ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. By default all texts
+    /// Ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas; or the id of a job, for its texts. By default all texts
     #[param(pattern = r"\S")]
     #[serde(default, deserialize_with = "non_empty")]
     documents: String,
@@ -123,7 +124,7 @@ impl Registry for Described {
         Q::Answer::schemas(&mut schemas);
         paths.add_path_operation(format!("/{}", Q::NAME), vec![HttpMethod::Get], operation);
         let permission = if Q::QUOTES_TEXTS { Permission::Contribute } else { Permission::View };
-        self.of_room(permission, (schemas, paths, axum::routing::get(ask::<Q>)))
+        self.of_room_with_lists(permission, (schemas, paths, axum::routing::get(ask::<Q>)))
     }
 }
 
@@ -241,7 +242,9 @@ pub async fn stop_words(_: Access, Query(sample): Query<Sample>) -> Json<StopWor
 
 /// Sends the result as JSON, and keeps the connection alive until then.
 async fn answer<T: Serialize>(work: impl Future<Output = ApiResult<T>> + Send + 'static) -> Response {
-    keep_alive::answer(StatusCode::OK, |_no_body| async { Ok(Json(work.await?).into_response()) }).await
+    // A long answer continues in the response's body, after the route has returned.
+    let work = long_work::run_async(async { Ok(Json(work.await?).into_response()) });
+    keep_alive::answer(StatusCode::OK, |_no_body| work).await
 }
 
 impl From<CorpusError> for ApiError {

@@ -5,8 +5,11 @@ use super::error::ErrorView;
 use super::redirect;
 use super::{AppState, Shared};
 use crate::api::{Happened, KeyEventView, ProgressView};
+use crate::long_work;
 use axum::Router;
+use axum::extract::Request;
 use axum::http::{Method, StatusCode};
+use axum::middleware::{Next, from_fn};
 use axum::routing::MethodRouter;
 use base::ids::RoomName;
 use node::wire::invitation::Permission;
@@ -102,6 +105,16 @@ impl Described {
     /// Adds routes of a room that require this permission.
     pub fn of_room(self, required: Permission, routes: UtoipaMethodRouter<Shared>) -> Described {
         self.add(ROOM, required, routes, Described::complete)
+    }
+
+    /// Like [`Described::of_room`], for routes that may go over all texts or jobs.
+    pub fn of_room_with_lists(
+        self,
+        required: Permission,
+        (schemas, paths, methods): UtoipaMethodRouter<Shared>,
+    ) -> Described {
+        let layer = from_fn(|request: Request, next: Next| long_work::run_async(next.run(request)));
+        self.of_room(required, (schemas, paths, methods.route_layer(layer)))
     }
 
     fn add(

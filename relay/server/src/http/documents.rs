@@ -13,6 +13,7 @@ use crate::api::{
 };
 use crate::driver::NodeHandle;
 use crate::intake::{ENCODINGS_HINT, Encoding, Options, Refusal, TextColumn};
+use crate::long_work;
 use crate::service::Stored;
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -224,7 +225,8 @@ pub async fn store(
     match intake {
         Intake::Texts(options) => {
             let taken = node.store_file(name, options, retention, id, file).await?;
-            AddedFile::new(&taken).ok_or_else(|| ApiError::defect("a file was taken without a text"))
+            let added = long_work::run(move || AddedFile::new(&taken));
+            added.ok_or_else(|| ApiError::defect("a file was taken without a text"))
         }
         Intake::OneText => Ok(node.store_as_one_text(name, retention, file).await?.into()),
         Intake::Plain => Ok(node.store_document(name, retention, id(0), file).await?.into()),
@@ -233,7 +235,7 @@ pub async fn store(
 
 pub fn created(access: &Access, added: AddedFile) -> Response {
     let location = format!("{}/documents/{}", access.base, added.first.document.id);
-    (StatusCode::CREATED, [(header::LOCATION, location)], Json(added)).into_response()
+    long_work::run(|| (StatusCode::CREATED, [(header::LOCATION, location)], Json(added)).into_response())
 }
 
 /// Show a text's name and size
@@ -263,7 +265,7 @@ fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<Missing
     params(("document" = DocumentId, Path)),
     responses(
         (status = 204, description = "Deleted"),
-        (status = 409, description = "`conflict`: a running job is counting the text"),
+        (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead"),
     ),
 )]
 pub async fn remove(access: Access, Id(document): Id<DocumentId>, _: NoParameters) -> ApiResult<StatusCode> {

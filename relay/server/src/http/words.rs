@@ -128,8 +128,7 @@ fn csv(node: NodeHandle, job: Job, selection: Selection, limit: u64, is_for_peop
 /// Words that are in memory at a time. A test has several batches.
 const BATCH_WORDS: u64 = if cfg!(test) { 2 } else { limits::CSV_BATCH_WORDS as u64 };
 
-/// Sorts in bounded memory, with one pass over the table per batch. Most words are rare: if more than a batch have the same
-/// frequency, one pass serves all of them.
+/// Sorts in bounded memory, one batch at a time.
 async fn write_csv(
     node: &NodeHandle,
     job: &Job,
@@ -141,7 +140,7 @@ async fn write_csv(
     let mut piece = CSV_HEADER.to_vec();
     loop {
         let batch = left.min(BATCH_WORDS);
-        let (found, _) = StoredTable::new(node, result_of(job)?).select(&selection, batch).await?;
+        let (found, last) = StoredTable::new(node, result_of(job)?).select(&selection, batch).await?;
         for (word, rank) in &found {
             let word = if is_for_people { tables::escape_formulas(word.into()) } else { word.into() };
             put_csv_line(&mut piece, &word, rank.count);
@@ -151,15 +150,10 @@ async fn write_csv(
             }
         }
         left -= found.len() as u64;
-        let is_full = found.len() as u64 == batch;
-        if left == 0 || !is_full && selection.only.is_none() {
+        if left == 0 || last.is_none() {
             break;
         }
-        let ends = found.first().zip(found.last()).map(|(first, last)| [first.1, last.1]);
-        selection.after = ends.map(|[_, last]| last).or(selection.after);
-        selection.only = ends
-            .filter(|[first, last]| is_full && selection.order == Order::Count && first.count == last.count)
-            .map(|[_, last]| last.count);
+        selection.after = last;
     }
     let _reader_is_there = pieces.send(Ok(piece.into())).await;
     Ok(())

@@ -42,7 +42,7 @@ impl NodeHandle {
     }
 
     /// The texts that `which` selects, sorted by name. Commas separate ids, names, and conditions such as
-    /// `author=Jane Austen & year<1815`. An empty string selects all permanent texts, or else the temporary ones.
+    /// `author=Jane Austen & year<1815`. `*` selects all texts. An empty string selects the permanent ones, or else the temporary ones.
     /// Also returns the fields of all texts.
     pub async fn list_texts(&self, which: &str, stored: Stored) -> ServiceResult<(Vec<Document>, AllFields)> {
         let (texts, fields) = try_join(self.documents(), self.fields()).await?;
@@ -76,7 +76,7 @@ fn list(
             by_id.extend(id);
             let mut named = names.exactly(&part);
             if id.is_none() && named.is_empty() {
-                named = names.by_end(&part)?;
+                named = if part == "*" { texts.iter().collect() } else { names.by_end(&part)? };
             }
             if id.is_none() && named.is_empty() {
                 let conditions = Condition::all(&part).ok_or_else(|| unknown(&names, &[&part]))?;
@@ -240,6 +240,7 @@ pub(super) mod tests {
             "the same text twice is one, which stays longest"
         );
         assert_eq!(chosen("novel"), Ok(vec![1]));
+        assert_eq!(chosen("*"), Ok(vec![4, 5, 1, 3]));
         assert_eq!(chosen("essay"), Ok(vec![4, 5]), "two that differ");
         assert_eq!(chosen("one, two"), Ok(vec![3]));
         assert_eq!(chosen("{5}, novel"), Ok(vec![5, 1]));

@@ -8,11 +8,11 @@ use super::conditions::{no_field, value_of};
 use super::sides::is_count_of;
 use super::table::{self, BLOCKS_AHEAD, StoredTable, result_of};
 use crate::driver::{NodeHandle, cores};
-use base::ids::{Hash, JobId};
+use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use bytes::Bytes;
-use futures_util::future::{OptionFuture, try_join_all};
-use futures_util::stream::{self, BoxStream, StreamExt as _};
+use futures_util::future::OptionFuture;
+use futures_util::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{BlockRef, Document, Job, JobKind};
 use parking_lot::Mutex;
@@ -28,6 +28,9 @@ use words::{Entry, Mode, Totals};
 
 static THREADS: Semaphore = Semaphore::const_new(limits::QUESTIONS_MAX);
 static SCANS: Semaphore = Semaphore::const_new(limits::SEARCHES_MAX);
+
+/// A node accepts only [`limits::REQUESTS_WAITING_MAX`] requests, and a job can have more texts.
+const LOOKUPS_AT_ONCE: usize = 512;
 
 /// The number of words in a text, by content and mode.
 static SIZES: LazyLock<Mutex<HashMap<(Hash, Mode), u64>>> = LazyLock::new(Mutex::default);
@@ -119,15 +122,28 @@ impl NodeHandle {
     /// The texts of `job`, or else those that `which` selects.
     pub async fn select(&self, which: &str, mode: Mode, job: Option<JobId>) -> Result<Selected> {
         let Some(job) = job else {
-            let (documents, fields) = self.list_texts(which, Stored::Once).await?;
+            let (documents, fields) = self.list_texts(&self.texts_of_job(which).await, Stored::Once).await?;
             return Ok(Selected { mode, documents, fields, job: None });
         };
         let job = Arc::new(self.job(job).await?);
         result_of(&job)?;
         // The count of a single text says all about it, and outlives it.
-        let ids = job.documents.iter().filter(|_| job.documents.len() > 1);
-        let documents = try_join_all(ids.map(|id| self.document(*id))).await?;
+        let documents =
+            if job.documents.len() > 1 { self.documents_by_id(&job.documents).await? } else { Vec::new() };
         Ok(Selected { mode: job.options.mode, documents, fields: AllFields::new(), job: Some(job) })
+    }
+
+    /// A job's id stands for its texts, whose ids might not fit into a URL. Anything else is returned unchanged.
+    async fn texts_of_job(&self, which: &str) -> String {
+        match OptionFuture::from(which.trim().parse().ok().map(|id| self.job(id))).await {
+            Some(Ok(job)) => job.documents.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
+            _ => which.to_owned(),
+        }
+    }
+
+    async fn documents_by_id(&self, ids: &[DocumentId]) -> ServiceResult<Vec<Document>> {
+        let ids = stream::iter(ids.iter().copied());
+        ids.map(|id| self.document(id)).buffered(LOOKUPS_AT_ONCE).try_collect().await
     }
 }
 

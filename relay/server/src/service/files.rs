@@ -5,6 +5,7 @@ use super::names::some_of;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use crate::intake::{self, Kind, Metadata, Options, ReadEvent, Refusal};
+use crate::long_work;
 use base::ids::DocumentId;
 use base::limits;
 use bytes::{Buf as _, Bytes};
@@ -119,7 +120,9 @@ impl NodeHandle {
                 (true, None) => Err(Refusal::damaged("archive", "there is no text in it").into()),
                 (false, refused) => {
                     taken.refused.extend(refused);
-                    self.set_fields(taken.fit_fields()).await.map_err(E::from)
+                    long_work::run_async(async { self.set_fields(taken.fit_fields()).await })
+                        .await
+                        .map_err(E::from)
                 }
             };
         }

@@ -4,8 +4,8 @@ use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId, NodeId};
 use bytes::Bytes;
-use node::api::{ClusterView, MemberAnswer, Reply, Request};
-use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, MemberPolicy};
+use node::api::{ClusterView, ErrorCode, MemberAnswer, Reply, Request};
+use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, JobState, MemberPolicy};
 use raft::Index;
 
 impl NodeHandle {
@@ -62,8 +62,22 @@ impl NodeHandle {
         }
     }
 
+    /// Cancels the counts of the text that questions have started, since nobody knows of them. Any other running job is a conflict.
     pub async fn delete_document(&self, document: DocumentId) -> ServiceResult<()> {
-        self.request(Request::DeleteDocument { document }).await.map(drop)
+        let delete = async || self.request(Request::DeleteDocument { document }).await.map(drop);
+        let conflict = match delete().await {
+            Err(error) if error.code == ErrorCode::Conflict => error,
+            deleted => return deleted,
+        };
+        let mut jobs = self.jobs().await?;
+        jobs.retain(|job| job.state == JobState::Running && job.documents.contains(&document));
+        if !jobs.iter().all(Job::is_common) {
+            return Err(conflict);
+        }
+        for job in jobs {
+            self.cancel_job(job.id).await?;
+        }
+        delete().await
     }
 
     /// A block of a text or of a table, verified.

@@ -50,9 +50,17 @@ impl<'a> StoredTable<'a> {
 
     /// The first `limit` words of a selection.
     pub async fn select(&self, selection: &Selection, limit: u64) -> ServiceResult<Selected> {
-        let mut selector = selection.first(limit as usize);
-        self.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry)).await?;
-        Ok(selector.finish())
+        let select = async |selection: &Selection| {
+            let mut selector = selection.first(limit as usize);
+            self.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry)).await?;
+            Ok(selector.finish())
+        };
+        if let Some(shortcut) = selection.shortcut()
+            && let full @ (_, Some(_)) = select(&shortcut).await?
+        {
+            return Ok(full);
+        }
+        select(selection).await
     }
 
     /// The `limit` most frequent words.

@@ -11,9 +11,13 @@ use super::table_file::TableFile;
 use super::{Global, answer, progress};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use futures_util::future::LocalBoxFuture;
+use futures_util::stream::{self, Stream, StreamExt as _};
 use questions::{Answer as _, ErrorKind, Options, Paging, Question, Registry};
 use reqwest::{Method, RequestBuilder};
 use std::path::PathBuf;
+use std::pin::pin;
+use tokio::runtime::Handle;
+use tokio::task::block_in_place;
 
 /// The longest URL that the HTTP library accepts, less some space for the limit and the cursor.
 const URL_BYTES_MAX: usize = 65_000;
@@ -112,21 +116,40 @@ async fn run<Q: Question + Args>(
     let hiding = if Q::HIDES_WORDS { parsed(matches)? } else { Hiding::default() };
     question.read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
     question.check(texts.mode)?;
-    let file = matches.get_one::<PathBuf>("output").map(|path| TableFile::create(path)).transpose()?;
+    let mut file = matches.get_one::<PathBuf>("output").map(|path| TableFile::create(path)).transpose()?;
     let limit = Q::PAGING.map_or(0, |Paging { shown, max, .. }| {
         matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown })
     });
+    // A table of any length goes to the file page by page, unless it is also to be printed.
+    let unlimited = Q::PAGING.filter(|_| limit == u64::MAX && !output.is_json());
+    let streamed = unlimited.and_then(|paging| Some((file.take()?, paging.rows)));
     let (answer, refused) = if texts.local {
         let limit = limit.try_into().unwrap_or(usize::MAX);
         let options = Options { hidden: hiding.read(texts.mode)?, limit, ..Options::default() };
         let files = Files { arguments: &texts, refused: Vec::new().into() };
-        (tokio::task::block_in_place(|| question.ask(&files, &options))?, files.refused.into_inner())
+        if let Some((file, field)) = streamed {
+            let write =
+                |first, more: &mut dyn Iterator<Item = _>| file.write_pages(field, first, more.map(Ok));
+            block_in_place(|| question.ask_for_all(&files, &options, write))??;
+            return check_refused(&files.refused.into_inner());
+        }
+        (block_in_place(|| question.ask(&files, &options))?, files.refused.into_inner())
     } else {
         let (client, hiding) = (Client::new(global.relay.clone())?, hiding.parameters()?);
         let (selection, refused) = texts.on_cluster(&client).await?;
         let request =
             || client.request(Method::GET, Q::NAME).query(&selection).query(&hiding).query(&question);
-        (fetch::<Q>(&client, request, limit).await?, refused)
+        let mut pages = pin!(pages::<Q>(&client, request, limit)?);
+        let mut answer = pages.next().await.expect("there is a first page")?;
+        if let Some((file, field)) = streamed {
+            let more = std::iter::from_fn(|| Handle::current().block_on(pages.next()));
+            block_in_place(|| file.write_pages(field, answer, more))?;
+            return check_refused(&refused);
+        }
+        while let Some(page) = pages.next().await {
+            answer.append(page?);
+        }
+        (answer, refused)
     };
     if let Some(file) = file {
         let sheet = answer.sheet();
@@ -147,26 +170,30 @@ fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> Result<T, Failure> {
     T::from_arg_matches(matches).map_err(|error| Failure::usage(error.to_string()))
 }
 
-/// Follows the cursors until the answer has `limit` rows.
-async fn fetch<Q: Question>(
+/// Follows the cursors until the pages have `limit` rows.
+fn pages<Q: Question>(
     client: &Client,
     request: impl Fn() -> RequestBuilder,
     limit: u64,
-) -> Result<Q::Answer, Failure> {
+) -> Result<impl Stream<Item = Result<Q::Answer, Failure>>, Failure> {
     if request().build().is_ok_and(|request| request.url().as_str().len() > URL_BYTES_MAX) {
         return Err(Failure::usage("there are too many words or texts for one request")
             .hint("name fewer, or use --local"));
     }
-    let Some(Paging { rows, page_max, .. }) = Q::PAGING else { return client.fetch(request()).await };
-    let page = |rows: usize| request().query(&[("limit", page_max.min(limit - rows as u64))]);
-    let bar = progress::rows(rows);
-    let mut answer: Q::Answer = client.fetch(page(0)).await?;
-    while let Some((rows, cursor)) = answer.next_page().filter(|(rows, _)| (*rows as u64) < limit) {
-        bar.set_position(rows as u64);
-        let next = client.fetch(page(rows).query(&[("cursor", cursor)])).await?;
-        answer.append(next);
-    }
-    Ok(answer)
+    let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
+    Ok(stream::try_unfold(Some((0, None::<String>)), move |next| {
+        let request = next.map(|(rows, cursor)| {
+            bar.iter().for_each(|bar| bar.set_position(rows));
+            let page = Q::PAGING.map(|paging| ("limit", paging.page_max.min(limit - rows)));
+            (rows, request().query(page.as_slice()).query(cursor.map(|it| ("cursor", it)).as_slice()))
+        });
+        async move {
+            let Some((before, request)) = request else { return Ok(None) };
+            let page: Q::Answer = client.fetch(request).await?;
+            let next = page.next_page().map(|(rows, cursor)| (before + rows as u64, Some(cursor.to_owned())));
+            Ok(Some((page, next.filter(|(rows, _)| *rows < limit))))
+        }
+    }))
 }
 
 impl From<questions::Error> for Failure {

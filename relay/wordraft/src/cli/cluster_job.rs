@@ -2,20 +2,23 @@
 
 use super::client::Client;
 use super::count::{CountOptions, write_report};
-use super::failure::Failure;
+use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::table_file::TableFile;
 use super::watch::JobEvent;
 use super::{Global, documents, input, jobs, progress, reading, report, retry, signals, upload, watch};
 use base::ids::{DocumentId, JobId};
 use base::limits;
+use bytes::{Buf as _, Bytes};
 use indicatif::ProgressBar;
 use parking_lot::Mutex;
-use reqwest::Method;
+use reqwest::{Method, Response};
 use serde::Deserialize;
 use server::api::{JobView, Options, RefusedFile, Submission};
+use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
 
 /// Longer than a new cluster takes to agree on its protocol level.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -145,10 +148,11 @@ async fn run_on_cluster(
         report.top.retain(|word| word.count >= arguments.min);
         if let Some(file) = file {
             let response = client.send(csv).await.map_err(later)?;
-            let table = response.bytes().await.map_err(|error| later(client.unreadable(&error)))?;
-            let rows = tables::rows_of_csv(&table)
-                .ok_or_else(|| Failure::failed("the table is incomplete").hint("try again"))?;
-            file.write(&report, rows.into_iter())?;
+            let incomplete = || {
+                later(Failure::new(Kind::Unavailable, "the connection broke before the table was complete"))
+            };
+            let rows = tables::read_rows(Download { response, piece: Bytes::new() });
+            tokio::task::block_in_place(|| file.write(&report, rows.map(|row| row.ok_or_else(incomplete))))?;
         }
         write_report(&report, &hidden, output)?;
     }
@@ -160,6 +164,23 @@ async fn run_on_cluster(
         );
     }
     reading::check_refused(&refused)
+}
+
+/// A response as a blocking reader.
+struct Download {
+    response: Response,
+    piece: Bytes,
+}
+
+impl io::Read for Download {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.piece.is_empty() {
+            let next = Handle::current().block_on(self.response.chunk()).map_err(io::Error::other)?;
+            let Some(piece) = next else { return Ok(0) };
+            self.piece = piece;
+        }
+        (&mut self.piece).reader().read(buffer)
+    }
 }
 
 /// Shows the job's progress until it ends. Meanwhile, a signal cancels it.
@@ -214,7 +235,7 @@ async fn upload_files(
 }
 
 /// Retries n-gram jobs while a new cluster has not yet reached the protocol level that they need.
-async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
+pub async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
     let start = Instant::now();
     loop {
         let request = client.request(Method::POST, "jobs").json(submission);
@@ -231,13 +252,13 @@ async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failu
     }
 }
 
-fn check_number(texts: usize) -> Result<(), Failure> {
+pub fn check_number(texts: usize) -> Result<(), Failure> {
     let max = limits::JOB_DOCUMENTS_MAX;
     if texts > max {
         return Err(Failure::usage(format!(
-            "{texts} texts are too many for one count, which can have {max}"
+            "{texts} texts are too many for one count or question, which can have {max}"
         ))
-        .hint("count them in several steps, or use --local"));
+        .hint("name fewer at a time, or use --local"));
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The texts of a question: files that this process reads on all cores, or texts on the cluster.
 
 use super::client::Client;
+use super::cluster_job::{self, check_number};
 use super::count::{all_texts, mode_parser};
 use super::failure::{Failure, Kind};
 use super::input::{self, Input};
@@ -12,7 +13,7 @@ use node::storage::ReadBuffer;
 use parking_lot::Mutex;
 use questions::{Corpus, Error, Scan, Text};
 use search::{Segment, Segmenter};
-use server::api::RefusedFile;
+use server::api::{Options, RefusedFile, Submission};
 use server::service::by_name;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -40,7 +41,7 @@ pub struct CorpusArguments {
     reading: Reading,
 }
 
-/// The ids of more texts would not fit into a URL.
+/// The ids of more texts would not fit into a URL, so they are counted, and the id of that job stands for them.
 const NAMED_MAX: usize = 3_000;
 
 impl CorpusArguments {
@@ -69,7 +70,7 @@ impl CorpusArguments {
         check_number(inputs.len())?;
         let (names, mut sent) = (input::document_names(&inputs), Vec::new());
         let refused = upload::all(client, &inputs, names, &self.reading, false, |_, document| {
-            sent.push(document.document.id.to_string());
+            sent.push(document.document.id);
             Ok(())
         })
         .await?;
@@ -78,17 +79,15 @@ impl CorpusArguments {
         }
         // An archive can contain many texts.
         check_number(sent.len())?;
-        parameters.push(("documents", sent.join(",")));
+        let which = if sent.len() <= NAMED_MAX {
+            sent.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+        } else {
+            let options = Options { mode: self.mode, top: 0, verify: 1, sequence: 1 };
+            cluster_job::submit(client, &Submission { documents: sent, options }).await?.to_string()
+        };
+        parameters.push(("documents", which));
         Ok((parameters, refused))
     }
-}
-
-fn check_number(texts: usize) -> Result<(), Failure> {
-    if texts <= NAMED_MAX {
-        return Ok(());
-    }
-    Err(Failure::usage(format!("{texts} texts are too many for one question, which can have {NAMED_MAX}"))
-        .hint("search all stored texts, or files with --local"))
 }
 
 /// The corpus of `--local`.

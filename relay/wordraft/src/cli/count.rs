@@ -191,7 +191,7 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
                     let words = ByCount::of(&mut table.entries());
                     let words = words.iter().take_while(|(_, count)| *count >= arguments.min);
                     let words = words.filter(|(word, _)| !hidden.hides(word));
-                    file.write(&report, words.map(|(word, count)| (word.into(), count)))?;
+                    file.write(&report, words.map(|(word, count)| Ok((word.into(), count))))?;
                 }
                 write_report(&report, &hidden, output)?;
             }

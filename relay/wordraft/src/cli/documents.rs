@@ -237,13 +237,13 @@ async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Fa
 }
 
 async fn remove(client: &Client, which: &[String], output: &mut Output) -> Result<(), Failure> {
-    let mut documents: Vec<DocumentId> = Vec::new();
+    let (mut documents, mut seen) = (Vec::<DocumentId>::new(), std::collections::BTreeSet::new());
     for which in which {
         let found = match which.parse() {
             Ok(document) => vec![document],
             Err(_) => chosen(client, which, None).await?.into_iter().map(|text| text.id).collect(),
         };
-        documents.extend(found.into_iter().filter(|id| !documents.contains(id)).collect::<Vec<_>>());
+        documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
     }
     let removals = documents
         .clone()

@@ -51,12 +51,17 @@ pub fn check(fields: &TextFields) -> Result<(), Failure> {
     check_fields(fields).map_err(Failure::usage)
 }
 
-/// Texts in one request.
-const TEXTS_AT_ONCE: usize = 1000;
+/// The size of one request, half of the API's limit. The server goes over all texts for each, so there should be few.
+const REQUEST_BYTES: usize = 1 << 20;
 
 pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Described, Failure> {
-    let mut described = 0;
-    for texts in texts.chunks(TEXTS_AT_ONCE) {
+    let (mut described, mut bytes) = (0, 0);
+    let fits = |text: &DescribedText, _: &DescribedText| {
+        bytes += serde_json::to_vec(text).map_or(0, |json| json.len());
+        bytes = if bytes < REQUEST_BYTES { bytes } else { 0 };
+        bytes > 0
+    };
+    for texts in texts.chunk_by(fits) {
         let description = Description { texts: texts.to_vec() };
         let told: Described =
             client.fetch(client.request(Method::PATCH, "documents").json(&description)).await?;

@@ -61,7 +61,7 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
         report.top.retain(|phrase| phrase.count >= counting.min);
         if let Some(file) = file {
             let phrases = phrases.by_count(counting.min)?.filter(|(phrase, _)| !hidden.hides(phrase));
-            file.write(&report, phrases.map(|(phrase, count)| (phrase.into(), count)))?;
+            file.write(&report, phrases.map(|(phrase, count)| Ok((phrase.into(), count))))?;
         }
         count::write_report(&report, &hidden, output)?;
     }

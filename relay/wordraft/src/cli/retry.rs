@@ -28,7 +28,8 @@ pub async fn retry_while_unavailable<T>(
             }
         };
         let is_first = since.is_none();
-        if is_first && !is_known && failure.kind() == Kind::Unavailable && !failure.is_cut() {
+        let is_busy = failure.api_code() == Some("busy");
+        if is_first && !is_known && failure.kind() == Kind::Unavailable && !failure.is_cut() && !is_busy {
             return Err(failure);
         }
         if since.get_or_insert_with(Instant::now).elapsed() >= time_max {

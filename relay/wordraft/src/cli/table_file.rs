@@ -3,6 +3,7 @@
 use super::failure::Failure;
 use super::size::counted;
 use parking_lot::Mutex;
+use questions::Answer;
 use serde::Serialize;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
@@ -41,39 +42,75 @@ impl TableFile {
     }
 
     /// `rows`: all words, the most frequent first.
-    pub fn write<'a>(self, report: &CountReport, rows: impl Iterator<Item = Row<'a>>) -> Result<(), Failure> {
-        self.note_sheets(report.unique);
-        self.write_by(|form, out| tables::write(form, report, rows, out))
+    pub fn write<'a>(
+        self,
+        report: &CountReport,
+        rows: impl Iterator<Item = Result<Row<'a>, Failure>>,
+    ) -> Result<(), Failure> {
+        self.write_by(rows, |form, rows, out| {
+            let mut written = 0;
+            tables::write(form, report, rows.inspect(|_| written += 1), out)
+                .map(|formulas| (written, formulas))
+        })
     }
 
     /// Writes `sheet`, or `report` if the format is JSON.
     pub fn write_sheet(self, sheet: &Sheet<'_>, report: &impl Serialize) -> Result<(), Failure> {
-        self.note_sheets(sheet.rows.len() as u64);
-        self.write_by(|form, out| match form {
-            Format::Workbook => sheet.write_workbook(out).map(|()| 0),
-            Format::Csv => sheet.write_csv(out),
-            Format::Json => serde_json::to_writer(out, report).map(|()| 0).map_err(io::Error::from),
+        self.write_by(std::iter::empty::<Result<(), _>>(), |form, _, out| {
+            let formulas = match form {
+                Format::Workbook => sheet.write_workbook(out).map(|()| 0),
+                Format::Csv => sheet.write_csv(out),
+                Format::Json => serde_json::to_writer(out, report).map(|()| 0).map_err(io::Error::from),
+            };
+            Ok((sheet.rows.len(), formulas?))
         })
     }
 
-    fn note_sheets(&self, rows: u64) {
-        if self.form == Format::Workbook && rows > tables::ROWS_MAX as u64 {
-            print_message!("wordraft: a sheet ends at row 1,048,576, so the table continues on the next");
-        }
+    /// Writes an answer one page at a time. `field` is the name of its rows in JSON.
+    pub fn write_pages<A: Answer>(
+        self,
+        field: &str,
+        mut first: A,
+        more: impl Iterator<Item = Result<A, Failure>>,
+    ) -> Result<(), Failure> {
+        self.write_by(more, |form, more, out| {
+            if form == Format::Json {
+                let rows = first.take_rows().into_iter().chain(more.flat_map(|mut page| page.take_rows()));
+                return tables::write_json(&first, field, rows, out).map(|()| (0, 0));
+            }
+            let sheet = first.sheet();
+            let mut written = sheet.rows.len();
+            let more = more.flat_map(|page| page.sheet().rows).inspect(|_| written += 1);
+            let formulas = match form {
+                Format::Workbook => sheet.write_workbook_with(more, out).map(|()| 0),
+                _ => sheet.write_csv_with(more, out),
+            };
+            Ok((written, formulas?))
+        })
     }
 
-    /// `write` returns how many words look like formulas.
-    fn write_by(
+    /// `write` returns the numbers of rows, and of cells that look like formulas. If `source` fails, no file is left.
+    fn write_by<T>(
         self,
-        write: impl FnOnce(Format, &mut BufWriter<&mut NamedTempFile>) -> io::Result<u64>,
+        source: impl Iterator<Item = Result<T, Failure>>,
+        write: impl FnOnce(
+            Format,
+            &mut dyn Iterator<Item = T>,
+            &mut BufWriter<&mut NamedTempFile>,
+        ) -> io::Result<(usize, u64)>,
     ) -> Result<(), Failure> {
         let TableFile { path, form, mut file } = self;
-        let mut out = BufWriter::new(&mut file);
-        let written = write(form, &mut out).and_then(|formulas| out.flush().map(|()| formulas));
-        drop(out);
-        let formulas = written
-            .and_then(|formulas| file.persist(&path).map(|_| formulas).map_err(|error| error.error))
+        let (mut out, mut complete) = (BufWriter::new(&mut file), Ok(()));
+        let mut source = source.map_while(|item| item.map_err(|failure| complete = Err(failure)).ok()).fuse();
+        let written = write(form, &mut source, &mut out).and_then(|written| out.flush().map(|()| written));
+        drop((source, out));
+        complete?;
+        let (rows, formulas) = written
+            .and_then(|written| file.persist(&path).map(|_| written).map_err(|error| error.error))
             .map_err(|error| Failure::unwritable(&path, &error))?;
+        if form == Format::Workbook && rows > tables::ROWS_MAX {
+            print_message!("wordraft: a sheet ends at row 1,048,576, so the table continues on the next");
+        }
         if formulas > 0 {
             print_message!(
                 "wordraft: {} look like formulas and got a ' in front. A .xlsx file shows them unchanged",

@@ -63,6 +63,34 @@ async fn files_and_stored_texts_give_the_same_answers() {
     assert!(unknown.stderr.contains("there is no text called \"e.txt\""), "{}", unknown.stderr);
 }
 
+/// More words than a page has, and more texts than a URL can name.
+#[tokio::test]
+async fn a_long_word_list_of_many_texts_is_exported_page_by_page() {
+    const WORDS: usize = 3_100 * 35;
+    let (folder, relay) = (tempfile::tempdir().unwrap(), TestRelay::start(1).await);
+    let path = |name: &str| folder.path().join(name).display().to_string();
+    std::fs::create_dir(path("texts")).unwrap();
+    for text in 0..WORDS / 35 {
+        let words: String =
+            (35 * text..35 * (text + 1)).chain([text]).map(|word| format!("w{word} ")).collect();
+        std::fs::write(path(&format!("texts/{text}.txt")), words).unwrap();
+    }
+    relay.cluster().see("the newest level", |view| view["level"] == Level::NEWEST.get()).await;
+    let export = async |file: &str, how: &[&str]| {
+        let common = ["words", "--relay", &relay.link(), "--output", &path(file)];
+        wordraft(&[&common, how].concat(), b"").await.output();
+        std::fs::read(path(file)).unwrap()
+    };
+    let sent = export("sent.csv", &[&path("texts")]).await;
+    assert_eq!(sent.iter().filter(|byte| **byte == b'\n').count(), 1 + WORDS);
+    assert!(sent == export("local.csv", &[&path("texts"), "--local"]).await);
+    let json = export("local.json", &[&path("texts"), "--local"]).await;
+    let json: Value = serde_json::from_slice(&json).unwrap();
+    assert_eq!((json["words"].as_array().unwrap().len(), &json["cursor"]), (WORDS, &Value::Null));
+    let second = &json["words"][1];
+    assert_eq!([&second["word"], &second["count"], &second["texts"]], [&json!("w1"), &json!(2), &json!(2)]);
+}
+
 /// By folder, by hand and from a table; then questions about some of them.
 #[tokio::test]
 async fn texts_are_described_and_chosen_by_what_is_said_about_them() {

@@ -3,9 +3,9 @@
 use base::ids::{DocumentId, Hash, JobId, RoomName};
 use base::time::Time;
 use bytes::Bytes;
-use node::api::{Reply, Request};
+use node::api::{ErrorCode, Reply, Request};
 use node::compute::{self, Blocks, Function, TaskOutput};
-use node::state_machine::{JobKind, JobOptions, JobState, Retention};
+use node::state_machine::{Job, JobKind, JobOptions, JobState, Retention};
 use node::{BlockName, ComputeError, NodeConfig};
 use server::driver::{
     ComputePool, DataDirectory, Launch, NodeHandle, RelayAddress, RunTask, Way, cores, launch,
@@ -141,4 +141,24 @@ async fn a_cancelled_count_frees_all_members_in_the_middle_of_their_tasks() {
             node.shutdown().await;
         }
     }
+}
+
+#[tokio::test]
+async fn deleting_a_text_cancels_the_count_of_a_question_but_no_other() {
+    let until_cancelled: RunTask = |_, inputs, blocks, _| loop {
+        blocks.read(inputs[0])?;
+        std::thread::sleep(Duration::from_millis(1));
+    };
+    let relay = TestRelay::start(0).await;
+    let (node, _data) = start(&relay, until_cancelled).await;
+    let text = add(&node, "a text".to_owned()).await;
+    let options = JobOptions { mode: Mode::Unicode, top: 1, verify: 1 };
+    let implicit = Job::common_id(&[text].into(), options.mode, JobKind::Words);
+    node.submit_job(Some(implicit), vec![text], options, JobKind::Words).await.unwrap();
+    let explicit = submit(&node, &[text]).await;
+    assert_eq!(node.delete_document(text).await.unwrap_err().code, ErrorCode::Conflict);
+    assert_eq!(node.job(implicit).await.unwrap().state, JobState::Running);
+    node.cancel_job(explicit).await.unwrap();
+    node.delete_document(text).await.unwrap();
+    assert!(matches!(node.job(implicit).await.unwrap().state, JobState::Cancelled { .. }));
 }

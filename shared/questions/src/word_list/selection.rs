@@ -1,0 +1,116 @@
+//! Selects a page of words from a table in one pass, in memory that depends only on the page.
+
+use super::Order;
+use crate::{Error, Hidden, invalid_cursor};
+use std::fmt;
+use std::ops::ControlFlow;
+use std::str::FromStr;
+use words::{Entry, Top};
+
+/// A word's sort key in both orders, since offsets in a table follow byte order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Rank {
+    /// The word's frequency.
+    pub count: u64,
+    offset: u64,
+}
+
+impl fmt::Display for Rank {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.count, self.offset)
+    }
+}
+
+impl FromStr for Rank {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Rank, Error> {
+        match text.split_once('-').map(|(count, offset)| (count.parse(), offset.parse())) {
+            Some((Ok(count), Ok(offset))) => Ok(Rank { count, offset }),
+            _ => Err(invalid_cursor()),
+        }
+    }
+}
+
+/// Which words of a count to list.
+#[derive(Clone, Debug)]
+pub struct Selection {
+    /// Only words with this prefix.
+    pub prefix: Vec<u8>,
+    /// The minimum frequency.
+    pub min: u64,
+    /// The order of the words.
+    pub order: Order,
+    /// Only words after this one.
+    pub after: Option<Rank>,
+    /// Only words with exactly this frequency. Both orders agree on them, so a page does not need the whole table.
+    pub only: Option<u64>,
+    /// Words to leave out.
+    pub hidden: Hidden,
+}
+
+impl Selection {
+    /// Starts collecting the first `limit` words.
+    pub fn first(&self, limit: usize) -> Selector<'_> {
+        Selector { selection: self, limit, matches: 0, top: Top::new(limit) }
+    }
+
+    /// A cheaper selection to try first: the next words of the same frequency, which need no pass over the whole table. Most
+    /// words are rare, so they usually fill the page. If they do not, this selection must be used.
+    pub fn shortcut(&self) -> Option<Selection> {
+        let after = self.after.filter(|_| !self.is_in_table_order())?;
+        Some(Selection { only: Some(after.count), ..self.clone() })
+    }
+
+    /// The offset in the table before which no word matches.
+    pub fn offset(&self) -> u64 {
+        self.after.filter(|_| self.is_in_table_order()).map_or(0, |after| after.offset)
+    }
+
+    fn is_in_table_order(&self) -> bool {
+        self.order == Order::Word || self.only.is_some()
+    }
+
+    pub(super) fn matches(&self, entry: &Entry<'_>) -> bool {
+        entry.count >= self.min
+            && self.only.is_none_or(|count| entry.count == count)
+            && self.after.is_none_or(|after| match self.order {
+                Order::Word => entry.offset > after.offset,
+                Order::Count => (after.count, entry.offset) > (entry.count, after.offset),
+            })
+            && !self.hidden.hides(entry.word)
+    }
+}
+
+/// Collects one page of a [`Selection`] from the entries of a table.
+pub struct Selector<'a> {
+    selection: &'a Selection,
+    limit: usize,
+    matches: usize,
+    top: Top<(Vec<u8>, Rank)>,
+}
+
+/// The words of a page and, if more follow, the rank of the last.
+pub type Selected = (Vec<(Vec<u8>, Rank)>, Option<Rank>);
+
+impl Selector<'_> {
+    /// Takes the next entry in byte order, and breaks when no later one matters.
+    pub fn offer(&mut self, entry: Entry<'_>) -> ControlFlow<()> {
+        let (Entry { word, count, offset, .. }, selection) = (entry, self.selection);
+        let (has_prefix, in_order) = (word.starts_with(&selection.prefix), selection.is_in_table_order());
+        if has_prefix && selection.matches(&entry) {
+            self.matches += 1;
+            // `Top` keeps equal scores in the order of arrival.
+            self.top.offer(if in_order { 1 } else { count }, || (word.to_vec(), Rank { count, offset }));
+        }
+        let is_done = in_order && self.matches > self.limit || !has_prefix && *word > *selection.prefix;
+        if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    /// Returns the page.
+    pub fn finish(self) -> Selected {
+        let words = self.top.finish();
+        let last = words.last().filter(|_| self.matches > self.limit).map(|(_, rank)| *rank);
+        (words, last)
+    }
+}
