@@ -4,7 +4,7 @@ use crate::workspace::{Step, seconds};
 use std::io::{BufRead as _, BufReader};
 use std::ops::AddAssign;
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// A step that runs no tests counts as one test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,6 +26,10 @@ impl AddAssign for Counts {
     }
 }
 
+/// How much of a failed test's output is repeated at the end, since CI systems may keep only the end of a log.
+const FAILURE_LINES: usize = 8;
+const FAILURE_COLUMNS: usize = 1000;
+
 struct Row {
     title: String,
     counts: Counts,
@@ -34,11 +38,20 @@ struct Row {
 
 pub struct Tally {
     rows: Vec<Row>,
+    /// The first lines of each failed test's output.
+    failures: Vec<String>,
+    started: Instant,
 }
 
 impl Tally {
     pub fn new() -> Tally {
-        Tally { rows: Vec::new() }
+        Tally { rows: Vec::new(), failures: Vec::new(), started: Instant::now() }
+    }
+
+    /// Adds the steps that ran on another thread.
+    pub fn append(&mut self, other: Tally) {
+        self.rows.extend(other.rows);
+        self.failures.extend(other.failures);
     }
 
     /// Runs a check that counts as one test. A failure is printed and recorded, but does not stop the run.
@@ -68,7 +81,7 @@ impl Tally {
     /// Runs a command that prints `test result:` lines, as libtest and wasm-bindgen-test do.
     pub fn tests(&mut self, title: &str, why: &str, command: Command) {
         let step = Step::begin(title, why);
-        let counts = run_tests(command).unwrap_or_else(|error| {
+        let counts = run_tests(command, &mut self.failures).unwrap_or_else(|error| {
             eprintln!("\nFAILED: {error}");
             ONE_FAILED
         });
@@ -95,28 +108,39 @@ impl Tally {
         total
     }
 
-    /// Prints the table to standard error, and the totals to standard output.
+    /// Prints the failures and the table to standard error, and the totals to standard output.
     pub fn print(&self) {
+        self.failures.iter().for_each(|line| eprintln!("{line}"));
         eprintln!("\n{:<28}{:>8}{:>8}{:>8}  time", "step", "passed", "failed", "skipped");
         for Row { title, counts, duration } in &self.rows {
             let time = seconds(*duration);
             eprintln!("{title:<28}{:>8}{:>8}{:>8}  {time}", counts.passed, counts.failed, counts.skipped);
         }
-        eprintln!("in {}\n", seconds(self.rows.iter().map(|row| row.duration).sum()));
+        eprintln!("in {}\n", seconds(self.started.elapsed()));
         let Counts { passed, failed, skipped } = self.total();
         println!("{passed} passed, {failed} failed, {skipped} skipped");
     }
 }
 
-fn run_tests(mut command: Command) -> std::io::Result<Counts> {
+fn run_tests(mut command: Command, failures: &mut Vec<String>) -> std::io::Result<Counts> {
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let mut counts = Counts::default();
     if let Some(output) = child.stdout.take() {
+        let mut wanted = 0;
         // Test output may not be valid UTF-8.
         for line in BufReader::new(output).split(b'\n') {
             let line = String::from_utf8_lossy(&line?).into_owned();
             println!("{line}");
             counts += counts_in(&line).unwrap_or_default();
+            wanted = if line.starts_with("---- ") && line.ends_with(" stdout ----") {
+                FAILURE_LINES
+            } else {
+                wanted
+            };
+            if wanted > 0 {
+                wanted -= 1;
+                failures.push(line.chars().take(FAILURE_COLUMNS).collect());
+            }
         }
     }
     let status = child.wait()?;
@@ -155,6 +179,14 @@ mod tests {
     fn a_runner_that_crashes_without_a_result_counts_as_failed() {
         let mut crash = Command::new("sh");
         crash.args(["-c", "echo 'test result: ok. 2 passed; 0 failed; 0 ignored; 0 measured'; exit 7"]);
-        assert_eq!(run_tests(crash).unwrap(), Counts { passed: 2, failed: 1, skipped: 0 });
+        assert_eq!(run_tests(crash, &mut Vec::new()).unwrap(), Counts { passed: 2, failed: 1, skipped: 0 });
+    }
+
+    #[test]
+    fn the_start_of_a_failed_tests_output_is_kept() {
+        let (mut tests, mut failures) = (Command::new("sh"), Vec::new());
+        tests.args(["-c", "echo before; echo '---- a::b stdout ----'; seq 100"]);
+        run_tests(tests, &mut failures).unwrap();
+        assert_eq!(failures.join(","), "---- a::b stdout ----,1,2,3,4,5,6,7");
     }
 }
