@@ -46,6 +46,7 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     let target = tally.must("Page and tools", why, || page_and_tools(workspace))?;
     let why = "the development build must produce the same files";
     tally.check("Trunk", why, || page::compare_with_trunk(workspace, &target));
+    static_checks(workspace, tally, &target);
     let why = "some tests need network namespaces, proxies or an ACME server";
     tally.check("Network tools", why, || test_tools::network_tools(workspace));
     tally.check("Promtool", "it checks the metrics and alerts", || test_tools::promtool(workspace));
@@ -53,29 +54,20 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     let why = "it tests the API against its description";
     tally.check("Schemathesis", why, || test_tools::schemathesis(workspace));
     native_tests(workspace, tally)?;
+    simulate(workspace, tally);
     let chromium = tally.check("Chromium", "Wasm and browser tests need it and its driver", || {
         let chromium = test_tools::chromium(workspace)?;
         note(&format!("{} and {}", chromium.browser.display(), chromium.driver.display()));
         Ok(chromium)
     });
     tally.check("Axe", "it checks the page's accessibility", || test_tools::axe(workspace));
-    // Tests in a browser mostly wait, so these steps take the processor time that they leave. The simulator goes first: it
-    // needs no lock on the build directory.
-    let (background, mut others) = (workspace.in_background(), Tally::new());
-    let built = std::thread::scope(|scope| {
-        scope.spawn(|| {
-            simulate(&background, &mut others);
-            static_checks(&background, &mut others, &target);
-        });
-        let Some(chromium) = &chromium else {
-            ["Wasm tests", "Browser tests"].iter().for_each(|title| tally.skip(title));
-            return Ok(());
-        };
-        wasm_tests(workspace, tally, &target, chromium)?;
-        browser_tests(workspace, tally, chromium)
-    });
-    tally.append(others);
-    built?;
+    match &chromium {
+        Some(chromium) => {
+            wasm_tests(workspace, tally, &target, chromium)?;
+            browser_tests(workspace, tally, chromium)?;
+        }
+        None => ["Wasm tests", "Browser tests"].iter().for_each(|title| tally.skip(title)),
+    }
     benchmarks(workspace, tally);
     Ok(())
 }

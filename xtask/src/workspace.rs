@@ -12,7 +12,6 @@ pub const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-peer
 pub struct Workspace {
     root: PathBuf,
     target: PathBuf,
-    is_background: bool,
 }
 
 impl Workspace {
@@ -27,16 +26,7 @@ impl Workspace {
             Some(directory) => here.join(directory),
             None => root.join("target"),
         };
-        Ok(Workspace { root, target, is_background: false })
-    }
-
-    /// A copy whose commands run at the lowest priority, where the system has `nice`.
-    pub fn in_background(&self) -> Workspace {
-        Workspace {
-            root: self.root.clone(),
-            target: self.target.clone(),
-            is_background: self.which("nice").is_some(),
-        }
+        Ok(Workspace { root, target })
     }
 
     pub fn root(&self) -> &Path {
@@ -57,12 +47,7 @@ impl Workspace {
     /// It does not inherit the package variables that `cargo run` sets. Build scripts that watch them would otherwise rerun
     /// whenever builds alternate between xtask and a shell.
     pub fn command(&self, program: impl Into<OsString>) -> Command {
-        let program = program.into();
-        let mut command =
-            Command::new(if self.is_background { "nice".as_ref() } else { program.as_os_str() });
-        if self.is_background {
-            command.args(["-n", "19"]).arg(program);
-        }
+        let mut command = Command::new(program.into());
         command.current_dir(&self.root).env("PATH", self.search_path());
         if std::env::var_os("CI").is_some() {
             // Incremental caches take gigabytes, and CI builds only once.

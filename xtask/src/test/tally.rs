@@ -4,7 +4,7 @@ use crate::workspace::{Step, seconds};
 use std::io::{BufRead as _, BufReader};
 use std::ops::AddAssign;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// A step that runs no tests counts as one test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,18 +40,11 @@ pub struct Tally {
     rows: Vec<Row>,
     /// The first lines of each failed test's output.
     failures: Vec<String>,
-    started: Instant,
 }
 
 impl Tally {
     pub fn new() -> Tally {
-        Tally { rows: Vec::new(), failures: Vec::new(), started: Instant::now() }
-    }
-
-    /// Adds the steps that ran on another thread.
-    pub fn append(&mut self, other: Tally) {
-        self.rows.extend(other.rows);
-        self.failures.extend(other.failures);
+        Tally { rows: Vec::new(), failures: Vec::new() }
     }
 
     /// Runs a check that counts as one test. A failure is printed and recorded, but does not stop the run.
@@ -116,7 +109,7 @@ impl Tally {
             let time = seconds(*duration);
             eprintln!("{title:<28}{:>8}{:>8}{:>8}  {time}", counts.passed, counts.failed, counts.skipped);
         }
-        eprintln!("in {}\n", seconds(self.started.elapsed()));
+        eprintln!("in {}\n", seconds(self.rows.iter().map(|row| row.duration).sum()));
         let Counts { passed, failed, skipped } = self.total();
         println!("{passed} passed, {failed} failed, {skipped} skipped");
     }
