@@ -12,7 +12,7 @@ use super::proposals::is_too_large;
 use crate::state_machine::Change;
 use crate::wire::peer::Verdict;
 use base::time::{Duration, Time};
-use raft::{Entry, Snapshot, Status};
+use raft::{Entry, Index, Snapshot, Status};
 
 /// Bounds the rounds per input. Any remaining work has a deadline, and continues with the next input.
 const ROUNDS_MAX: usize = 16;
@@ -29,7 +29,8 @@ impl Node {
     fn settle_raft(&mut self, ready: &mut Ready) {
         for _ in 0..ROUNDS_MAX {
             self.send_proposals(ready);
-            if self.requests.wants_snapshot() {
+            // After a takeover, the state is the former cluster's until an entry is applied.
+            if self.requests.wants_snapshot() && self.env.applied > Index::ZERO {
                 self.begin_snapshot(ready);
             }
             let is_encoding = self.env.machine.is_encoding();

@@ -9,6 +9,7 @@ mod row_texts;
 pub use row_texts::Rows;
 
 use crate::refusal::Refusal;
+use crate::unpack::LargeFilePermit;
 use crate::writer::TextWriter;
 use base::limits;
 use std::borrow::Cow;
@@ -126,9 +127,14 @@ fn named<'a>(columns: impl Iterator<Item = &'a str>) -> String {
 }
 
 /// Reads one column of delimited text or JSON, row by row. `text` is UTF-8.
-pub fn read(text: impl Read, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
+pub fn read(
+    text: impl Read,
+    name: &str,
+    cells: &mut dyn CellSink,
+    permit: &mut Option<LargeFilePermit>,
+) -> Result<(), Refusal> {
     let (mut head, row_bytes) = (Vec::new(), Cell::new(0));
-    let mut text = TableText { text, row_bytes: &row_bytes, is_after_cr: false };
+    let mut text = TableText { text, permit, row_bytes: &row_bytes, is_after_cr: false };
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(unwrapped)?;
     let (start, text) = (String::from_utf8_lossy(&head), head.as_slice().chain(text));
     if start.trim_start().starts_with(['{', '[']) {
@@ -145,6 +151,8 @@ pub fn read(text: impl Read, name: &str, cells: &mut dyn CellSink) -> Result<(),
 /// Converts CRLF and CR to LF, and limits the size of a row: after a stray quote, the rest of the file is one.
 struct TableText<'a, R> {
     text: R,
+    /// Acquired for a row that is as long as a large file.
+    permit: &'a mut Option<LargeFilePermit>,
     /// The bytes read since the last row ended.
     row_bytes: &'a Cell<u64>,
     is_after_cr: bool,
@@ -156,6 +164,9 @@ impl<R: Read> Read for TableText<'_, R> {
             let why =
                 format!("a row is longer than {} MB; a quote may be missing", limits::FILE_BYTES_MAX >> 20);
             return Err(io::Error::other(Refusal::damaged("table", why)));
+        }
+        if self.row_bytes.get() > limits::SMALL_FILE_BYTES {
+            self.permit.get_or_insert_with(LargeFilePermit::acquire);
         }
         let read = self.text.read(buffer)?;
         self.row_bytes.update(|bytes| bytes + read as u64);
@@ -255,8 +266,8 @@ mod tests {
     fn by_row(table: impl Read, column: &str, texts: &mut Collected) -> Result<(), Refusal> {
         let encoding = Cell::new(None);
         let mut rows = Rows::new("t.csv", Kind::Plain, &encoding, texts);
-        read(table, column, &mut rows)?;
-        rows.finish()
+        let read = read(table, column, &mut rows, &mut None);
+        rows.finish(read)
     }
 
     #[test]
@@ -268,6 +279,11 @@ mod tests {
                     (format!("{head}{}{{", format!("{record}{end}").repeat(rows)), Collected::default());
                 let message = by_row(table.as_bytes(), "text", &mut texts).unwrap_err().to_string();
                 assert!(message.contains(&format!("record {} is", rows + 1)), "{message}");
+                assert_eq!(
+                    message.contains(&format!("first {} rows", texts.texts.len())),
+                    rows == 300,
+                    "{message}"
+                );
                 assert!(passed.contains(&texts.texts.len()), "{} of {rows}", texts.texts.len());
             }
         }
@@ -279,7 +295,7 @@ mod tests {
         for cut in 0..text.len() {
             let (pieces, mut converted) =
                 (text[..cut].chain(&text[cut..=cut]).chain(&text[cut + 1..]), String::new());
-            TableText { text: pieces, row_bytes: &row_bytes, is_after_cr: false }
+            TableText { text: pieces, permit: &mut None, row_bytes: &row_bytes, is_after_cr: false }
                 .read_to_string(&mut converted)
                 .unwrap();
             assert_eq!(converted, "a\n\nb\nc\n\n");
@@ -287,7 +303,7 @@ mod tests {
     }
 
     fn column(text: &str, name: &str) -> Result<String, String> {
-        text_of(|out| read(text.as_bytes(), name, out)).map_err(|refusal| refusal.to_string())
+        text_of(|out| read(text.as_bytes(), name, out, &mut None)).map_err(|refusal| refusal.to_string())
     }
 
     #[test]

@@ -348,7 +348,8 @@ pub fn read_options(
 
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> ApiError {
-        let status = match refusal {
+        let cause = if let Refusal::Halfway { cause, .. } = &refusal { cause } else { &refusal };
+        let status = match cause {
             Refusal::TooLarge { .. } | Refusal::TooManyRows { .. } => StatusCode::PAYLOAD_TOO_LARGE,
             _ => StatusCode::UNSUPPORTED_MEDIA_TYPE,
         };

@@ -43,8 +43,10 @@ impl Listings {
     /// Takes an empty listing. A short list is answered at once.
     pub fn begin(&mut self, context: &mut Context<'_>, request: RequestId, listing: Listing) {
         if let Some(listing) = listing.copy_page(context, request) {
+            if self.waiting.is_empty() {
+                self.due = context.now + PAGE_INTERVAL;
+            }
             self.waiting.push_back((request, listing));
-            self.due = context.now + PAGE_INTERVAL;
         }
     }
 

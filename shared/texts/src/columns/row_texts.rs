@@ -49,8 +49,12 @@ impl<'a> Rows<'a> {
         Rows { table, kind, encoding, is_encoding_reported, texts, rows, buffered_bytes, taken, names, empty }
     }
 
-    /// Passes on the remaining rows.
-    pub fn finish(mut self) -> Result<(), Refusal> {
+    /// Passes on the remaining rows, if the table has been `read` to its end.
+    pub fn finish(mut self, read: Result<(), Refusal>) -> Result<(), Refusal> {
+        read.map_err(|cause| match (cause, self.taken - self.rows.len()) {
+            (cause @ Refusal::Io(_), _) | (cause, 0) => cause,
+            (cause, rows) => Refusal::Halfway { rows, cause: Box::new(cause) },
+        })?;
         if self.rows.is_empty() {
             return Err(Refusal::NoText { what: "a table with nothing in this column" });
         }
