@@ -7,9 +7,9 @@ use testkit::{Browser, TestRelay};
 /// Kilobytes with Brotli and with gzip, for the files whose names contain one of the strings.
 const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     // The page takes files once these have arrived.
-    (&["index.html", "style-", "icon-"], [15, 15]),
+    (&["index.html", "style-", "icon-"], [10, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
-    (&["app-", "worker"], [985, 1320]),
+    (&["app-", "worker"], [989, 1320]),
     (&PARTS, [300, 380]),
     (&["counter.js", "counter_bg", "counter_loader"], [220, 280]),
 ];
