@@ -62,7 +62,7 @@ impl NodeHandle {
         }
     }
 
-    /// Cancels the counts of the text that questions have started, since nobody knows of them. Any other running job is a conflict.
+    /// Cancels the counts of the text that questions have started, since no client asked for them. Any other running job is a conflict.
     pub async fn delete_document(&self, document: DocumentId) -> ServiceResult<()> {
         let delete = async || self.request(Request::DeleteDocument { document }).await.map(drop);
         let conflict = match delete().await {

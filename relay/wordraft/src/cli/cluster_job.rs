@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::count::{CountOptions, write_report};
-use super::failure::{Failure, Kind};
+use super::failure::Failure;
 use super::output::{Output, printable};
 use super::table_file::TableFile;
 use super::watch::JobEvent;
@@ -15,10 +15,12 @@ use parking_lot::Mutex;
 use reqwest::{Method, Response};
 use serde::Deserialize;
 use server::api::{JobView, Options, RefusedFile, Submission};
+use std::cell::OnceCell;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
+use words::CountReport;
 
 /// Longer than a new cluster takes to agree on its protocol level.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -148,11 +150,7 @@ async fn run_on_cluster(
         report.top.retain(|word| word.count >= arguments.min);
         if let Some(file) = file {
             let response = client.send(csv).await.map_err(later)?;
-            let incomplete = || {
-                later(Failure::new(Kind::Unavailable, "the connection broke before the table was complete"))
-            };
-            let rows = tables::read_rows(Download { response, piece: Bytes::new() });
-            tokio::task::block_in_place(|| file.write(&report, rows.map(|row| row.ok_or_else(incomplete))))?;
+            export(file, &report, response, |error| later(client.unreadable(error)))?;
         }
         write_report(&report, &hidden, output)?;
     }
@@ -166,16 +164,35 @@ async fn run_on_cluster(
     reading::check_refused(&refused)
 }
 
-/// A response as a blocking reader.
-struct Download {
+/// Writes the CSV of `response` to the file, row by row.
+fn export(
+    file: TableFile,
+    report: &CountReport,
     response: Response,
-    piece: Bytes,
+    explain: impl Fn(&reqwest::Error) -> Failure,
+) -> Result<(), Failure> {
+    let broken = OnceCell::new();
+    let malformed = || Failure::failed("the table is incomplete").hint("try again");
+    let rows = tables::read_rows(Download { response, piece: Bytes::new(), broken: &broken });
+    let rows = rows.map(|row| row.ok_or_else(|| broken.get().map_or_else(malformed, &explain)));
+    tokio::task::block_in_place(|| file.write(report, rows))
 }
 
-impl io::Read for Download {
+/// A response as a blocking reader.
+struct Download<'a> {
+    response: Response,
+    piece: Bytes,
+    /// Why the connection failed, which decides the exit code.
+    broken: &'a OnceCell<reqwest::Error>,
+}
+
+impl io::Read for Download<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.piece.is_empty() {
-            let next = Handle::current().block_on(self.response.chunk()).map_err(io::Error::other)?;
+            let next = Handle::current().block_on(self.response.chunk()).map_err(|error| {
+                self.broken.get_or_init(|| error);
+                io::ErrorKind::ConnectionAborted
+            })?;
             let Some(piece) = next else { return Ok(0) };
             self.piece = piece;
         }

@@ -1,4 +1,4 @@
-//! The bytes of the journal: its slots and records, and how a torn one is told from a corrupt one.
+//! The bytes of the journal: its slots and records, and what distinguishes a torn record from a corrupt one.
 
 use crate::storage::StorageError;
 use redb::StorageBackend;
