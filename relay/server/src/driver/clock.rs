@@ -34,12 +34,13 @@ impl Clock {
         (self.started + time.since(self.started_at)).into()
     }
 
-    /// Whether the machine was suspended since the last call, or the process woke up long after `due`.
-    pub fn was_suspended(&mut self, due: Time) -> bool {
-        self.compare(Reading::now(), due)
+    /// Whether the machine or the process was suspended since the last call. The caller has since waited for `wait` at most. The
+    /// rest of the time counts in full, because a process can also be stopped while it works.
+    pub fn was_suspended(&mut self, wait: Duration) -> bool {
+        self.compare(Reading::now(), wait)
     }
 
-    fn compare(&mut self, reading: Reading, due: Time) -> bool {
+    fn compare(&mut self, reading: Reading, wait: Duration) -> bool {
         let monotonic = reading.monotonic.saturating_duration_since(self.last_reading.monotonic);
         let with_sleep = reading.with_sleep.saturating_sub(self.last_reading.with_sleep);
         self.last_reading = reading;
@@ -49,7 +50,7 @@ impl Clock {
         if has_slept {
             self.started_at = self.started_at + slept;
         }
-        has_slept || self.now().since(due) >= limits::SUSPENSION_MIN
+        has_slept || monotonic >= wait + limits::SUSPENSION_MIN
     }
 }
 
@@ -81,25 +82,31 @@ mod tests {
     fn a_machine_that_slept_has_missed_that_time() {
         let mut clock = Clock::start();
         let (before, reading) = (clock.now(), clock.last_reading);
-        let due = before + 7200 * SECOND;
+        let wait = 7200 * SECOND;
         let after = |with_sleep: u32, monotonic: u32| Reading {
             with_sleep: reading.with_sleep + with_sleep * SECOND,
             monotonic: reading.monotonic + monotonic * SECOND,
         };
-        assert!(!clock.compare(after(10, 10), due));
-        assert!(!clock.compare(after(12, 11), due), "clocks are set, too");
-        assert!(!clock.compare(after(5, 12), due), "back as well");
+        assert!(!clock.compare(after(10, 10), wait));
+        assert!(!clock.compare(after(12, 11), wait), "clocks are set, too");
+        assert!(!clock.compare(after(5, 12), wait), "back as well");
         assert!(clock.now() < before + 10 * SECOND);
-        assert!(clock.compare(after(3605, 12), due));
+        assert!(clock.compare(after(3605, 12), wait));
         assert!(clock.now() >= before + 3600 * SECOND);
-        assert!(!clock.compare(after(3606, 13), due), "once");
+        assert!(!clock.compare(after(3606, 13), wait), "once");
     }
 
     #[test]
-    fn a_process_that_comes_late_was_stopped() {
+    fn a_process_that_takes_far_longer_than_its_wait_was_stopped() {
         let mut clock = Clock::start();
-        let now = clock.now();
-        assert!(!clock.was_suspended(now));
-        assert!(clock.was_suspended(Time::from_micros(now.as_micros() - 2_000_000)));
+        let reading = clock.last_reading;
+        let after = |seconds: u32| Reading {
+            with_sleep: reading.with_sleep + seconds * SECOND,
+            monotonic: reading.monotonic + seconds * SECOND,
+        };
+        assert!(!clock.compare(after(2), SECOND));
+        assert!(clock.compare(after(5), SECOND));
+        assert!(clock.compare(after(7), Duration::ZERO), "while it was working");
+        assert!(!clock.compare(after(8), Duration::ZERO), "once");
     }
 }

@@ -172,6 +172,8 @@ impl Runner {
         let mut ready = Ready::default();
         // Lets the node set its first timer, even if no message ever arrives.
         let mut input = Some(Input::Deadline);
+        // Loading a large state is not a pause.
+        self.clock.was_suspended(Duration::ZERO);
         let end = loop {
             if let Some(input) = input.take() {
                 self.step(input, &mut ready);
@@ -187,7 +189,7 @@ impl Runner {
                 Ok(next) => input = next,
                 Err(end) => break end,
             }
-            if self.clock.was_suspended(due) {
+            if self.clock.was_suspended(due.since(now)) {
                 tracing::info!(target: LOG, node = %me, "this machine or process was paused for a while");
                 self.step(Input::Woke, &mut ready);
                 if let Err(end) = self.carry_out(&mut ready) {

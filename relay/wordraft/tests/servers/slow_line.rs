@@ -82,8 +82,8 @@ async fn a_member_comes_back_when_its_line_or_its_process_stood_still() {
 
     node.process().pause();
     cluster.see("that it is gone", |view| !is_online(view)).await;
-    // The relay may notice it sooner than a process counts as stopped.
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    // The relay may notice it sooner than the node would: two seconds beyond its longest wait, of one second.
+    tokio::time::sleep(Duration::from_secs(3)).await;
     node.process().resume();
     let begun = Instant::now();
     cluster.see("that it is back", is_online).await;
