@@ -4,6 +4,7 @@
 //! other members, minus the network.
 
 pub(super) mod blocks;
+mod cutter;
 mod incomplete;
 #[cfg(test)]
 mod paging_tests;
@@ -30,6 +31,7 @@ use blocks::holdings::HolderMap;
 use blocks::repair::Repair;
 use blocks::{BlockEvent, Blocks};
 use bytes::Bytes;
+use cutter::Cutter;
 use incomplete::LossDetector;
 use results::{Report, Reporter, Retention};
 use scheduler::Scheduler;
@@ -45,6 +47,7 @@ pub(super) struct DataPlane {
     blocks: Blocks,
     uploads: Uploads,
     worker: Worker,
+    cutter: Cutter,
     reporter: Reporter,
     leading: Option<LeaderState>,
     threads: u16,
@@ -81,6 +84,7 @@ impl DataPlane {
             blocks: Blocks::new(stored, store_bytes_max, now),
             uploads: Uploads::default(),
             worker: Worker::default(),
+            cutter: Cutter::default(),
             reporter: Reporter::default(),
             leading: None,
             threads: 1,
@@ -249,9 +253,9 @@ impl DataPlane {
                         leading.losses.schedule_scan(*id, context.now);
                     }
                 }
-                Change::JobSubmitted(id) => {
-                    self.leading.iter_mut().for_each(|leading| leading.scheduler.add(context, *id));
-                }
+                Change::JobSubmitted(id) => self.cutter.add(*id),
+                // The level decides whether there are packs.
+                Change::LevelRaised(_) => self.cutter.restart(context),
                 Change::JobEnded(id) => self.job_ended(context, *id),
                 Change::JobForgotten(id) | Change::ResultDeleted(id) => {
                     let manifest = Manifest::Table(*id);
@@ -268,7 +272,6 @@ impl DataPlane {
                 }
                 Change::DocumentsDescribed(_)
                 | Change::Key(_)
-                | Change::LevelRaised(_)
                 | Change::PolicyChanged(_)
                 | Change::Reported(_) => {}
             }
@@ -298,9 +301,7 @@ impl DataPlane {
         for id in state.documents.keys() {
             self.uploads.document_added(context, *id);
         }
-        if let Some(leading) = &mut self.leading {
-            leading.scheduler.start(context);
-        }
+        self.cutter.restart(context);
     }
 
     /// Handles a change of leader or term. Called before [`DataPlane::applied`] in the same input.
@@ -310,8 +311,8 @@ impl DataPlane {
         let losses = || LossDetector::begin(&self.incomplete, context.now);
         self.leading =
             context.is_leader().then(|| LeaderState { losses: losses(), ..LeaderState::default() });
+        self.cutter.restart(context);
         if let Some(leading) = &mut self.leading {
-            leading.scheduler.start(context);
             leading.repair.schedule_full_scan(context.now);
         }
     }
@@ -323,6 +324,13 @@ impl DataPlane {
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
         self.report(context);
+        for (job, cut) in self.cutter.advance(context) {
+            let receipts = cut.iter().flat_map(|cut| &cut.slices).map(tasks::Slice::receipt).collect();
+            self.blocks.announcer.set_receipts(job, receipts, context.now);
+            if let Some(leading) = &mut self.leading {
+                leading.scheduler.add(context, job, cut);
+            }
+        }
         // The leader's decisions must include its own blocks, even those of a text that this input has added.
         if self.leading.is_some() {
             for held in self.blocks.announcements(context) {
@@ -407,6 +415,7 @@ impl DataPlane {
         let losses = self.leading.as_ref().and_then(|leading| leading.losses.deadline());
         let parts = [
             (scheduler, DeadlineReason::Scheduler),
+            (self.cutter.deadline(), DeadlineReason::Scheduler),
             (repair, DeadlineReason::Blocks),
             (losses, DeadlineReason::Blocks),
             (self.blocks.deadline(), DeadlineReason::Blocks),

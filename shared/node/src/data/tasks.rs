@@ -4,6 +4,7 @@ use crate::compute::{Function, Plan, pack_key, task_key};
 use crate::contract::BlockName;
 use crate::program::Level;
 use crate::state_machine::{BlockRef, Document, Job, State};
+use crate::steps;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 
@@ -54,29 +55,62 @@ pub(crate) enum CutError {
     TooMany(JobId),
 }
 
-/// `task_bytes_max`: the size that tasks of a large document reach.
-pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
-    let mut cut = Cut::default();
-    let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
-    let packs = job.documents.len() > UNPACKED_MAX && state.programs.level() >= Level::RETENTION;
-    let pack_bytes_max = task_bytes_max.min(PACK_BYTES_MAX);
-    let mut small = Vec::new();
-    for (position, id) in (0..).zip(&job.documents) {
-        let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
-        if let (true, [block]) = (packs && document.bytes <= pack_bytes_max / 4, document.blocks.as_slice()) {
-            small.push(Small { position, id: *id, block: *block });
-            continue;
+/// A cut in progress.
+#[derive(Debug, Default)]
+pub(crate) struct Draft {
+    cut: Cut,
+    small: Vec<Small>,
+}
+
+impl Draft {
+    /// Adds at most `texts` more documents of the job, and subtracts their number from it. Returns the cut after the last one.
+    ///
+    /// `task_bytes_max`: the size that tasks of a large document reach.
+    pub fn advance(
+        &mut self,
+        state: &State,
+        job: &Job,
+        task_bytes_max: u64,
+        texts: &mut usize,
+    ) -> Result<Option<Cut>, CutError> {
+        let Draft { cut, small } = self;
+        let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
+        let packs = job.documents.len() > UNPACKED_MAX && state.programs.level() >= Level::RETENTION;
+        let pack_bytes_max = task_bytes_max.min(PACK_BYTES_MAX);
+        let first = cut.positions.len() + small.len();
+        for (position, id) in (first as u32..).zip(&job.documents[first..]) {
+            let Some(left) = texts.checked_sub(1) else { return Ok(None) };
+            *texts = left;
+            steps::step();
+            let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
+            if let (true, [block]) =
+                (packs && document.bytes <= pack_bytes_max / 4, document.blocks.as_slice())
+            {
+                small.push(Small { position, id: *id, block: *block });
+                continue;
+            }
+            let before = cut.slices.len();
+            slice(document, job, task_bytes_max, &mut cut.slices);
+            cut.groups.push((cut.slices.len() - before) as u32);
+            cut.positions.push(position);
         }
-        let before = cut.slices.len();
-        slice(document, job, task_bytes_max, &mut cut.slices);
-        cut.groups.push((cut.slices.len() - before) as u32);
-        cut.positions.push(position);
+        pack(small, job, pack_bytes_max, cut);
+        match cut.slices.len() > limits::JOB_TASKS_MAX {
+            true => Err(CutError::TooMany(job.id)),
+            false => Ok(Some(std::mem::take(cut))),
+        }
     }
-    pack(&small, job, pack_bytes_max, &mut cut);
-    if cut.slices.len() > limits::JOB_TASKS_MAX { Err(CutError::TooMany(job.id)) } else { Ok(cut) }
+}
+
+/// Cuts a job in one step.
+#[cfg(test)]
+pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
+    let cut = Draft::default().advance(state, job, task_bytes_max, &mut job.documents.len())?;
+    Ok(cut.expect("it had all documents"))
 }
 
 /// A document that goes into a pack.
+#[derive(Debug)]
 struct Small {
     position: u32,
     id: DocumentId,
@@ -91,8 +125,8 @@ fn pack(small: &[Small], job: &Job, bytes_max: u64, cut: &mut Cut) {
     let mut filled = 0;
     let packs = small.chunk_by(|text, next| {
         filled += cost(text);
-        let chance =
-            text.id.as_bytes().iter().fold(0, |chance, byte| (chance * 257 + u64::from(*byte)) % wanted);
+        let mix = |hash: u64, byte: &u8| hash.wrapping_mul(257).wrapping_add(u64::from(*byte));
+        let chance = text.id.as_bytes().iter().fold(0, mix) % wanted;
         let is_full = filled + cost(next) > bytes_max || filled >= wanted / 4 && chance < cost(text);
         filled = if is_full { 0 } else { filled };
         !is_full
@@ -150,7 +184,8 @@ impl Slice {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state_machine::{JobKind, JobOptions, JobState};
+    use crate::state_machine::{Command, JobKind, JobOptions, JobState, Stamped, StateMachine};
+    use base::ids::NodeId;
     use base::time::Time;
     use words::Mode;
 
@@ -173,8 +208,12 @@ mod tests {
         }
     }
 
+    /// Also checks that a cut in pages is the same.
     fn cut_of(documents: Vec<Document>, task_bytes_max: u64) -> Cut {
-        let mut state = State::default();
+        let (mut machine, command) =
+            (StateMachine::default(), Command::RaiseLevel { level: Level::RETENTION });
+        machine.apply(Stamped { at: Time::ZERO, by: NodeId::from_bytes([1; 10]), command }, &mut Vec::new());
+        let mut state = machine.state().clone();
         let job = Job {
             id: JobId::from_bytes([1; 10]),
             documents: documents.iter().map(|document| document.id).collect(),
@@ -185,7 +224,11 @@ mod tests {
             by: None,
         };
         state.documents.extend(documents.into_iter().map(|document| (document.id, document)));
-        cut(&state, &job, task_bytes_max).unwrap()
+        let (whole, mut draft) = (cut(&state, &job, task_bytes_max).unwrap(), Draft::default());
+        let mut pages =
+            job.documents.iter().map(|_| draft.advance(&state, &job, task_bytes_max, &mut 1).unwrap());
+        assert_eq!(pages.find_map(|cut| cut).as_ref(), Some(&whole));
+        whole
     }
 
     #[test]
@@ -213,6 +256,16 @@ mod tests {
         assert_eq!(spans, [(0, 2, 1100), (2, 1, 700), (0, 1, 9)]);
         let keys: std::collections::BTreeSet<Hash> = cut.slices.iter().map(|slice| slice.key).collect();
         assert_eq!(keys.len(), 3);
+    }
+
+    #[test]
+    fn small_documents_among_large_ones_keep_their_positions() {
+        let blocks = |n: u8| if n % 50 == 7 { vec![1000 * KIB; 2] } else { vec![KIB] };
+        let cut = cut_of((0..200).map(|n| document(n, &blocks(n))).collect(), 8 * MIB);
+        let large = [7, 57, 107, 157];
+        let expected = large.into_iter().chain((0..200).filter(|position| !large.contains(position)));
+        assert_eq!(cut.positions, expected.collect::<Vec<u32>>());
+        assert!(cut.slices.len() < 50, "{} tasks", cut.slices.len());
     }
 
     #[test]

@@ -139,6 +139,16 @@ fn no_input_takes_more_steps_because_more_is_stored() {
             let job = submit(cluster, at, &documents, Mode::Words);
             assert_eq!(result(cluster, at, job).summary.totals.total, 4);
         });
+        check("the start of a count of all texts", &|cluster| {
+            let job = submit(cluster, at, &(10..size).map(id).collect::<Vec<_>>(), Mode::Words);
+            let leader = cluster.leader().unwrap();
+            let is_running =
+                |cluster: &Cluster| cluster.node(leader).state().jobs[&job].state == JobState::Running;
+            cluster.wait("its tasks", |cluster| {
+                !cluster.node(leader).data.progress().is_empty() || !is_running(cluster)
+            });
+            let _may_be_done = cluster.ask(at, Request::CancelJob { job });
+        });
         check("lists", &|cluster| {
             let documents = ask_during_changes(cluster, at, Request::ListDocuments, 20);
             assert!(

@@ -110,8 +110,8 @@ impl Sweep {
     fn mark_page(&mut self, context: &Context<'_>) -> bool {
         let Some(walk) = &mut self.marking else { return true };
         let (page, is_last) = walk.page(context.state);
-        for manifest in page.into_iter().filter(|manifest| !matches!(manifest, Manifest::Partials(_))) {
-            self.referenced.extend(holdings::blocks_of(context.state, manifest, context.config.task_bytes));
+        for manifest in page {
+            self.referenced.extend(holdings::blocks_of(context.state, manifest));
         }
         self.marking.take_if(|_| is_last);
         is_last

@@ -4,7 +4,6 @@ use super::backlog::{Backlog, PAGE_INTERVAL, Walk};
 use crate::context::Context;
 use crate::contract::{BlockName, Ticket};
 use crate::data::blocks::inventory::Inventory;
-use crate::data::tasks;
 use crate::state_machine::{JobState, State};
 use crate::steps;
 use crate::wire::peer::Manifest;
@@ -17,8 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The size of the largest bitmap.
 const HOLDINGS_BYTES_MAX: usize = limits::JOB_TASKS_MAX / 8;
 
-/// The blocks of a manifest, in order; empty if it does not exist.
-pub(crate) fn blocks_of(state: &State, manifest: Manifest, task_bytes: u64) -> Vec<BlockName> {
+/// The blocks of a text or a table, in order; empty if it does not exist. The state does not list partials.
+pub(crate) fn blocks_of(state: &State, manifest: Manifest) -> Vec<BlockName> {
     steps::step();
     let content = |blocks: &[crate::state_machine::BlockRef]| blocks.iter().map(BlockName::of_ref).collect();
     match manifest {
@@ -29,11 +28,7 @@ pub(crate) fn blocks_of(state: &State, manifest: Manifest, task_bytes: u64) -> V
             Some(JobState::Done(result)) => content(&result.table),
             _ => Vec::new(),
         },
-        Manifest::Partials(id) => (state.jobs.get(&id))
-            .filter(|job| job.state == JobState::Running)
-            .and_then(|job| tasks::cut(state, job, task_bytes).ok())
-            .map(|cut| cut.slices.iter().map(tasks::Slice::receipt).collect())
-            .unwrap_or_default(),
+        Manifest::Partials(_) => Vec::new(),
     }
 }
 
@@ -141,7 +136,7 @@ pub(crate) struct Announcer {
     /// Blocks that were dropped, while `search` looks for the manifests that name them.
     dropped: BTreeSet<BlockName>,
     search: Backlog,
-    /// The receipts of running jobs. Listing them goes over all texts of a job, and each finished task is announced.
+    /// The receipts of running jobs, once their tasks are known.
     receipts: BTreeMap<JobId, Vec<BlockName>>,
 }
 
@@ -204,20 +199,21 @@ impl Announcer {
         }
     }
 
-    /// Must be called when a job ends, and when its tasks may change.
+    /// Announces which of a job's partials are cached here.
+    pub fn set_receipts(&mut self, job: JobId, receipts: Vec<BlockName>, now: Time) {
+        self.receipts.insert(job, receipts);
+        self.at_once(Manifest::Partials(job), now);
+    }
+
+    /// Must be called when a job ends.
     pub fn forget_receipts(&mut self, is_stale: impl Fn(JobId) -> bool) {
         self.receipts.retain(|job, _| !is_stale(*job));
     }
 
-    fn blocks(&mut self, context: &Context<'_>, manifest: Manifest) -> Vec<BlockName> {
-        let list = || blocks_of(context.state, manifest, context.config.task_bytes);
+    fn blocks(&self, context: &Context<'_>, manifest: Manifest) -> Vec<BlockName> {
         match manifest {
-            Manifest::Partials(id)
-                if context.state.jobs.get(&id).is_some_and(|job| job.state == JobState::Running) =>
-            {
-                self.receipts.entry(id).or_insert_with(list).clone()
-            }
-            _ => list(),
+            Manifest::Partials(id) => self.receipts.get(&id).cloned().unwrap_or_default(),
+            _ => blocks_of(context.state, manifest),
         }
     }
 
@@ -270,8 +266,8 @@ impl Announcer {
         let goes_on = self.has_work() && self.unacknowledged.len() < IN_FLIGHT_MAX;
         self.due = goes_on.then(|| context.now + PAGE_INTERVAL);
         // Skip empty bitmaps, unless they may correct an earlier announcement.
-        let mut held = |manifest| (manifest, bitmap(self.blocks(context, manifest), inventory));
-        let others: Vec<_> = others.into_iter().map(&mut held).filter(|(_, bits)| !bits.is_empty()).collect();
+        let held = |manifest| (manifest, bitmap(self.blocks(context, manifest), inventory));
+        let others: Vec<_> = others.into_iter().map(held).filter(|(_, bits)| !bits.is_empty()).collect();
         batches(others.into_iter().chain(changed.into_iter().map(held)))
     }
 }

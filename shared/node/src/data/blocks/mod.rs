@@ -278,7 +278,6 @@ impl Blocks {
         for change in changes {
             match change {
                 Change::DocumentAdded(id) => self.has_come(context, Manifest::Document(*id)),
-                Change::JobSubmitted(id) => self.announcer.at_once(Manifest::Partials(*id), context.now),
                 Change::JobEnded(id) => {
                     self.announcer.forget_receipts(|job| job == *id);
                     self.inventory.release_all_claims(Manifest::Partials(*id));
@@ -292,8 +291,9 @@ impl Blocks {
                 }
                 Change::DocumentRemoved(_) | Change::JobForgotten(_) => self.gc.soon(context.now),
                 Change::ResultDeleted(_) => self.gc.at_once(context.now),
-                Change::LevelRaised(_) => self.announcer.forget_receipts(|_| true),
                 Change::DocumentsDescribed(_)
+                | Change::JobSubmitted(_)
+                | Change::LevelRaised(_)
                 | Change::PolicyChanged(_)
                 | Change::Reported(_)
                 | Change::MemberChanged(_)
@@ -305,7 +305,7 @@ impl Blocks {
     }
 
     fn has_come(&mut self, context: &Context<'_>, manifest: Manifest) {
-        let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
+        let blocks = holdings::blocks_of(context.state, manifest);
         self.gc.mark(&blocks);
         self.inventory.release_claims(blocks, manifest);
         self.announcer.at_once(manifest, context.now);
@@ -314,7 +314,7 @@ impl Blocks {
     /// Handles an installed snapshot.
     pub fn restored(&mut self, context: &Context<'_>) {
         for manifest in holdings::manifests(context.state) {
-            let blocks = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
+            let blocks = holdings::blocks_of(context.state, manifest);
             self.inventory.release_claims(blocks, manifest);
         }
         self.announcer.forget_receipts(|_| true);

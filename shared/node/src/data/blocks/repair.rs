@@ -113,9 +113,8 @@ impl Repair {
     fn scan(&mut self, context: &Context<'_>, map: &HolderMap) {
         let all = placement::places(context);
         let (keepers, copies) = placement::keepers(context);
-        let manifests = self.backlog.take(context.state);
-        for manifest in manifests.into_iter().filter(|manifest| !matches!(manifest, Manifest::Partials(_))) {
-            let names = holdings::blocks_of(context.state, manifest, context.config.task_bytes);
+        for manifest in self.backlog.take(context.state) {
+            let names = holdings::blocks_of(context.state, manifest);
             for (index, name) in (0..).zip(names) {
                 let BlockName::Content(hash) = name else { continue };
                 let holding = online_holders(&keepers, map, manifest, index);

@@ -12,13 +12,14 @@ mod votes;
 
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement::{self, Place};
-use super::{results, tasks};
+use super::results;
+use super::tasks::{Cut, CutError};
 use crate::api::{Event, Happening, What};
 use crate::compute::{Function, Reduced, TaskOutput};
 use crate::config::Mutation;
 use crate::context::Context;
 use crate::data::incomplete::LossDetector;
-use crate::state_machine::{Command, JobState, Stamped, WorkerShare};
+use crate::state_machine::{Command, Stamped, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
 use assignment::{WorkerSlots, Workers};
 use base::ids::{JobId, Kind, NodeId};
@@ -73,22 +74,11 @@ impl Scheduler {
         self.awake = true;
     }
 
-    /// Takes over all running jobs.
-    pub fn start(&mut self, context: &mut Context<'_>) {
-        let running = context.state.jobs.values().filter(|job| job.state == JobState::Running);
-        for id in running.map(|job| job.id).collect::<Vec<_>>() {
-            self.add(context, id);
-        }
-    }
-
-    pub fn add(&mut self, context: &mut Context<'_>, id: JobId) {
-        let Some(job) = context.state.jobs.get(&id).filter(|job| job.state == JobState::Running) else {
-            return;
-        };
-        match tasks::cut(context.state, job, context.config.task_bytes) {
-            Ok(cut) => {
-                self.runs.entry(id).or_insert_with(|| Run::new(job.clone(), cut));
-            }
+    /// Takes over a running job, unless it has already.
+    pub fn add(&mut self, context: &mut Context<'_>, id: JobId, cut: Result<Cut, CutError>) {
+        let Some(job) = context.state.jobs.get(&id).filter(|_| !self.runs.contains_key(&id)) else { return };
+        match cut {
+            Ok(cut) => _ = self.runs.insert(id, Run::new(job.clone(), cut)),
             Err(error) => context.submit(Command::FailJob { id, reason: error.to_string() }, None),
         }
         self.awake = true;

@@ -28,7 +28,10 @@ impl Story {
     fn verified_job(&mut self, n: u8, blocks: u8, holders: &[u8], verify: u8) -> JobId {
         let (document, job) = self.desk.verified_job(n, blocks, verify);
         self.hold(document, blocks, holders);
-        self.scheduler.add(&mut self.desk.context(), job);
+        let mut context = self.desk.context();
+        let cut =
+            crate::data::tasks::cut(context.state, &context.state.jobs[&job], context.config.task_bytes);
+        self.scheduler.add(&mut context, job, cut);
         job
     }
 

@@ -1,7 +1,7 @@
 use super::*;
 use crate::compute::RECEIPT_BYTES;
 use crate::contract::BlockOp;
-use crate::data::blocks::holdings;
+use crate::data::tasks;
 use crate::testing::desk::{Desk, node};
 use crate::wire::peer::{BlockMessage, PeerMessage};
 use base::ids::Hash;
@@ -170,16 +170,17 @@ fn fetches_end_with_the_last_task_that_waits_for_them() {
 /// A job with one task, which this node is to do while it holds the text, or the receipt.
 fn count(story: &mut Story, holds_text: bool) -> (JobId, BlockName) {
     let (_, job) = story.desk.job(1, 1);
-    let task_bytes = story.desk.env.config.task_bytes;
-    let receipts = holdings::blocks_of(story.desk.env.machine.state(), Manifest::Partials(job), task_bytes);
-    let [BlockName::Receipt(key)] = receipts[..] else { panic!("{receipts:?}") };
+    let state = story.desk.env.machine.state();
+    let cut = tasks::cut(state, &state.jobs[&job], story.desk.env.config.task_bytes).unwrap();
+    let key = cut.slices[0].key;
+    story.blocks.announcer.set_receipts(job, vec![BlockName::Receipt(key)], story.desk.env.now);
     let function = Function::Count { mode: Mode::Ascii, key };
     let attempt = Attempt { job, ..attempt(0, 1) };
     let (inputs, sources) = (vec![text(1)], vec![vec![node(SOURCE)]]);
-    let held = if holds_text { text(1) } else { receipts[0] };
+    let held = if holds_text { text(1) } else { BlockName::Receipt(key) };
     story.blocks.written(held, 10, story.desk.env.now);
     story.receive(LEADER, TaskMessage::Assign { attempt, function, inputs, sources });
-    (job, receipts[0])
+    (job, BlockName::Receipt(key))
 }
 
 /// Completes the pool's latest task.
