@@ -1,7 +1,7 @@
 //! Selects stored texts by id, by name, or by conditions on their fields.
 
 use super::conditions::{Condition, has_condition};
-use super::names::{Names, by_name, some_of, with_copies, without_copies};
+use super::names::{Names, some_of, sort_key, with_copies, without_copies};
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
@@ -108,7 +108,7 @@ fn list(
     if stored == Stored::Once {
         texts = without_copies(texts, &by_id, fields);
     }
-    texts.sort_by(|one, other| by_name(&one.name, &other.name).then(one.id.cmp(&other.id)));
+    texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
     Ok(texts)
 }
 

@@ -21,7 +21,7 @@ pub use chosen::Stored;
 pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};
 pub use files::{SMALL_TEXTS_AT_ONCE, Taken, TakenText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
-pub use names::{by_name, some_of};
+pub use names::{by_name, some_of, sort_key};
 #[doc(hidden)] // The released names.
 pub use questions::{
     Hidden, MergedCounts as Whole,

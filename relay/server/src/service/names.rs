@@ -102,29 +102,22 @@ pub fn some_of<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
 
 /// Natural sort order: page 2 comes before page 10.
 pub fn by_name(one: &str, other: &str) -> Ordering {
-    let (mut rest, mut other_rest) = (one.as_bytes(), other.as_bytes());
-    loop {
-        let is_same = |(one, other): &(&u8, &u8)| one == other && !one.is_ascii_digit();
-        let same = rest.iter().zip(other_rest).take_while(is_same).count();
-        let (digits, value) = number(&rest[same..]);
-        let (other_digits, other_value) = number(&other_rest[same..]);
-        if digits == 0 || other_digits == 0 {
-            return rest.cmp(other_rest);
-        }
-        match (value.len(), value).cmp(&(other_value.len(), other_value)) {
-            Ordering::Equal => {}
-            order => return order,
-        }
-        rest = &rest[same + digits..];
-        other_rest = &other_rest[same + other_digits..];
-    }
+    sort_key(one).cmp(&sort_key(other))
 }
 
-/// The number of leading digits, and those digits without leading zeros.
-fn number(text: &[u8]) -> (usize, &[u8]) {
-    let digits = text.iter().take_while(|byte| byte.is_ascii_digit()).count();
-    let zeros = text[..digits].iter().take_while(|digit| **digit == b'0').count();
-    (digits, &text[zeros..digits])
+/// A key that sorts [`by_name`]. Each number becomes a digit, its length, and its digits without leading zeros.
+pub fn sort_key(name: &str) -> Vec<u8> {
+    let mut key = Vec::with_capacity(name.len() + 8);
+    for part in name.as_bytes().chunk_by(|byte, next| byte.is_ascii_digit() == next.is_ascii_digit()) {
+        let is_number = part[0].is_ascii_digit();
+        let part = &part[part.iter().take_while(|byte| **byte == b'0').count()..];
+        if is_number {
+            key.push(b'0');
+            key.extend((part.len() as u32).to_be_bytes());
+        }
+        key.extend_from_slice(part);
+    }
+    key
 }
 
 /// An index for finding copies: texts with the same content and, apart from leading folders, the same name.
@@ -153,19 +146,20 @@ pub fn without_copies(
     fields: &AllFields,
 ) -> Vec<Document> {
     let is_named = |text: &Document| named.contains(&text.id);
-    texts.sort_by_key(|text| {
+    texts.sort_by_cached_key(|text| {
         let is_bare = !fields.contains_key(&text.id);
         (!is_named(text), text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id)
     });
     let mut copies = Copies::default();
-    let mut kept = BTreeSet::new();
+    let mut dropped = BTreeSet::new();
     for text in &texts {
         if is_named(text) || copies.original(text).is_none() {
             copies.add(text);
-            kept.insert(text.id);
+        } else {
+            dropped.insert(text.id);
         }
     }
-    texts.retain(|text| kept.contains(&text.id));
+    texts.retain(|text| !dropped.contains(&text.id));
     texts
 }
 

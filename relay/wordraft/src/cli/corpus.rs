@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use questions::{Corpus, Error, Scan, Text};
 use search::{Segment, Segmenter};
 use server::api::{Options, RefusedFile, Submission};
-use server::service::by_name;
+use server::service::sort_key;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use words::{Mode, Table};
@@ -127,7 +127,7 @@ impl Corpus for Files<'_> {
         progress.finish_and_clear();
         let (mut results, refused) = all_texts(&inputs, results?);
         *self.refused.lock() = refused;
-        results.sort_by(|(a, _), (b, _)| by_name(a, b));
+        results.sort_by_cached_key(|(name, _)| sort_key(name));
         results
             .into_iter()
             .map(|(name, text)| Ok((Text { id: text.name, name, ..Text::default() }, text.made?)))

@@ -14,7 +14,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use node::state_machine::TextFields;
 use reqwest::Method;
 use server::api::{DescribedText, DocumentList, DocumentView, MissingChunks};
-use server::service::{by_name, some_of};
+use server::service::{some_of, sort_key};
 use std::path::PathBuf;
 
 /// List, add, read and delete stored texts
@@ -114,7 +114,7 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
     if output.is_json() {
         return output.json(&DocumentList { documents });
     }
-    documents.sort_by(|one, other| by_name(&one.name, &other.name));
+    documents.sort_by_cached_key(|document| sort_key(&document.name));
     let mut table = TextTable::new([
         ("id", Align::Left),
         ("bytes", Align::Right),
