@@ -8,7 +8,8 @@ use crate::block::BlockName;
 use crate::state_machine::JobKind;
 use base::limits;
 use words::{
-    CountError, EdgeMerger, Mode, NgramCounter, NgramEdges, NgramLength, Partial, Table, ThreadCounter,
+    CountError, EdgeMerger, InstructionSet, Mode, NgramCounter, NgramEdges, NgramLength, Partial, Table,
+    ThreadCounter, count_by,
 };
 
 /// Not a trait object: its vtable would link the counting code into a tab's node, which only schedules.
@@ -38,10 +39,10 @@ impl Plan {
         }
     }
 
-    /// Counts a complete text.
+    /// Counts a complete text of one block.
     pub fn count_whole(&self, mode: Mode, text: &[u8]) -> Result<Table, CountError> {
         match self.0 {
-            JobKind::Words => Ok(Partial::of(mode, text)?.close()),
+            JobKind::Words => Ok(count_by(InstructionSet::best(), mode, text)),
             JobKind::Sequences(length) => {
                 let mut ngrams = NgramRun::new(mode, length).ngrams;
                 ngrams.count(text)?;
