@@ -172,8 +172,8 @@ impl Runner {
         let mut ready = Ready::default();
         // Lets the node set its first timer, even if no message ever arrives.
         let mut input = Some(Input::Deadline);
-        // Loading a large state is not a pause.
-        self.clock.was_suspended(Duration::ZERO);
+        // The first step loads the state, which can take as long as a pause.
+        let mut is_loading = true;
         let end = loop {
             if let Some(input) = input.take() {
                 self.step(input, &mut ready);
@@ -189,7 +189,8 @@ impl Runner {
                 Ok(next) => input = next,
                 Err(end) => break end,
             }
-            if self.clock.was_suspended(due.since(now)) {
+            let was_suspended = self.clock.was_suspended(due.since(now));
+            if !std::mem::take(&mut is_loading) && was_suspended {
                 tracing::info!(target: LOG, node = %me, "this machine or process was paused for a while");
                 self.step(Input::Woke, &mut ready);
                 if let Err(end) = self.carry_out(&mut ready) {
