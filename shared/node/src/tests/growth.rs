@@ -110,6 +110,17 @@ fn ask_during_changes(cluster: &mut Cluster, at: NodeId, request: Request, first
     cluster.reply(asked).unwrap().unwrap()
 }
 
+/// Starts a count of all texts, and cancels it once the leader has split it into tasks.
+fn start_and_cancel_count(cluster: &mut Cluster, at: NodeId, size: u32) {
+    let job = submit(cluster, at, &(10..size).map(id).collect::<Vec<_>>(), Mode::Words);
+    let leader = cluster.leader().unwrap();
+    cluster.wait("its tasks", |cluster| {
+        let leader = cluster.node(leader);
+        !leader.data.progress().is_empty() || leader.state().jobs[&job].state != JobState::Running
+    });
+    let _may_be_done = cluster.ask(at, Request::CancelJob { job });
+}
+
 #[test]
 fn no_input_takes_more_steps_because_more_is_stored() {
     for size in [100, 100_000] {
@@ -139,16 +150,7 @@ fn no_input_takes_more_steps_because_more_is_stored() {
             let job = submit(cluster, at, &documents, Mode::Words);
             assert_eq!(result(cluster, at, job).summary.totals.total, 4);
         });
-        check("the start of a count of all texts", &|cluster| {
-            let job = submit(cluster, at, &(10..size).map(id).collect::<Vec<_>>(), Mode::Words);
-            let leader = cluster.leader().unwrap();
-            let is_running =
-                |cluster: &Cluster| cluster.node(leader).state().jobs[&job].state == JobState::Running;
-            cluster.wait("its tasks", |cluster| {
-                !cluster.node(leader).data.progress().is_empty() || !is_running(cluster)
-            });
-            let _may_be_done = cluster.ask(at, Request::CancelJob { job });
-        });
+        check("the start of a count of all texts", &|cluster| start_and_cancel_count(cluster, at, size));
         check("lists", &|cluster| {
             let documents = ask_during_changes(cluster, at, Request::ListDocuments, 20);
             assert!(
