@@ -50,21 +50,21 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
     let (mut elsewhere, mut compared) = (None, 0);
     let ready = |task: &&u32| run.states[**task as usize].not_before <= now;
     for &task in run.waiting.iter().filter(ready).take(TASKS_COMPARED) {
-        if compared >= BLOCKS_COMPARED {
-            break;
-        }
-        let blocks = run.slice(task).map_or(0, |slice| slice.blocks.len() as u32);
-        compared += blocks;
         let Some(local) = local_blocks(run, map, workers, task) else { continue };
         let best = candidates(run, workers, task, |_| true)
             .filter(|(_, worker)| worker.free_slots() > 0)
             .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker));
         let Some((node, worker)) = best else { continue };
+        let blocks = run.slice(task).map_or(0, |slice| slice.blocks.len() as u32);
         if is_cached(run, map, task, *node) || local.get(node).is_some_and(|held| *held == blocks) {
             return Some((task, *node));
         }
         if elsewhere.is_none() && worker.is_idle() {
             elsewhere = Some((task, *node));
+        }
+        compared += blocks;
+        if compared >= BLOCKS_COMPARED {
+            break;
         }
     }
     elsewhere

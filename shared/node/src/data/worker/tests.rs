@@ -172,7 +172,7 @@ fn count(story: &mut Story, holds_text: bool) -> (JobId, BlockName) {
     let (_, job) = story.desk.job(1, 1);
     let state = story.desk.env.machine.state();
     let cut = tasks::cut(state, &state.jobs[&job], story.desk.env.config.task_bytes).unwrap();
-    let key = cut.slices[0].key;
+    let [tasks::Slice { key, .. }] = cut.slices[..] else { panic!("{cut:?}") };
     story.blocks.announcer.set_receipts(job, vec![BlockName::Receipt(key)], story.desk.env.now);
     let function = Function::Count { mode: Mode::Ascii, key };
     let attempt = Attempt { job, ..attempt(0, 1) };
