@@ -5,7 +5,6 @@ use crate::client::grpc::Grpc;
 use crate::servers::MEMBERS;
 use crate::wordraft::peak_bytes;
 use anyhow::{Context as _, ensure};
-use std::net::TcpListener;
 use std::process::Command;
 use tempfile::TempDir;
 use testkit::cluster::PATIENCE;
@@ -80,10 +79,7 @@ impl Etcd {
 
 /// Members have to know each other's addresses before any of them listens.
 fn free_addresses() -> [[String; 2]; MEMBERS] {
-    let listeners: [[TcpListener; 2]; MEMBERS] = std::array::from_fn(|_| {
-        std::array::from_fn(|_| TcpListener::bind("127.0.0.1:0").expect("there are free ports"))
-    });
-    listeners.map(|pair| pair.map(|listener| listener.local_addr().expect("it listens").to_string()))
+    std::array::from_fn(|_| std::array::from_fn(|_| format!("127.0.0.1:{}", testkit::reserve_port())))
 }
 
 fn launch(name: &str, [clients, peers]: &[String; 2], data: &TempDir, cluster: &str) -> Process {

@@ -1,8 +1,8 @@
 //! Real processes and real browser tabs for wordraft's integration tests.
 //!
-//! Everything listens on port 0, keeps its data in a directory of its own, and ends when its handle is dropped. When a
-//! test panics, each process that it started prints the end of its log. Tests wait for what they can observe
-//! ([`wait::until`]), never for a time to pass.
+//! Everything listens on port 0 or on a [reserved port](reserve_port), keeps its data in a directory of its own, and ends
+//! when its handle is dropped. When a test panics, each process that it started prints the end of its log. Tests wait for
+//! what they can observe ([`wait::until`]), never for a time to pass.
 
 pub mod archive;
 pub mod browser;
@@ -12,6 +12,7 @@ pub mod http;
 pub mod line;
 pub mod network;
 pub mod node;
+pub mod port;
 pub mod process;
 pub mod relay;
 pub mod text;
@@ -24,6 +25,7 @@ pub use http::{Answer, Http};
 pub use line::SlowLine;
 pub use network::Network;
 pub use node::TestNode;
+pub use port::reserve_port;
 pub use process::Process;
 pub use relay::TestRelay;
 pub use text::Text;

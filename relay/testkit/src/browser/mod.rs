@@ -83,7 +83,8 @@ impl Browser {
     async fn launch(excluded_switches: &[&str], preferences: Value) -> Browser {
         let profile = tempfile::tempdir().expect("a directory for a test can be made");
         let mut command = Command::new(program("CHROMEDRIVER", &["chromedriver"]));
-        command.arg("--port=0");
+        // Given port 0, it picks one for IPv6, and exits if that is taken for IPv4.
+        command.arg(format!("--port={}", crate::reserve_port()));
         let mut driver = Process::start("chromedriver", command);
         let port = driver.logged("a port", driver_port).await;
         let capabilities = capabilities(profile.path(), excluded_switches, &preferences);

@@ -1,7 +1,7 @@
 //! A relay that gets its certificate by itself, from an authority on this machine.
 
 use crate::pebble::Pebble;
-use crate::place::{NAME, free_port};
+use crate::place::NAME;
 use node::wire::identity::RoomToken;
 use reqwest::tls::TlsInfo;
 use reqwest::{Client, StatusCode, header, redirect};
@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use tempfile::TempDir;
 use testkit::wait::PATIENCE;
-use testkit::{Process, until, wordraft};
+use testkit::{Process, reserve_port, until, wordraft};
 use tokio::time::timeout;
 
 const A_DAY: u32 = 24 * 60 * 60;
@@ -22,7 +22,7 @@ struct Site {
 
 impl Site {
     fn new() -> Site {
-        Site { port: free_port(), data: tempfile::tempdir().unwrap() }
+        Site { port: reserve_port(), data: tempfile::tempdir().unwrap() }
     }
 
     fn start(&self, authority: &Pebble) -> Process {
@@ -139,7 +139,7 @@ async fn a_relay_without_a_certificate_says_why_and_goes_on() {
     install_provider();
     let site = Site::new();
     // Nothing listens where it looks for the name.
-    let authority = Pebble::start(free_port(), A_DAY).await;
+    let authority = Pebble::start(reserve_port(), A_DAY).await;
     let mut relay = site.start(&authority);
     let told = |line: &str| line.contains("no new certificate").then(|| line.to_owned());
     let told = relay.logged("the refusal", told).await;

@@ -1,10 +1,10 @@
 //! Pebble, the authority on which clients of Let's Encrypt are tested, on free ports of this machine.
 
-use crate::place::{NAME, Place, free_port};
+use crate::place::{NAME, Place};
 use std::path::PathBuf;
 use std::process::Command;
 use testkit::wait::PATIENCE;
-use testkit::{Process, until};
+use testkit::{Process, reserve_port, until};
 
 /// An authority for which every name leads to this machine.
 pub struct Pebble {
@@ -17,7 +17,7 @@ impl Pebble {
     /// It looks for names at `port` in place of 443. Its certificates last for `seconds`.
     pub async fn start(port: u16, seconds: u32) -> Pebble {
         let place = Place::new();
-        let [management_port, names_port] = [(); 2].map(|()| free_port());
+        let [management_port, names_port] = [(); 2].map(|()| reserve_port());
         let settings = serde_json::json!({ "pebble": {
             "listenAddress": format!("127.0.0.1:{}", place.port),
             "managementListenAddress": format!("127.0.0.1:{management_port}"),

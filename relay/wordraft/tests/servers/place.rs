@@ -5,11 +5,12 @@ use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use sha2::{Digest as _, Sha256};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
+use testkit::reserve_port;
 
 /// The name in the files of the manual.
 pub const NAME: &str = "words.example";
 
-/// A port that is free now, and a certificate for what listens there.
+/// A reserved port, and a certificate for what listens there.
 pub struct Place {
     pub port: u16,
     pub directory: TempDir,
@@ -22,7 +23,7 @@ impl Place {
     pub fn new() -> Place {
         let directory = tempfile::tempdir().unwrap();
         let (authority, fingerprint) = certify(directory.path());
-        Place { port: free_port(), directory, authority, fingerprint }
+        Place { port: reserve_port(), directory, authority, fingerprint }
     }
 
     pub fn url(&self) -> String {
@@ -32,10 +33,6 @@ impl Place {
     pub fn file(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)
     }
-}
-
-pub fn free_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
 /// Writes a certificate with its authority's, and returns that one.
