@@ -475,7 +475,7 @@ impl Raft {
     /// Runs once per heartbeat interval: checks the quorum, sends heartbeats and retransmits unanswered messages.
     pub(super) fn tick_heartbeat(&mut self) {
         let checks_quorum = self.config.check_quorum && !self.config.broken(Mutation::LeaderNeverDoubts);
-        if checks_quorum && (self.has_lost_quorum() || self.is_leader_disk_stalled()) {
+        if checks_quorum && (self.has_lost_quorum() || self.check_disk()) {
             return self.become_follower(self.hard_state.term, None);
         }
         self.abort_expired_transfer();
@@ -582,10 +582,13 @@ impl Raft {
                 .is_some_and(|at| self.now.since(at) >= self.config.election_timeout)
     }
 
-    /// Whether the leader should step down because of a stalled disk. A sole voter has no successor, so it stays.
-    fn is_leader_disk_stalled(&self) -> bool {
-        let alone = self.log.membership().all_voters().iter().all(|voter| *voter == self.id);
-        !alone && self.is_disk_stalled()
+    /// Returns whether the leader should step down because of a stalled disk: the followers have committed without it all
+    /// that it had when the stall was detected. Otherwise no successor would do better, for example on the same disk.
+    fn check_disk(&mut self) -> bool {
+        let (is_stalled, commit) = (self.is_disk_stalled(), self.log.commit());
+        let State::Leader(leadership) = &mut self.state else { return false };
+        leadership.stalled_at = is_stalled.then(|| leadership.stalled_at.unwrap_or(self.log.last().index));
+        leadership.stalled_at.is_some_and(|last| commit >= last && commit > self.writes.durable())
     }
 }
 

@@ -30,6 +30,24 @@ pub fn a_disk_that_hangs_is_not_forgiven_for_newer_writes(config: Config) {
     assert!(cluster.writes_waiting(leader) > 20);
 }
 
+/// Members on one machine share its disk. Some may have completed a write that the leader has not.
+#[test]
+fn a_leader_stays_while_all_disks_hang() {
+    let mut cluster = Cluster::new(3);
+    let leader = cluster.elect();
+    let term = cluster.status(leader).term;
+    cluster.nodes.get_mut(&leader).unwrap().disk_hangs = true;
+    cluster.propose(leader, "on the other disks").unwrap();
+    cluster.run_for(ms(50));
+    cluster.nodes.values_mut().for_each(|node| node.disk_hangs = true);
+    cluster.propose(leader, "on no disk").unwrap();
+    cluster.run_for(ms(2_000));
+    cluster.nodes.values_mut().for_each(|node| node.disk_hangs = false);
+    cluster.run_for(ms(1_000));
+    assert_eq!((cluster.leader(), cluster.status(leader).term), (Some(leader), term));
+    cluster.commit("on all disks");
+}
+
 /// A paused leader gets no ticks. It must step down on resuming, whichever input comes first.
 pub fn a_paused_leader_checks_its_quorum_before_any_input(config: Config) {
     let mut cluster = Cluster::with_config(3, config);
