@@ -6,17 +6,19 @@ use base::limits;
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use smol_str::SmolStr;
 use std::borrow::Borrow;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
 /// Any UTF-8 string of 1 to [`limits::KEY_BYTES_MAX`] bytes. Keys are ordered bytewise.
+// Short keys are stored inline, so that a search in a large store follows no pointer per comparison.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "schema", schema(value_type = String, description = "UTF-8, 1 to 512 bytes"))]
 #[cfg_attr(feature = "schema", schema(min_length = 1, max_length = 512))]
-pub struct Key(Arc<str>);
+pub struct Key(SmolStr);
 
 /// A store-wide revision number. Every change increments it, including deletions, so it is never reused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
