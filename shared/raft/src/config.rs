@@ -49,8 +49,8 @@ pub struct Config {
     pub kept_tail_entries: u64,
     /// Maximum total size of those entries. The oldest are dropped first.
     pub kept_tail_bytes: u64,
-    /// Whether a leader steps down after an election timeout without contact with a quorum (§6.2), or with one of its
-    /// own writes still pending.
+    /// Whether a leader steps down after an election timeout without contact with a quorum (§6.2), or after ten
+    /// election timeouts with one of its own writes still pending.
     pub check_quorum: bool,
     /// Whether the leader serves reads from a lease (§6.4.1). Off by default.
     ///

@@ -52,7 +52,7 @@ impl Campaign {
 /// # Campaigning
 impl Raft {
     pub(super) fn handle_election_timeout(&mut self) {
-        if self.can_campaign() && !self.is_disk_stalled() {
+        if self.can_campaign() && !self.is_disk_stalled(self.config.election_timeout) {
             if self.leader.is_some() && self.prompt_attempts == 0 {
                 self.adaptive_timeout.leader_timed_out_in = self.hard_state.term;
             }
@@ -484,7 +484,10 @@ impl Raft {
 
     /// Starts an election at the leader's request, skipping the pre-vote.
     pub(super) fn handle_timeout_now(&mut self, from: NodeId) -> Result<(), StepError> {
-        if self.leader != Some(from) || !self.can_campaign() || self.is_disk_stalled() {
+        if self.leader != Some(from)
+            || !self.can_campaign()
+            || self.is_disk_stalled(self.config.election_timeout)
+        {
             return Err(StepError::NotExpected);
         }
         self.start_election(true);

@@ -68,12 +68,11 @@ impl Raft {
             heartbeat_at: _,
             announce_commit_at,
             transfer,
-            stalled_at,
             log_checks,
             needs_send,
             lease,
         } = leadership;
-        (noop, round, reads, stalled_at, log_checks, needs_send, announce_commit_at.is_some()).hash(hasher);
+        (noop, round, reads, log_checks, needs_send, announce_commit_at.is_some()).hash(hasher);
         if self.config.lease_reads {
             lease.hash(hasher);
         }

@@ -33,7 +33,7 @@
 //! | priorities | `election` | preferred members time out first; priority never affects a vote |
 //! | leadership transfer (§3.10) | `election` | leadership moves without waiting for a timeout |
 //! | adaptive timeout | `adaptive_timeout` | the election timeout grows on slow links |
-//! | check-quorum (§6.2) | `replication` | a leader steps down if it loses its quorum or only its own disk stalls |
+//! | check-quorum (§6.2) | `replication` | a leader steps down if it loses its quorum or its disk stalls |
 //! | pipelining (§10.2.2) | `replication` | the leader keeps a window of appends in flight |
 //! | log checks | `replication` | the leader detects followers that lost acknowledged entries |
 //! | parallel writes (§10.2.1) | `storage` | the leader replicates entries while it writes them to its own disk |

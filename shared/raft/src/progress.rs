@@ -32,8 +32,6 @@ pub(super) struct Leadership {
     /// When to send the commit index to followers that have not received it with an append.
     pub announce_commit_at: Option<Time>,
     pub transfer: Option<Transfer>,
-    /// While the leader's disk is stalled: the last index when that was detected.
-    pub stalled_at: Option<Index>,
     /// The number of log checks started, used to give each a unique id.
     pub log_checks: usize,
     /// Whether there may be something new to send to followers.
@@ -62,7 +60,6 @@ impl Leadership {
             heartbeat_at: now,
             announce_commit_at: None,
             transfer: None,
-            stalled_at: None,
             log_checks: 0,
             needs_send: true,
         };

@@ -20,7 +20,7 @@ use super::snapshot::SnapshotTransfer;
 use super::types::{Entries, Entry, Index, Payload, Position, Term};
 use super::{Raft, State};
 use base::ids::NodeId;
-use base::time::Time;
+use base::time::{Duration, Time};
 use bytes::Bytes;
 
 /// # Proposing and sending entries
@@ -475,7 +475,7 @@ impl Raft {
     /// Runs once per heartbeat interval: checks the quorum, sends heartbeats and retransmits unanswered messages.
     pub(super) fn tick_heartbeat(&mut self) {
         let checks_quorum = self.config.check_quorum && !self.config.broken(Mutation::LeaderNeverDoubts);
-        if checks_quorum && (self.has_lost_quorum() || self.check_disk()) {
+        if checks_quorum && (self.has_lost_quorum() || self.is_leader_disk_stalled()) {
             return self.become_follower(self.hard_state.term, None);
         }
         self.abort_expired_transfer();
@@ -572,25 +572,22 @@ impl Raft {
         self.quorum_heard_at().is_some_and(|at| self.now.since(at) >= self.election_timeout())
     }
 
-    /// Whether a write has been pending for an election timeout.
-    pub(super) fn is_disk_stalled(&self) -> bool {
+    /// Whether a write has been pending for this long.
+    pub(super) fn is_disk_stalled(&self, time: Duration) -> bool {
         let is_watched = !self.config.broken(Mutation::DiskStallIgnored);
-        is_watched
-            && self
-                .writes
-                .waiting_since()
-                .is_some_and(|at| self.now.since(at) >= self.config.election_timeout)
+        is_watched && self.writes.waiting_since().is_some_and(|at| self.now.since(at) >= time)
     }
 
-    /// Returns whether the leader should step down because of a stalled disk: the followers have committed without it all
-    /// that it had when the stall was detected. Otherwise no successor would do better, for example on the same disk.
-    fn check_disk(&mut self) -> bool {
-        let (is_stalled, commit) = (self.is_disk_stalled(), self.log.commit());
-        let State::Leader(leadership) = &mut self.state else { return false };
-        leadership.stalled_at = is_stalled.then(|| leadership.stalled_at.unwrap_or(self.log.last().index));
-        leadership.stalled_at.is_some_and(|last| commit >= last && commit > self.writes.durable())
+    /// Whether the leader should step down because of a stalled disk. A sole voter has no successor, so it stays.
+    fn is_leader_disk_stalled(&self) -> bool {
+        let alone = self.log.membership().all_voters().iter().all(|voter| *voter == self.id);
+        !alone && self.is_disk_stalled(self.config.election_timeout * LEADER_STALL_TIMEOUTS)
     }
 }
+
+/// A leader steps down when a write has been pending for this many election timeouts. A short stall is not worth an election:
+/// the followers usually commit without the leader's disk, or else share it.
+const LEADER_STALL_TIMEOUTS: u32 = 10;
 
 /// Log check ids start here, far beyond any real log index.
 const LOG_CHECK_ID_MIN: Index = Index::new(1 << 62);

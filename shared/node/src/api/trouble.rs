@@ -158,7 +158,7 @@ impl Trouble {
                 "Please report it: it is a defect of wordraft, or a computer's memory is damaged. Do not trust results of {one} or {other} until you know which of them is wrong; to repair it, restart it with an empty data directory."
             ),
             Trouble::DiskStalled { .. } => {
-                "It continues as soon as the disk responds; meanwhile, another member leads, if there is one. Check whether the disk is full, failing or overloaded.".to_owned()
+                "It continues as soon as the disk responds; if it leads, another member takes over after a few seconds. Check whether the disk is full, failing or overloaded.".to_owned()
             }
             Trouble::NotLetIn { .. } => {
                 "It joins as soon as the cluster has a leader. Start the other members.".to_owned()

@@ -24,21 +24,32 @@ pub fn a_disk_that_hangs_is_not_forgiven_for_newer_writes(config: Config) {
     cluster.nodes.get_mut(&leader).unwrap().disk_hangs = true;
     let began = cluster.now;
     while cluster.propose(leader, "and another").is_ok() {
-        assert!(cluster.now - began < ms(400), "it still leads");
+        assert!(cluster.now - began < ms(3_100), "it still leads");
         cluster.run_for(ms(10));
     }
     assert!(cluster.writes_waiting(leader) > 20);
 }
 
-/// Members on one machine share its disk. Some may have completed a write that the leader has not.
 #[test]
-fn a_leader_stays_while_all_disks_hang() {
+fn a_leader_keeps_committing_through_a_short_stall_of_its_disk() {
+    let mut cluster = Cluster::new(3);
+    let leader = cluster.elect();
+    let before = cluster.status(leader);
+    cluster.nodes.get_mut(&leader).unwrap().disk_hangs = true;
+    cluster.propose(leader, "on the other disks").unwrap();
+    cluster.run_for(ms(2_000));
+    let after = cluster.status(leader);
+    assert_eq!((after.leader, after.term), (Some(leader), before.term));
+    assert_eq!(after.delivered, before.last.index.next());
+}
+
+/// Members on one machine share its disk.
+#[test]
+fn a_leader_stays_through_a_short_stall_of_all_disks() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     let term = cluster.status(leader).term;
-    cluster.nodes.get_mut(&leader).unwrap().disk_hangs = true;
-    cluster.propose(leader, "on the other disks").unwrap();
-    cluster.run_for(ms(50));
+    cluster.settle();
     cluster.nodes.values_mut().for_each(|node| node.disk_hangs = true);
     cluster.propose(leader, "on no disk").unwrap();
     cluster.run_for(ms(2_000));
