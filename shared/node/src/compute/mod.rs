@@ -18,7 +18,7 @@ use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 pub(crate) use plan::Plan;
 use serde::{Deserialize, Serialize};
-use words::{CountError, ENCODING_VERSION, Mode, Summary, Table, Totals, UNICODE_VERSION, WordRange};
+use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Function {
@@ -349,14 +349,13 @@ fn count_pack(
     blocks: &mut dyn Blocks,
     stopwatch: &mut Stopwatch<'_>,
 ) -> Result<Found, ComputeError> {
-    let mut tables = Vec::with_capacity(inputs.len());
+    let (mut pack, mut documents) = (plan.pack(mode), Vec::with_capacity(inputs.len()));
     for &name in inputs {
         let text = blocks.read(name)?;
-        tables.push(stopwatch.time(|| plan.count_whole(mode, &text)).map_err(impossible)?);
+        documents.push(stopwatch.time(|| pack.add(&text)).map_err(impossible)?);
     }
-    let table = stopwatch.time(|| Table::merge(mode, &tables));
+    let table = stopwatch.time(|| pack.into_table());
     let (input_bytes, edges) = (table.totals().bytes, plan.run(mode).finish().map_err(impossible)?.edges);
-    let documents = tables.iter().map(Table::totals).collect();
     Ok(Found { partial: plan::Counted { table, edges }, input_bytes, documents })
 }
 

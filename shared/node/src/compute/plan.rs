@@ -8,8 +8,8 @@ use crate::block::BlockName;
 use crate::state_machine::JobKind;
 use base::limits;
 use words::{
-    CountError, EdgeMerger, InstructionSet, Mode, NgramCounter, NgramEdges, NgramLength, Partial, Table,
-    ThreadCounter, count_by,
+    CountError, EdgeMerger, Mode, NgramCounter, NgramEdges, NgramLength, Partial, SINGLE_THREAD, Table,
+    ThreadCounter, Totals, WordCounts,
 };
 
 /// Not a trait object: its vtable would link the counting code into a tab's node, which only schedules.
@@ -39,15 +39,10 @@ impl Plan {
         }
     }
 
-    /// Counts a complete text of one block.
-    pub fn count_whole(&self, mode: Mode, text: &[u8]) -> Result<Table, CountError> {
+    pub fn pack(&self, mode: Mode) -> Pack {
         match self.0 {
-            JobKind::Words => Ok(count_by(InstructionSet::best(), mode, text)),
-            JobKind::Sequences(length) => {
-                let mut ngrams = NgramRun::new(mode, length).ngrams;
-                ngrams.count(text)?;
-                ngrams.close()
-            }
+            JobKind::Words => Pack::Words(mode, WordCounts::empty(mode)),
+            JobKind::Sequences(length) => Pack::Ngrams(mode, length, Vec::new()),
         }
     }
 
@@ -55,6 +50,42 @@ impl Plan {
         match self.0 {
             JobKind::Words => Box::new(WordJoin { mode, merger: EdgeMerger::new(mode), partials: 0 }),
             JobKind::Sequences(length) => Box::new(NgramRun::new(mode, length)),
+        }
+    }
+}
+
+/// The counts of several small texts. They share many words, so a hash table adds them fastest. They share few n-grams, so
+/// those tables are merged.
+pub(crate) enum Pack {
+    Words(Mode, WordCounts),
+    Ngrams(Mode, NgramLength, Vec<Table>),
+}
+
+impl Pack {
+    /// Adds a complete text, and returns its totals.
+    pub fn add(&mut self, text: &[u8]) -> Result<Totals, CountError> {
+        match self {
+            Pack::Words(mode, all) => {
+                let counts = WordCounts::of_text(*mode, text);
+                let totals = counts.totals(SINGLE_THREAD);
+                all.absorb(counts);
+                Ok(totals)
+            }
+            Pack::Ngrams(mode, length, tables) => {
+                let mut ngrams = NgramRun::new(*mode, *length).ngrams;
+                ngrams.count(text)?;
+                let table = ngrams.close()?;
+                let totals = table.totals();
+                tables.push(table);
+                Ok(totals)
+            }
+        }
+    }
+
+    pub fn into_table(self) -> Table {
+        match self {
+            Pack::Words(_, all) => all.into_table(SINGLE_THREAD),
+            Pack::Ngrams(mode, _, tables) => Table::merge(mode, &tables),
         }
     }
 }

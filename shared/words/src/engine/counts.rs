@@ -42,6 +42,13 @@ impl WordCounts {
         WordCounts { mode, lists, sums }
     }
 
+    /// Counts a complete text on this thread.
+    pub fn of_text(mode: Mode, text: &[u8]) -> WordCounts {
+        let mut tally = Tally::new(mode);
+        tally.count(text);
+        WordCounts::of(mode, vec![tally], true, SINGLE_THREAD)
+    }
+
     /// Returns the counts of an empty text.
     pub fn empty(mode: Mode) -> WordCounts {
         WordCounts { mode, lists: Vec::new(), sums: Sums::default() }
