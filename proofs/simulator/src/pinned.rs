@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "54acf5226d031322109257dd8649819f740f8c85d8c4bc29254a4df77bfd3029";
+pub const DIGEST: &str = "76d1800385a39546327e39d773ce7d0cd6e1a4e7dc734edf15a99a17c924fbcf";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -341,6 +341,9 @@ pub const REPAIRS_QUEUED_MAX: usize = 4096;
 /// How much of a block one message requests. Less costs round trips; more costs buffer memory.
 pub const FETCH_BYTES: usize = 1 << 20;
 
+/// How much of a partial one message requests. All reducers fetch at once, and Raft's messages queue behind the responses.
+pub const PARTIAL_FETCH_BYTES: usize = 128 << 10;
+
 /// The smallest request size, used on slow connections.
 pub const FETCH_BYTES_MIN: usize = 32 << 10;
 

@@ -186,7 +186,7 @@ pub enum BlockOp {
         name: BlockName,
         bytes: Bytes,
     },
-    /// Reads up to `bytes_max` bytes at `offset`. A content-addressed block is verified in full first.
+    /// Reads up to `bytes_max` bytes at `offset`. A read from offset 0 verifies the whole block first.
     Get {
         ticket: Ticket,
         name: BlockName,

@@ -145,7 +145,7 @@ impl World {
             }
             BlockOp::Get { ticket, name, offset, bytes_max } => (
                 ticket,
-                disk.read(name, verify).map(|block| {
+                disk.read(name, verify && offset == 0).map(|block| {
                     let start = (offset as usize).min(block.len());
                     let end = start.saturating_add(bytes_max as usize).min(block.len());
                     BlockOutcome::Data { bytes: block.slice(start..end), total: block.len() as u64 }

@@ -201,17 +201,19 @@ impl BlockStore {
 
     /// Up to `bytes_max` bytes from `offset` on, and the length of the whole block.
     ///
-    /// The whole block is verified before any of it is given out. A damaged one is removed, so that it can be fetched again.
+    /// A read from offset 0 verifies the whole block. A damaged one is removed, so that it can be fetched again. Verifying it
+    /// again for each later range would make a transfer quadratic, so the receiver must check the hash of the whole.
     pub fn get(&self, name: BlockName, offset: u64, bytes_max: u32) -> Result<(Bytes, u64), BlockError> {
-        let mut bytes = Vec::new();
-        self.stream(name, |piece, total| {
-            bytes.reserve_exact(total.min(limits::PARTIAL_BYTES_MAX).saturating_sub(bytes.len()));
-            bytes.extend_from_slice(piece);
+        let (total, bytes_max) =
+            (self.extent_of(name).ok_or(BlockError::Missing)?.length, bytes_max as usize);
+        if offset > 0 {
+            return Ok((self.get_part(name, offset, bytes_max)?, total));
+        }
+        let mut bytes = Vec::with_capacity(total.min(bytes_max as u64) as usize);
+        self.stream(name, |piece, _| {
+            bytes.extend_from_slice(&piece[..piece.len().min(bytes_max - bytes.len())]);
         })?;
-        let total = bytes.len() as u64;
-        let start = offset.min(total);
-        let end = start.saturating_add(u64::from(bytes_max)).min(total);
-        Ok((Bytes::from(bytes).slice(start as usize..end as usize), total))
+        Ok((bytes.into(), total))
     }
 
     /// Streams a block to `take`, along with its total length. It is verified only at the end: on an error, discard

@@ -56,7 +56,9 @@ pub(super) enum Step {
 pub(super) struct Fetches {
     fetches: BTreeMap<BlockName, Fetch>,
     queue: VecDeque<BlockName>,
-    /// A task may need thousands of blocks, so they have their own queue. The two take turns.
+    /// Served before `queue`, since clients are waiting.
+    reader_queue: VecDeque<BlockName>,
+    /// A task may need thousands of blocks, so they have their own queue. It takes turns with the others.
     task_queue: VecDeque<BlockName>,
     is_turn_of_tasks: bool,
     /// The blocks that peers have asked this node to copy.
@@ -96,10 +98,11 @@ impl User {
 
 impl Default for Fetches {
     fn default() -> Fetches {
-        let (fetches, queue, task_queue, is_turn_of_tasks, copies, asked) = Default::default();
+        let (fetches, queue, reader_queue, task_queue, is_turn_of_tasks, copies, asked) = Default::default();
         Fetches {
             fetches,
             queue,
+            reader_queue,
             task_queue,
             is_turn_of_tasks,
             copies,
@@ -121,8 +124,7 @@ impl Fetches {
         let is_queued = fetch.users.iter().any(|other| (*other == User::Worker) == (user == User::Worker));
         match user {
             _ if is_queued || fetch.phase != Phase::Queued => {}
-            // Readers go first: a client is waiting.
-            User::Reader(_) => self.queue.push_front(name),
+            User::Reader(_) => self.reader_queue.push_back(name),
             User::Peer { .. } | User::Keeper(_) => self.queue.push_back(name),
             User::Worker => self.task_queue.push_back(name),
         }
@@ -186,10 +188,9 @@ impl Fetches {
 
     fn dequeue(&mut self) -> Option<BlockName> {
         self.is_turn_of_tasks = !self.is_turn_of_tasks;
-        match self.is_turn_of_tasks {
-            true => self.task_queue.pop_front().or_else(|| self.queue.pop_front()),
-            false => self.queue.pop_front().or_else(|| self.task_queue.pop_front()),
-        }
+        let is_task = self.is_turn_of_tasks && !self.task_queue.is_empty();
+        let others = if self.reader_queue.is_empty() { &mut self.queue } else { &mut self.reader_queue };
+        if is_task || others.is_empty() { self.task_queue.pop_front() } else { others.pop_front() }
     }
 
     /// Restarts the fetch from the next source. Sources are never mixed, so that damage can be attributed to one.
@@ -208,7 +209,10 @@ impl Fetches {
     }
 
     fn ask(&mut self, context: &mut Context<'_>, name: BlockName, source: NodeId) {
-        let bytes_max = self.range_bytes;
+        let bytes_max = match name {
+            BlockName::Partial(_) => self.range_bytes.min(limits::PARTIAL_FETCH_BYTES),
+            _ => self.range_bytes,
+        };
         let Some(fetch) = self.fetches.get_mut(&name) else { return };
         let ticket = context.tickets.next();
         let offset = fetch.got.len() as u64;

@@ -84,6 +84,7 @@ fn a_block_that_rotted_is_dropped_and_can_be_stored_again() {
     disks.data.flip_bit(disks.data.find(&bytes[100_000..100_032]).unwrap(), 7);
 
     let store = disks.store();
+    assert_eq!(store.get(name, 10, 10).unwrap().0, bytes[10..20], "a later range reads nothing else");
     assert_eq!(store.get(name, 0, 10), Err(BlockError::Damaged));
     assert_eq!(store.get(name, 0, 10), Err(BlockError::Missing));
     store.put(name, &bytes).unwrap();
