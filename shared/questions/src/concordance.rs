@@ -162,7 +162,7 @@ impl Question for Find {
         });
         let lines = lines.into_iter().map(|(key, ConcordanceLine { left, hit, right })| {
             let Text { id, name, fields } = texts[key.text].clone();
-            LineView { document: id, name, at: key.at, left, hit, right, fields }
+            LineView { document: id, name, at: key.at, left, hit, right, fields: (*fields).clone() }
         });
         Ok(LineList { phrase: self.phrase.clone(), mode, hits, lines: lines.collect(), cursor })
     }

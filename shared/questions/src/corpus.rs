@@ -7,9 +7,9 @@ use base::ids::JobId;
 use base::limits;
 use parking_lot::Mutex;
 use search::{Pool, Query, Segment, Sizes, Span};
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use words::{Entry, Mode, Table, Totals, WordCounts};
 
@@ -70,7 +70,7 @@ pub struct Text {
     /// The name to show.
     pub name: String,
     /// Metadata, such as author and year.
-    pub fields: BTreeMap<String, String>,
+    pub fields: Arc<BTreeMap<String, String>>,
 }
 
 /// How [`Corpus::scan`] reads. Only a corpus that lists its texts in advance honours `start` and `stop`.
@@ -249,15 +249,20 @@ pub(crate) fn search<C: Corpus, H: Default + Send>(
 pub(crate) fn group<T>(texts: &[T], values: Vec<Option<String>>) -> Vec<(Option<String>, Vec<&T>)> {
     let number = |value: &str| value.trim().parse::<f64>().ok().filter(|number| number.is_finite());
     let are_numbers = values.iter().flatten().all(|value| number(value).is_some());
-    let order = |a: &Option<String>, b: &Option<String>| match (a, b) {
-        (Some(a), Some(b)) if are_numbers => number(a).partial_cmp(&number(b)).unwrap_or(Ordering::Equal),
-        (Some(a), Some(b)) => a.to_lowercase().cmp(&b.to_lowercase()),
-        (a, b) => a.is_none().cmp(&b.is_none()),
-    };
-    let mut sorted: Vec<_> = values.into_iter().zip(texts).collect();
-    sorted.sort_by(|(a, _), (b, _)| order(a, b));
-    let groups = sorted.chunk_by(|(a, _), (b, _)| order(a, b).is_eq());
-    groups.map(|group| (group[0].0.clone(), group.iter().map(|(_, text)| *text).collect())).collect()
+    let mut groups = BTreeMap::new();
+    for (value, text) in values.into_iter().zip(texts) {
+        let key = match &value {
+            Some(value) if are_numbers => (false, number(value).map(ordered), None),
+            value => (value.is_none(), None, value.as_deref().map(str::to_lowercase)),
+        };
+        groups.entry(key).or_insert((value, Vec::new())).1.push(text);
+    }
+    groups.into_values().collect()
+}
+
+/// An integer that sorts like the finite `number`.
+fn ordered(number: f64) -> i64 {
+    number.abs().to_bits().cast_signed() * if number < 0.0 { -1 } else { 1 }
 }
 
 #[cfg(test)]
@@ -278,6 +283,8 @@ mod tests {
             grouped(&["Joyce", "95", "austen", "joyce"].map(Some)),
             ["95[2]", "austen[3]", "Joyce[1, 4]"]
         );
+        let numbers = ["0", "-2.5", "1e1", "-0", "10", "-10"].map(Some);
+        assert_eq!(grouped(&numbers), ["-10[6]", "-2.5[2]", "0[1, 4]", "1e1[3, 5]"]);
         assert!(grouped(&[]).is_empty());
     }
 }

@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use search::Counter;
 use serde::{Deserialize, Serialize};
 use tables::Sheet;
-use words::{Mode, ReportWord, Table, WordMap, prefix_as_counted};
+use words::{Mode, ReportWord, SINGLE_THREAD, Table, WordMap, prefix_as_counted};
 
 /// List words with their frequency, range and dispersion
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -116,9 +116,15 @@ impl Question for WordList {
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<FrequencyList, C::Error> {
         let Some(count) = corpus.finished_count()? else {
             // Standard input can be read only once, so the table of each text is kept.
-            let tables = count_each(corpus, corpus.mode(), |table| table)?;
+            let tables = count_each(corpus, corpus.mode(), Counter::into_table)?;
             let mut page = self.select(&Table::merge(corpus.mode(), &tables), options)?;
-            tables.iter().for_each(|table| page.look_up(table));
+            for table in &tables {
+                let mut entries = table.entries();
+                page.texts += u64::from(table.totals().total > 0);
+                while let Some(entry) = entries.next_entry() {
+                    page.look_up(entry.word, Part { words: table.totals().total, hits: entry.count });
+                }
+            }
             return Ok(page.finish());
         };
         let mut page = self.select(&count, options)?;
@@ -127,7 +133,12 @@ impl Question for WordList {
             page.words.iter_mut().for_each(|(_, word)| word.add(word.all()));
         } else {
             let page = Mutex::new(&mut page);
-            count_each(corpus, count.mode(), |table| page.lock().look_up(&table))?;
+            count_each(corpus, count.mode(), |counter| {
+                let text = counter.into_words();
+                let (words, mut page) = (text.totals(SINGLE_THREAD).total, page.lock());
+                page.texts += u64::from(words > 0);
+                text.for_each(|word, hits| page.look_up(word, Part { words, hits }));
+            })?;
         }
         Ok(page.finish())
     }
@@ -139,8 +150,11 @@ impl Question for WordList {
         take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
     ) -> Result<T, C::Error> {
         let selection = self.selection(corpus.mode(), options, None);
-        let all =
-            all::AllWords::of(corpus.mode(), &count_each(corpus, corpus.mode(), |table| table)?, &selection);
+        let all = all::AllWords::of(
+            corpus.mode(),
+            &count_each(corpus, corpus.mode(), Counter::into_table)?,
+            &selection,
+        );
         Ok(all.pages(take))
     }
 
@@ -162,13 +176,13 @@ impl Question for WordList {
 fn count_each<C: Corpus, T: Send>(
     corpus: &C,
     mode: Mode,
-    end: impl Fn(Table) -> T + Sync,
+    end: impl Fn(Counter) -> T + Sync,
 ) -> Result<Vec<T>, C::Error> {
     let texts = corpus.scan(
         &Scan::all_words(mode),
         |_| Counter::new(mode),
         |counter, segment| check_memory::<C>(counter.add(segment)?),
-        |counter| Ok(end(counter.into_table())),
+        |counter| Ok(end(counter)),
     )?;
     Ok(texts.into_iter().map(|(_, result)| result).collect())
 }
@@ -220,13 +234,9 @@ struct Page {
 }
 
 impl Page {
-    fn look_up(&mut self, text: &Table) {
-        let (words, mut entries) = (text.totals().total, text.entries());
-        self.texts += u64::from(words > 0);
-        while let Some(entry) = entries.next_entry() {
-            if let Some(row) = self.rows.count(entry.word).checked_sub(1) {
-                self.words[row as usize].1.add(Part { words, hits: entry.count });
-            }
+    fn look_up(&mut self, word: &[u8], in_text: Part) {
+        if let Some(row) = self.rows.count(word).checked_sub(1) {
+            self.words[row as usize].1.add(in_text);
         }
     }
 

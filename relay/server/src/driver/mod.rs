@@ -9,6 +9,7 @@ mod data_directory;
 mod disk;
 mod handle;
 pub mod idle;
+mod readers;
 mod recording;
 mod runner;
 mod storage;

@@ -2,6 +2,7 @@
 
 use super::data_directory::{DataDirectory, DataError};
 use super::disk::DiskMeter;
+use super::readers::Readers;
 use super::runner::Completion;
 use base::ids::ClusterId;
 use base::limits;
@@ -14,12 +15,12 @@ use redb::backends::{FileBackend, InMemoryBackend};
 use relay::os::{folder_of, free_bytes, random_bytes, replace_file, sync_folder};
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
-use tokio::sync::Semaphore;
 use tokio::sync::mpsc::UnboundedSender;
 
 const LOG: &str = "relay::driver::storage";
@@ -30,15 +31,12 @@ const LOG_GROUP_MAX: usize = 256;
 /// Bytes of blocks that share one sync.
 const BLOCK_GROUP_BYTES_MAX: usize = 8 << 20;
 
-/// Concurrent block reads for one node, limited to bound memory.
-const READS_MAX: usize = 4;
-
 /// A node's stores. Dropping it finishes the pending writes, and then unlocks the directory.
 #[derive(Debug)]
 pub(super) struct Storage {
     log: Option<Sender<Persist>>,
     blocks: Option<BlockAccess>,
-    reads: Arc<Semaphore>,
+    readers: Readers,
     meter: Arc<DiskMeter>,
     completions: UnboundedSender<Completion>,
     threads: Vec<JoinHandle<()>>,
@@ -128,7 +126,7 @@ pub(super) fn open(
     let storage = Storage {
         log: Some(log_sender),
         blocks: Some(BlockAccess { file, writes: block_sender }),
-        reads: Arc::new(Semaphore::new(READS_MAX)),
+        readers: Readers::default(),
         meter,
         completions,
         threads,
@@ -202,12 +200,9 @@ impl Storage {
             }
             BlockOp::Get { ticket, name, offset, bytes_max } => {
                 let (blocks, completions) = (blocks.clone(), self.completions.clone());
-                let reads = self.reads.clone();
-                tokio::spawn(async move {
-                    let _permit = reads.acquire_owned().await;
-                    let read = tokio::task::spawn_blocking(move || blocks.get(name, offset, bytes_max)).await;
-                    let result = read
-                        .unwrap_or_else(|error| Err(BlockError::Failed(error.to_string())))
+                self.readers.run(move || {
+                    let result = catch_unwind(AssertUnwindSafe(|| blocks.get(name, offset, bytes_max)))
+                        .unwrap_or_else(|_| Err(BlockError::Failed("the read panicked".to_owned())))
                         .map(|(bytes, total)| BlockOutcome::Data { bytes, total });
                     let _ = completions.send(Completion::Input(Input::Block { ticket, result }));
                 });
@@ -223,6 +218,8 @@ impl Drop for Storage {
     fn drop(&mut self) {
         self.log = None;
         self.blocks = None;
+        // A queued read that the runtime never starts would keep the block writer's channel open.
+        self.readers = Readers::default();
         for thread in self.threads.drain(..) {
             if thread.join().is_err() {
                 tracing::error!(target: LOG, "a storage thread panicked");

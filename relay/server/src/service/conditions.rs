@@ -68,7 +68,7 @@ impl Condition {
     pub fn check(&self, fields: &AllFields) -> ServiceResult<()> {
         match fields.values().any(|fields| value_of(fields, &self.name).is_some()) {
             true => Ok(()),
-            false => Err(no_field(fields, &format!("no text has the field \"{}\"", self.name))),
+            false => Err(no_field(fields.values(), &format!("no text has the field \"{}\"", self.name))),
         }
     }
 
@@ -104,8 +104,8 @@ pub fn value_of<'a>(fields: &'a TextFields, name: &str) -> Option<&'a String> {
 }
 
 /// An error whose hint lists the existing fields.
-pub fn no_field(fields: &AllFields, message: &str) -> RequestError {
-    let names = fields.values().flat_map(BTreeMap::keys);
+pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str) -> RequestError {
+    let names = fields.flat_map(BTreeMap::keys);
     let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     let hint = match known.is_empty() {
         true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),

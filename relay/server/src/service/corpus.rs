@@ -11,7 +11,7 @@ use crate::driver::{NodeHandle, cores};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use bytes::Bytes;
-use futures_util::future::OptionFuture;
+use futures_util::future::{OptionFuture, join_all};
 use futures_util::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{BlockRef, Document, Job, JobKind};
@@ -31,6 +31,11 @@ static SCANS: Semaphore = Semaphore::const_new(limits::SEARCHES_MAX);
 
 /// A node accepts only [`limits::REQUESTS_WAITING_MAX`] requests, and a job can have more texts.
 const LOOKUPS_AT_ONCE: usize = 512;
+
+/// A scan requests small blocks together, up to this size.
+const BATCH_BYTES: u32 = 128 << 10;
+/// Added to the size of each piece, so that all scans together stay well below [`limits::STORE_OPERATIONS_MAX`].
+const PIECE_COST: u32 = 2 << 10;
 
 /// The number of words in a text, by content and mode.
 static SIZES: LazyLock<Mutex<HashMap<(Hash, Mode), u64>>> = LazyLock::new(Mutex::default);
@@ -149,14 +154,15 @@ impl NodeHandle {
 
 pub struct StoredCorpus {
     cluster: Blocking,
+    /// `selected.fields` holds only the metadata of the texts that were not selected.
     selected: Selected,
     texts: Vec<Text>,
 }
 
 impl StoredCorpus {
-    pub fn new(cluster: Blocking, selected: Selected) -> StoredCorpus {
+    pub fn new(cluster: Blocking, mut selected: Selected) -> StoredCorpus {
         let texts = selected.documents.iter().map(|Document { id, name, .. }| {
-            let fields = selected.fields.get(id).cloned().unwrap_or_default();
+            let fields = Arc::new(selected.fields.remove(id).unwrap_or_default());
             Text { id: id.to_string(), name: name.clone(), fields }
         });
         StoredCorpus { cluster, texts: texts.collect(), selected }
@@ -182,13 +188,24 @@ impl StoredCorpus {
             let block = OptionFuture::from(block.map(|block| self.cluster.node.read_block(block))).await;
             Ok(Piece { text, offset, block: block.transpose()? })
         };
-        stream::iter(pieces.into_iter().skip(begun.saturating_sub(2)))
-            .map(read)
-            .buffered(BLOCKS_AHEAD)
-            .boxed()
+        let batches = batches(&pieces[begun.saturating_sub(2)..]);
+        let batches = stream::iter(batches).map(move |batch| join_all(batch.into_iter().map(read)));
+        batches.buffered(BLOCKS_AHEAD).flat_map(stream::iter).boxed()
     }
 }
 
+/// Groups pieces that are requested together: one large block, or many small ones.
+fn batches(pieces: &[Piece<BlockRef>]) -> Vec<Vec<Piece<BlockRef>>> {
+    let mut filled = 0;
+    let batches = pieces.chunk_by(|piece, _| {
+        filled += PIECE_COST + piece.block.map_or(0, |block| block.bytes);
+        filled = if filled < BATCH_BYTES { filled } else { 0 };
+        filled > 0
+    });
+    batches.map(<[_]>::to_vec).collect()
+}
+
+#[derive(Clone)]
 struct Piece<B> {
     text: usize,
     offset: u64,
@@ -260,7 +277,8 @@ impl Corpus for StoredCorpus {
         let values: Vec<_> = self.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
         if !values.is_empty() && values.iter().all(Option::is_none) {
             let message = format!("none of these texts has the field \"{name}\"");
-            return Err(no_field(&self.selected.fields, &message).into());
+            let fields = self.texts.iter().map(|text| &*text.fields).chain(self.selected.fields.values());
+            return Err(no_field(fields, &message).into());
         }
         Ok(values)
     }

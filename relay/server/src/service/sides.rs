@@ -24,7 +24,8 @@ struct Side {
 
 enum Counted {
     Job(Arc<Job>),
-    Texts(BTreeSet<DocumentId>),
+    /// Sorted by name. That is usually their order on disk too, so a count reads them sequentially.
+    Texts(Vec<DocumentId>),
 }
 
 impl NodeHandle {
@@ -80,9 +81,10 @@ impl NodeHandle {
             Counted::Job(job) => return Ok(job),
             Counted::Texts(documents) => documents,
         };
+        let set = documents.iter().copied().collect();
         let newest = |is_so: fn(&JobState) -> bool| {
             let known = jobs.iter().filter(|job| is_so(&job.state));
-            let known = known.filter(|job| is_count_of(job, &documents, rules));
+            let known = known.filter(|job| is_count_of(job, &set, rules));
             known.max_by_key(|job| (job.submitted_at, job.id))
         };
         if let Some(done) = newest(|state| matches!(state, JobState::Done(_))) {
@@ -97,22 +99,21 @@ impl NodeHandle {
                     hint: "this link is view-only: ask a member to count these texts".to_owned(),
                 });
             }
-            None => self.submit_common_job(documents, rules).await?,
+            None => self.submit_common_job(Job::common_id(&set, rules.0, rules.1), documents, rules).await?,
         };
         self.await_job(id).await.map(Arc::new)
     }
 
     async fn submit_common_job(
         &self,
-        documents: BTreeSet<DocumentId>,
+        common: JobId,
+        documents: Vec<DocumentId>,
         (mode, kind): (Mode, JobKind),
     ) -> ServiceResult<JobId> {
         let options = JobOptions { mode, top: TOP, verify: 1 };
-        let common = Job::common_id(&documents, mode, kind);
-        let documents: Vec<DocumentId> = documents.into_iter().collect();
         match self.submit_job(Some(common), documents.clone(), options, kind).await {
             Ok(job) if matches!(job.state, JobState::Running | JobState::Done(_)) => Ok(common),
-            // An earlier one failed, or was counted by a cluster that did not know the mode.
+            // An earlier one failed, had the texts in another order, or was counted by a cluster that did not know the mode.
             Ok(_) | Err(RequestError { code: ErrorCode::Reused, .. }) => {
                 self.submit_job(None, documents, options, kind).await.map(|job| job.id)
             }
@@ -141,7 +142,7 @@ fn sides(texts: Catalogue<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<
     }
     let mut named: BTreeSet<DocumentId> = match &a.counted {
         Counted::Job(job) => job.documents.iter().copied().collect(),
-        Counted::Texts(documents) => documents.clone(),
+        Counted::Texts(documents) => documents.iter().copied().collect(),
     };
     with_copies(texts.0, &mut named);
     let others = choose(texts.0.to_vec(), texts.1, "")?;
