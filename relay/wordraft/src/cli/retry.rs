@@ -63,6 +63,14 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_first_request_that_finds_the_node_busy_is_repeated() {
+        let mut answers = [Err(Failure::new(Kind::Unavailable, "no").code("busy")), Ok(1)].into_iter();
+        let next = async || answers.next().unwrap();
+        let answer = retry_while_unavailable(RETRY_TIME_MAX, false, &ProgressBar::hidden(), next).await;
+        assert_eq!(answer.ok(), Some(1));
+    }
+
+    #[tokio::test]
     async fn a_relay_that_was_there_is_waited_for_and_no_longer_than_it_makes_sense() {
         let away = Err(Kind::Unavailable);
         assert_eq!(ask(true, &[away, Ok(1)]).await, (Ok(1), 2));
