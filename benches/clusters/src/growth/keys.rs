@@ -1,6 +1,7 @@
 //! Keys with values of 100 bytes, in wordraft and in etcd.
 
 use super::{microseconds_each, print_head, waits};
+use crate::figures::milliseconds;
 use crate::servers::{MEMBERS, Servers};
 use crate::wordraft::Layout;
 use anyhow::ensure;
@@ -17,7 +18,8 @@ const CHANGES: usize = 10_000;
 const ROUNDS: usize = 40;
 
 pub async fn report(sizes: &[usize]) -> anyhow::Result<()> {
-    let columns = "keys | | µs a key | p99 ms | longest ms | elections | memory MB | changes / empty store | restart s | join s";
+    let columns = "keys | | µs a key | p99 ms | longest ms | elections | memory MB | changes / empty store \
+                   | longest ms | in the empty store | restart s | join s";
     print_head(sizes, columns);
     if !sizes.is_empty() {
         let wordraft = || Servers::wordraft(Layout::Apart);
@@ -36,13 +38,9 @@ async fn grow(mut servers: Servers, empty: &Servers, sizes: &[usize]) -> anyhow:
         let term = servers.term().await?;
         let (loaded, took) = put(&servers, stored..size).await?;
         let (each, elections) = (microseconds_each(loaded, size - stored), servers.term().await? - term);
-        let mut changed = [Duration::ZERO; 2];
-        for _ in 0..(ROUNDS * size / 1_000_000).max(5) {
-            for (cluster, time) in [&servers, empty].into_iter().zip(&mut changed) {
-                *time += put(cluster, 0..CHANGES).await?.0;
-            }
-        }
-        let (ratio, memory) = (changed[0].div_duration_f64(changed[1]), servers.peak()? / 1_000_000);
+        let [(full, longest), (baseline, usual)] = overwrite([&servers, empty], size).await?;
+        let (ratio, memory) = (full.div_duration_f64(baseline), servers.peak()? / 1_000_000);
+        let changes = format!("{ratio:.2} | {:.0} | {:.0}", milliseconds(longest), milliseconds(usual));
 
         let follower = (servers.leader().await + 1) % MEMBERS;
         servers.kill(follower);
@@ -57,11 +55,24 @@ async fn grow(mut servers: Servers, empty: &Servers, sizes: &[usize]) -> anyhow:
         }
         let (name, waits) = (servers.name(), waits(&took));
         println!(
-            "| {size} | {name} | {each:.0} | {waits} | {elections} | {memory} | {ratio:.2} | {restart:.1} | {join} |"
+            "| {size} | {name} | {each:.0} | {waits} | {elections} | {memory} | {changes} | {restart:.1} | {join} |"
         );
         stored = size;
     }
     Ok(())
+}
+
+/// Overwrites keys in both clusters in turn. Returns each one's total time and longest wait.
+async fn overwrite(clusters: [&Servers; 2], size: usize) -> anyhow::Result<[(Duration, Duration); 2]> {
+    let mut figures = [(Duration::ZERO, Duration::ZERO); 2];
+    for _ in 0..(ROUNDS * size / 1_000_000).max(5) {
+        for (cluster, (total, longest)) in clusters.into_iter().zip(&mut figures) {
+            let (time, took) = put(cluster, 0..CHANGES).await?;
+            *total += time;
+            *longest = took.into_iter().fold(*longest, Duration::max);
+        }
+    }
+    Ok(figures)
 }
 
 /// Scattered over the key space, as the keys of most applications are.

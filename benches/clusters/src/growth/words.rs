@@ -1,12 +1,13 @@
 //! A text in which every word is different, counted and exported by one process, by a cluster, and by DuckDB.
 
 use super::{microseconds_each, print_head};
+use crate::figures::median;
 use crate::wordraft::{Layout, Wordraft};
-use others::measure::{Cost, run};
+use others::measure::run;
 use others::python::{DUCKDB, Python};
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::time::Instant;
 
 /// Writes the same word list as `count --csv`, most frequent first.
@@ -41,13 +42,10 @@ pub async fn report(sizes: &[usize]) -> anyhow::Result<()> {
         out.flush()?;
         let ours = |command: &str| {
             let mut wordraft = Command::new(testkit::wordraft_binary());
-            run(wordraft.args([command, "--local"]).arg(&text).arg("--output").arg(&table))
+            cost_each(wordraft.args([command, "--local"]).arg(&text).arg("--output").arg(&table), size)
         };
-        let costs =
-            [ours("count")?, ours("words")?, run(python.script(DUCKDB_SCRIPT).arg(&text).arg(&table))?];
-        let each = |(Cost { cpu_seconds, peak_bytes, .. }, _): (Cost, _)| {
-            format!("{:.2} | {}", cpu_seconds * 1e6 / size as f64, peak_bytes / size as u64)
-        };
+        let duckdb = cost_each(python.script(DUCKDB_SCRIPT).arg(&text).arg(&table), size)?;
+        let costs = [ours("count")?, ours("words")?, duckdb];
         let mut cluster = Wordraft::start(Layout::Apart).await;
         let (link, begun) = (cluster.link(cluster.leader().await), Instant::now());
         let mut words = Command::new(testkit::wordraft_binary());
@@ -57,10 +55,19 @@ pub async fn report(sizes: &[usize]) -> anyhow::Result<()> {
         let server = cluster.peaks()?.iter().map(|(_, peak)| *peak).max().unwrap_or_default();
         println!(
             "| {size} | {} | {time:.1} | {} | {} |",
-            costs.map(each).join(" | "),
+            costs.join(" | "),
             client / 1_000_000,
             server / 1_000_000
         );
     }
     Ok(())
+}
+
+/// The median processor time and peak memory per word, as two columns. Short runs vary more, so they are repeated more often.
+fn cost_each(command: &mut Command, words: usize) -> anyhow::Result<String> {
+    command.stderr(Stdio::null());
+    let runs = if words <= 1_000_000 { 9 } else { 3 };
+    let costs = (0..runs).map(|_| run(command).map(|(cost, _)| (cost.cpu_seconds, cost.peak_bytes)));
+    let (seconds, bytes): (Vec<f64>, Vec<u64>) = costs.collect::<Result<_, _>>()?;
+    Ok(format!("{:.2} | {}", median(&seconds) * 1e6 / words as f64, median(&bytes) / words as u64))
 }
