@@ -5,7 +5,8 @@ use measures::{DispersionAccumulator, Part};
 use std::convert::Infallible;
 use words::{ByCount, Cursor, Entry, Merge, Mode, Stream, Table};
 
-const PAGE_WORDS: usize = if cfg!(test) { 2 } else { 10_000 };
+/// Small, so that the allocator reuses a page's memory instead of returning it to the system each time.
+const PAGE_WORDS: usize = if cfg!(test) { 2 } else { 200 };
 
 pub(super) struct AllWords {
     /// An answer without words.
