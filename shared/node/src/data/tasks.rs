@@ -125,8 +125,8 @@ fn pack(small: &[Small], job: &Job, bytes_max: u64, cut: &mut Cut) {
     let mut filled = 0;
     let packs = small.chunk_by(|text, next| {
         filled += cost(text);
-        let mix = |hash: u64, byte: &u8| hash.wrapping_mul(257).wrapping_add(u64::from(*byte));
-        let chance = text.id.as_bytes().iter().fold(0, mix) % wanted;
+        let chance =
+            text.id.as_bytes().iter().fold(0, |chance, byte| (chance * 257 + u64::from(*byte)) % wanted);
         let is_full = filled + cost(next) > bytes_max || filled >= wanted / 4 && chance < cost(text);
         filled = if is_full { 0 } else { filled };
         !is_full

@@ -101,7 +101,7 @@ fn a_steady_stream_of_reads_hides_no_disk_that_hangs() {
     let leader = cluster.elect();
     cluster.nodes.get_mut(&leader).unwrap().disk_hangs = true;
     cluster.propose(leader, "never written here").unwrap();
-    let end = cluster.now + ms(4_000);
+    let end = cluster.now + ms(3_100);
     for token in 0.. {
         if cluster.role(leader) != Role::Leader {
             break;
