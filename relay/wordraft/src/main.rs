@@ -4,6 +4,10 @@ mod cli;
 
 use std::process::ExitCode;
 
+/// With glibc's allocator, each request gets slower once a large state has fragmented the heap.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     cli::main()
 }

@@ -27,7 +27,7 @@ impl Run {
 }
 
 /// How many of the newest runs are scanned before falling back to binary search.
-const NEWEST: usize = 4;
+const NEWEST: usize = 16;
 
 const RUNS_FREED_AT_ONCE: usize = 2048;
 const RUNS_FREED_PER_APPEND: usize = 16;
