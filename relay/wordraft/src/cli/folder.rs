@@ -23,7 +23,7 @@ pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<
     if has_data_here(relay).map_err(|error| unusable(&error))? {
         return Ok(None);
     }
-    let earlier = earlier_folders(relay).map_err(|error| unusable(&error))?;
+    let mut earlier = earlier_folders(relay).map_err(|error| unusable(&error))?;
     if earlier.is_empty() {
         return Ok(None);
     }
@@ -31,7 +31,13 @@ pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<
     let is_of_cluster = |folder: &&PathBuf| {
         cluster.is_some() && IdleNode::open(folder).is_ok_and(|node| Some(node.cluster) == cluster)
     };
-    let found = earlier.iter().find(is_of_cluster);
+    let mut found = earlier.iter().find(is_of_cluster).cloned();
+    if found.is_none() && cluster.is_some() {
+        // A node that starts at the same time locks each folder while it examines it.
+        tokio::time::sleep(ASK_AGAIN_AFTER).await;
+        earlier = earlier_folders(relay).map_err(|error| unusable(&error))?;
+        found = earlier.iter().find(is_of_cluster).cloned();
+    }
     if found.is_none() {
         let folders: Vec<String> = earlier.iter().map(|folder| folder.display().to_string()).collect();
         tracing::info!(
@@ -39,7 +45,7 @@ pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<
             "older data for a room of this name is not used: it is of another cluster, or the relay does not say which one is here. Name its folder with --data to use it"
         );
     }
-    Ok(found.cloned())
+    Ok(found)
 }
 
 /// Asks the relay for the room's cluster id, waiting until it is reachable. `None`: it refuses, or knows none.
