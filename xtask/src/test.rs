@@ -13,7 +13,8 @@ use std::process::{Command, ExitCode};
 use tally::Tally;
 use wasm_build::{WASM_TARGET, WasmTarget};
 
-const SIMULATOR_SEEDS: &str = "1000";
+const SIMULATOR_SEEDS: &str = "700";
+const SEVERAL_RELAYS_SEEDS: &str = "200";
 /// More threads than a small machine has cores, because integration tests mostly wait.
 const TEST_THREADS: &str = "4";
 /// The timeout for Wasm tests. The default of 20 s is too short for a busy machine.
@@ -91,7 +92,8 @@ fn simulate(workspace: &Workspace, tally: &mut Tally) {
         check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
     };
     tally.check("Simulator", "many seeds of faults, with every safety invariant checked", || {
-        simulator(&["--saved", "--seeds", SIMULATOR_SEEDS])
+        simulator(&["--saved", "--seeds", SIMULATOR_SEEDS])?;
+        simulator(&["--several-relays", "--seeds", SEVERAL_RELAYS_SEEDS])
     });
     tally.check("Sabotage", "the simulator must detect each injected bug", || {
         simulator(&["--sabotage", "all"])

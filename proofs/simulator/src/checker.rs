@@ -37,6 +37,14 @@ pub enum Violation {
     Lost { node: NodeId, what: String },
     #[error("{node:?} has stored something in a room that may be given to another cluster")]
     Unreserved { node: NodeId },
+    #[error("the room was reserved for {cluster:?} before a majority of the relays had recorded that")]
+    Unrecorded { cluster: ClusterId },
+    #[error("{cluster:?} is the second cluster in the room that has acknowledged something")]
+    TwoClusters { cluster: ClusterId },
+    #[error("{to:?} got a frame in the name of {from:?}, which did not send it")]
+    Forged { from: NodeId, to: NodeId },
+    #[error("a relay keeps the earlier connection of {node:?}, although it knows of a later one")]
+    TwoSeats { node: NodeId },
     #[error("{node:?} gave up: {message}")]
     Fatal { node: NodeId, message: String },
     #[error("{node:?} does not start from what its disk holds: {message}")]

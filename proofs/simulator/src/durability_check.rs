@@ -38,6 +38,12 @@ impl DurabilityCheck {
         self.entries.remove(&node);
     }
 
+    /// Drops the promises of a member that leaves an empty cluster for another.
+    pub fn forgives_all(&mut self, node: NodeId) {
+        self.forgives_entries(node);
+        self.votes.remove(&node);
+    }
+
     fn vote(&mut self, node: NodeId, term: Term, second: NodeId) -> Result<(), Violation> {
         let first = *self.votes.entry(node).or_default().entry(term).or_insert(second);
         if first == second { Ok(()) } else { Err(Violation::TwoVotes { node, term, first, second }) }

@@ -20,6 +20,7 @@ mod member;
 mod memory;
 mod network;
 pub mod pinned;
+mod relays;
 mod sabotage;
 mod stores;
 mod targeted_crash;

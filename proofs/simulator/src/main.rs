@@ -20,6 +20,9 @@ struct Arguments {
     /// Run the seeds that failed once, from proofs/simulator/seeds.txt, before any others
     #[arg(long)]
     saved: bool,
+    /// Give each cluster two to five relays, which fail too
+    #[arg(long)]
+    several_relays: bool,
     /// How many at a time [default: as many as there are processors]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     jobs: Option<u16>,
@@ -63,7 +66,13 @@ fn exit_code(success: bool) -> ExitCode {
 
 fn one(seed: u64, sabotage: Option<Sabotage>, arguments: &Arguments) -> bool {
     let record = arguments.record.as_deref();
-    let verdict = run(Options { seed, sabotage, transcript: true, record: record.is_some() });
+    let verdict = run(Options {
+        seed,
+        sabotage,
+        several_relays: arguments.several_relays,
+        transcript: true,
+        record: record.is_some(),
+    });
     println!("{}", last_lines(&verdict.transcript, arguments.last.unwrap_or(usize::MAX)));
     println!("{verdict}");
     for Recording { name, bytes } in &verdict.recordings {
@@ -104,7 +113,7 @@ fn all(arguments: &Arguments) -> bool {
         None if arguments.saved => {}
         None => seeds.extend(1..=100),
     }
-    let outcome = run_all(&seeds, jobs(arguments));
+    let outcome = run_all(&seeds, arguments.several_relays, jobs(arguments));
     let failed = outcome.failed.len() as u64;
     println!("{} passed, {failed} failed", outcome.seeds - failed);
     failed == 0

@@ -14,6 +14,8 @@ use std::collections::BTreeMap;
 pub struct Member {
     pub id: NodeId,
     pub profile: Profile,
+    /// The relay that it runs in, and dies with.
+    pub host: Option<usize>,
     pub clock: WallClock,
     pub disk: Disk,
     pub full_until: Time,
@@ -32,6 +34,7 @@ pub struct Process {
     pub held: BTreeMap<PersistSequence, Vec<Outgoing>>,
     pub syncs: Syncs,
     pub deadline: u64,
+    proposed: Option<ClusterId>,
 }
 
 /// Group commit, as in the real drivers: writes that arrive during a sync share the next one.
@@ -86,7 +89,17 @@ impl Process {
 impl Member {
     pub fn new(id: NodeId, profile: Profile, clock: WallClock, disk: Disk) -> Member {
         let full_until = Time::ZERO;
-        Member { id, profile, clock, disk, full_until, process: None, recordings: Vec::new(), boot: 0 }
+        Member {
+            id,
+            profile,
+            host: None,
+            clock,
+            disk,
+            full_until,
+            process: None,
+            recordings: Vec::new(),
+            boot: 0,
+        }
     }
 
     /// Starts a process on what the disk holds.
@@ -119,15 +132,21 @@ impl Member {
             held: BTreeMap::new(),
             syncs: Syncs { running_until: now, next_until: now },
             deadline: 0,
+            proposed: None,
         });
         Ok(())
     }
 
-    pub fn claim(&self, rng: &mut Rng) -> Claim {
-        match self.disk.cluster() {
+    /// A process proposes the same cluster each time.
+    pub fn claim(&mut self, rng: &mut Rng) -> Option<Claim> {
+        let process = self.process.as_mut()?;
+        Some(match self.disk.cluster() {
             Some(cluster) => Claim::Member(cluster),
-            None => Claim::Fresh { proposed: ClusterId::random(rng) },
-        }
+            None => {
+                let drawn = ClusterId::random(rng);
+                Claim::Fresh { proposed: *process.proposed.get_or_insert(drawn) }
+            }
+        })
     }
 
     pub fn crash(&mut self, rng: &mut Rng) {

@@ -1,9 +1,8 @@
 //! The simulated network: connections to the relay, partitions, loss, duplication and delay.
 
-use base::ids::{ClusterId, NodeId};
+use base::ids::NodeId;
 use base::rng::Rng;
 use base::time::Duration;
-use node::program::Level;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -30,11 +29,6 @@ pub struct Network {
     next_connection: u64,
     /// For each broken connection, how many of its frames are still delivered.
     delivered_before_close: BTreeMap<u64, u64>,
-    pub room: Room,
-    /// The cluster keeps the room, and may store something.
-    pub is_reserved: bool,
-    /// What the room's cluster has reached.
-    pub level: Level,
 }
 
 /// One node's connection to the relay.
@@ -53,15 +47,6 @@ pub struct FrameId {
     number: u64,
 }
 
-/// What the relay remembers of the room.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Room {
-    Empty,
-    /// Until the founder says that its disk holds the cluster.
-    Founding(NodeId, ClusterId),
-    Founded(ClusterId),
-}
-
 impl Network {
     pub fn new() -> Network {
         Network {
@@ -70,9 +55,6 @@ impl Network {
             connections: BTreeMap::new(),
             next_connection: 0,
             delivered_before_close: BTreeMap::new(),
-            room: Room::Empty,
-            is_reserved: false,
-            level: Level::FIRST,
         }
     }
 
@@ -86,9 +68,6 @@ impl Network {
         if let Some(Connection { number, sent, arrived }) = self.connections.remove(&node) {
             let got_out = if rng.below(2) == 0 { 0 } else { rng.below(sent - arrived + 1) };
             self.delivered_before_close.insert(number, arrived + got_out);
-        }
-        if matches!(self.room, Room::Founding(founder, _) if founder == node) {
-            self.room = Room::Empty;
         }
     }
 

@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "76d1800385a39546327e39d773ce7d0cd6e1a4e7dc734edf15a99a17c924fbcf";
+pub const DIGEST: &str = "9bcbac9ca50effd1d45bd47aa05baffd7a2d225baf44c1721f60ccefee6d7406";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -28,7 +28,7 @@ struct Progress {
 }
 
 /// Runs all `seeds`, and says at once which of them failed.
-pub fn run_all(seeds: &[u64], jobs: usize) -> Outcome {
+pub fn run_all(seeds: &[u64], several_relays: bool, jobs: usize) -> Outcome {
     let next = AtomicUsize::new(0);
     let now = Instant::now();
     let progress = Mutex::new(Progress { outcome: Outcome::default(), began: now, told: now });
@@ -36,9 +36,10 @@ pub fn run_all(seeds: &[u64], jobs: usize) -> Outcome {
         for _ in 0..jobs {
             scope.spawn(|| {
                 while let Some(&seed) = seeds.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let verdict = run(Options { seed, ..Options::default() });
+                    let options = Options { seed, several_relays, ..Options::default() };
+                    let verdict = run(options);
                     let mut progress = progress.lock().expect("the lock is not poisoned");
-                    progress.add(seed, &verdict, seeds.len());
+                    progress.add(options, &verdict, seeds.len());
                 }
             });
         }
@@ -50,15 +51,17 @@ pub fn run_all(seeds: &[u64], jobs: usize) -> Outcome {
 }
 
 impl Progress {
-    fn add(&mut self, seed: u64, verdict: &Verdict, seeds: usize) {
+    fn add(&mut self, options: Options, verdict: &Verdict, seeds: usize) {
+        let seed = options.seed;
         let outcome = &mut self.outcome;
         outcome.total.add(verdict);
         outcome.seeds += 1;
         if verdict.violation.is_some() {
             outcome.failed.push(seed);
-            let again = run(Options { seed, transcript: true, ..Options::default() });
+            let again = run(Options { transcript: true, ..options });
             println!("{}", last_lines(&again.transcript, LINES_SHOWN));
-            println!("seed {seed}: {verdict}\n  cargo xtask sim --seed {seed}");
+            let flag = if options.several_relays { " --several-relays" } else { "" };
+            println!("seed {seed}: {verdict}\n  cargo xtask sim --seed {seed}{flag}");
         }
         let interval = if std::io::stderr().is_terminal() { PROGRESS_SHOWN } else { PROGRESS_KEPT };
         if self.told.elapsed() >= interval {

@@ -2,6 +2,7 @@
 
 use crate::checker::Violation;
 use crate::stores;
+use crate::world::mesh::SHARED_VOTES;
 use node::NodeConfig;
 use raft::Mutation;
 use std::fmt;
@@ -42,6 +43,10 @@ enum Rule {
     Reassignment,
     /// A failed sync or a power failure loses acknowledged data.
     Storage(stores::Rule),
+    /// A rule of the relays.
+    Broker(broker::Mutation),
+    /// The nodes of one relay have a majority of the votes.
+    Machines,
 }
 
 const ALL: &[Sabotage] = &[
@@ -69,6 +74,11 @@ const ALL: &[Sabotage] = &[
     broken("rows-before-bytes", Rule::Storage(stores::Rule::BytesFirst), 100),
     broken("not-written-again", Rule::Storage(stores::Rule::WrittenAgain), 500),
     broken("stores-unreserved", Rule::Reservation, 10),
+    broken("founds-unasked", Rule::Broker(broker::Mutation::FoundsUnasked), 100),
+    broken("confirms-unrecorded", Rule::Broker(broker::Mutation::ConfirmsUnrecorded), 100),
+    broken("older-seat-wins", Rule::Broker(broker::Mutation::OlderSeatWins), 100),
+    broken("links-speak-for-all", Rule::Broker(broker::Mutation::LinksSpeakForAll), 100),
+    broken("votes-in-one-process", Rule::Machines, 200),
 ];
 
 const fn safety(name: &'static str, mutation: Mutation, seeds_max: u64) -> Sabotage {
@@ -100,7 +110,8 @@ impl Sabotage {
             Rule::Reservation => config.mutation = Some(node::Mutation::StoresUnreserved),
             Rule::Guests => config.mutation = Some(node::Mutation::GuestsVote),
             Rule::Copies => config.mutation = Some(node::Mutation::MemoryKeeps),
-            Rule::Verification | Rule::Storage(_) => {}
+            Rule::Machines => config.mutation = Some(node::Mutation::VotesInOneProcess),
+            Rule::Verification | Rule::Storage(_) | Rule::Broker(_) => {}
         }
     }
 
@@ -109,6 +120,17 @@ impl Sabotage {
             Rule::Storage(rule) => Some(rule),
             _ => None,
         }
+    }
+
+    pub fn of_broker(self) -> Option<broker::Mutation> {
+        match self.rule {
+            Rule::Broker(mutation) => Some(mutation),
+            _ => None,
+        }
+    }
+
+    pub fn needs_several_relays(self) -> bool {
+        matches!(self.rule, Rule::Broker(_) | Rule::Machines)
     }
 
     pub fn verifies_reads(self) -> bool {
@@ -127,6 +149,13 @@ impl Sabotage {
             // The leader may notice first that a text is lost, and give up its counts.
             Rule::Copies => matches!(violation, Violation::NoRecovery(_) | Violation::Workload(_)),
             Rule::Reservation => matches!(violation, Violation::Unreserved { .. }),
+            Rule::Broker(mutation) => match mutation {
+                broker::Mutation::FoundsUnasked => matches!(violation, Violation::TwoClusters { .. }),
+                broker::Mutation::ConfirmsUnrecorded => matches!(violation, Violation::Unrecorded { .. }),
+                broker::Mutation::OlderSeatWins => matches!(violation, Violation::TwoSeats { .. }),
+                broker::Mutation::LinksSpeakForAll => matches!(violation, Violation::Forged { .. }),
+            },
+            Rule::Machines => matches!(violation, Violation::NoRecovery(missing) if missing == SHARED_VOTES),
             Rule::Levels => matches!(violation, Violation::Fatal { .. }),
             Rule::Storage(_) => matches!(violation, Violation::Lost { .. }),
             Rule::Verification | Rule::Opinions => matches!(violation, Violation::Workload(_)),

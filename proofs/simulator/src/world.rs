@@ -9,27 +9,30 @@ use crate::local_clock::ClockBounds;
 use crate::member::Member;
 use crate::memory::MemoryTabs;
 use crate::network::{FrameId, Network};
+use crate::relays::Relays;
 use crate::sabotage::Sabotage;
 use crate::stores::Disks;
 use crate::targeted_crash::TargetedCrash;
 use crate::transcript::Transcript;
 use crate::upgrades::Upgrades;
 use crate::workload::Workload;
-use base::ids::NodeId;
+use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
 use node::wire::peer::PeerMessage;
-use node::wire::session::{Frame, Kind, Peer};
+use node::wire::session::{Frame, Kind};
 use node::{BlockOp, ComputeTask, Input, NodeConfig, Outgoing, PersistSequence, Ready, RequestId};
 use std::collections::BTreeMap;
 use std::fmt;
 
 mod dispatch;
 mod driver;
+mod failover;
 mod foreign_version;
 mod freezing;
 mod inject;
 mod lifecycle;
+pub(crate) mod mesh;
 mod old_log;
 mod recovery;
 mod relaying;
@@ -51,6 +54,8 @@ const STEPS_MAX: u64 = 3_000_000;
 pub struct Options {
     pub seed: u64,
     pub sabotage: Option<Sabotage>,
+    /// Whether the cluster has several relays, which fail too.
+    pub several_relays: bool,
     pub transcript: bool,
     /// Whether to record each process's inputs.
     pub record: bool,
@@ -87,6 +92,9 @@ pub struct Verdict {
     pub frames_ignored: u64,
     /// Runs in which no watcher observed some change.
     pub gaps: u64,
+    /// Runs that ended by killing the leader's relay, and the longest time without a leader after that.
+    pub failovers: u64,
+    pub failover_max: Duration,
     pub transcript: String,
     /// Each process's, for `wordraft replay`.
     pub recordings: Vec<Recording>,
@@ -107,6 +115,8 @@ impl Verdict {
         self.undecided += other.undecided;
         self.frames_ignored += other.frames_ignored;
         self.gaps += other.gaps;
+        self.failovers += other.failovers;
+        self.failover_max = self.failover_max.max(other.failover_max);
     }
 }
 
@@ -134,7 +144,15 @@ impl fmt::Display for Verdict {
             f,
             ", {} liars named, {} frames ignored, {} histories UNDECIDED, {} with changes that no client watched",
             self.liars_named, self.frames_ignored, self.undecided, self.gaps
-        )
+        )?;
+        if self.failovers > 0 {
+            write!(
+                f,
+                ", {} leaders killed with their relay and replaced within {:?}",
+                self.failovers, self.failover_max
+            )?;
+        }
+        Ok(())
     }
 }
 
@@ -162,6 +180,8 @@ pub fn run(options: Options) -> Verdict {
         undecided: u64::from(world.undecided),
         frames_ignored: world.frames_ignored(),
         gaps: u64::from(!world.told_in_full),
+        failovers: world.failover.iter().count() as u64,
+        failover_max: world.failover.unwrap_or_default(),
         transcript: world.transcript.take(),
         recordings,
     }
@@ -174,6 +194,10 @@ pub(crate) struct World {
     agenda: EventQueue<Due>,
     members: BTreeMap<NodeId, Member>,
     network: Network,
+    relays: Relays,
+    /// The cluster that has acknowledged stored data.
+    acknowledging: Option<ClusterId>,
+    failover: Option<Duration>,
     checkers: Checkers,
     durability: DurabilityCheck,
     workload: Workload,
@@ -184,7 +208,7 @@ pub(crate) struct World {
     memory: MemoryTabs,
     named: u64,
     /// A member of another version.
-    foreign: Option<Peer>,
+    foreign: Option<NodeId>,
     undecided: bool,
     told_in_full: bool,
     transcript: Transcript,
@@ -213,7 +237,8 @@ enum Due {
         to: NodeId,
         connection: u64,
         from: NodeId,
-        frame_id: FrameId,
+        /// `None` if the sender disconnected while the frame was between two relays.
+        frame_id: Option<FrameId>,
         frame: Frame,
     },
     /// A notification from the relay.
@@ -259,6 +284,7 @@ enum Due {
     Thaw {
         node: NodeId,
     },
+    Relay(mesh::RelayEvent),
     Fault,
     Client,
     Turn(Turn),
@@ -307,6 +333,8 @@ impl World {
         let keys = Clients::new(&mut rng);
         let clock_bounds = ClockBounds::draw(&mut rng);
         config.raft.lease_reads = rng.below(4) == 0;
+        let several_relays =
+            options.several_relays || options.sabotage.is_some_and(Sabotage::needs_several_relays);
         World {
             now: START,
             rng,
@@ -314,6 +342,13 @@ impl World {
             agenda: EventQueue::new(),
             members: BTreeMap::new(),
             network: Network::new(),
+            relays: Relays::of_seed(
+                options.seed,
+                several_relays,
+                options.sabotage.and_then(Sabotage::of_broker),
+            ),
+            acknowledging: None,
+            failover: None,
             checkers: Checkers::default(),
             durability: DurabilityCheck::default(),
             workload: Workload::new(faulty.verify),
@@ -347,9 +382,11 @@ impl World {
     fn live(&mut self) -> Result<(), Violation> {
         let servers = 1 + self.rng.below(4);
         let tabs = if servers < 2 { 2 + self.rng.below(2) } else { self.rng.below(3) };
+        self.start_relays();
         for _ in 0..servers {
             self.newcomer(Kind::Server);
         }
+        self.host_servers();
         for _ in 0..tabs {
             self.newcomer(Kind::Tab);
         }
@@ -376,7 +413,10 @@ impl World {
             if !self.troubled && self.now.since(looked_at) > Duration::from_millis(500) {
                 looked_at = self.now;
                 match self.what_is_missing()? {
-                    None => return self.check_disks().and_then(|()| self.judge()),
+                    None => {
+                        self.failover = self.fail_over()?;
+                        return self.check_disks().and_then(|()| self.judge());
+                    }
                     Some(missing) if self.now > end => {
                         return Err(Violation::NoRecovery(missing));
                     }
@@ -409,16 +449,11 @@ impl World {
     }
 
     fn send(&mut self, from: NodeId, outgoing: Vec<Outgoing>) -> Result<(), Violation> {
-        for Outgoing { to, class: _, frame } in outgoing {
+        for Outgoing { to, class, frame } in outgoing {
             if let Ok(PeerMessage::Raft(message)) = PeerMessage::from_frame(&frame) {
                 self.durability.hear(from, to, &message)?;
             }
-            let Some(connection) = self.network.connection_of(to) else { continue };
-            let Some(frame_id) = self.network.post(from) else { continue };
-            for delay in self.network.deliveries(from, to, &mut self.rng) {
-                let due = Due::Frame { to, connection, from, frame_id, frame: frame.clone() };
-                self.agenda.plan(self.now + delay, due);
-            }
+            self.route(from, to, class, frame);
         }
         Ok(())
     }

@@ -1,11 +1,11 @@
 //! Announces and finds relays in the local network, with DNS-SD over multicast DNS (RFC 6763, RFC 6762).
 //!
-//! A relay announces its name, address and room, whether the room has a secret, and how to verify its certificate. It
+//! A relay announces its name, address, room and cluster, whether the room has a secret, and how to verify its certificate. It
 //! never announces the secret.
 
 use crate::entrance::{PublicUrl, leads_to};
 use crate::os;
-use base::ids::RoomName;
+use base::ids::{ClusterId, RoomName};
 use data_encoding::HEXLOWER;
 use futures_util::future::join_all;
 use mdns_sd::{IfKind, IfPredicate, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
@@ -42,6 +42,9 @@ pub struct Announcement {
     daemon: ServiceDaemon,
     /// The instance name. A number is appended if another relay already has it.
     pub name: String,
+    host: String,
+    listen: SocketAddr,
+    properties: Vec<(&'static str, String)>,
 }
 
 /// How to verify a relay's certificate.
@@ -57,6 +60,8 @@ pub enum Certificate {
 pub struct FoundRelay {
     pub name: String,
     pub room: RoomName,
+    /// `None` if the room has none yet, or the relay is of an earlier release.
+    pub cluster: Option<ClusterId>,
     /// One of its addresses, preferably one that is reachable from here.
     pub address: SocketAddr,
     pub needs_secret: bool,
@@ -80,14 +85,16 @@ pub fn announce(
         ("secret", if needs_secret { "yes" } else { "no" }.to_owned()),
     ];
     properties.extend(certificate.map(|certificate| (CERTIFICATE, certificate.to_text())));
-    let service = ServiceInfo::new(SERVICE, &name, &host, (), listen.port(), &properties[..])?;
-    // The library polls for address changes every few seconds.
-    let mut service = service.enable_addr_auto();
-    let reaches = IfPredicate::new(move |interface| leads_to(listen.ip(), interface.ip()));
-    service.set_interfaces(vec![IfKind::Predicate(reaches)]);
-    let daemon = ServiceDaemon::new()?;
-    daemon.register(service)?;
-    Ok(Announcement { daemon, name })
+    let announcement = Announcement { daemon: ServiceDaemon::new()?, name, host, listen, properties };
+    announcement.register(&announcement.properties)?;
+    Ok(announcement)
+}
+
+impl FoundRelay {
+    /// Whether both are known to serve the same cluster.
+    pub fn has_cluster_of(&self, other: &FoundRelay) -> bool {
+        self.cluster.is_some() && (self.cluster, &self.room) == (other.cluster, &other.room)
+    }
 }
 
 impl Certificate {
@@ -108,6 +115,21 @@ impl Certificate {
 }
 
 impl Announcement {
+    /// Adds the room's cluster to the announcement, or replaces it.
+    pub fn set_cluster(&self, cluster: ClusterId) -> Result<(), DiscoveryError> {
+        self.register(&[&self.properties[..], &[("cluster", cluster.to_string())]].concat())
+    }
+
+    fn register(&self, properties: &[(&str, String)]) -> Result<(), DiscoveryError> {
+        let listen = self.listen;
+        let service = ServiceInfo::new(SERVICE, &self.name, &self.host, (), listen.port(), properties)?;
+        // The library polls for address changes every few seconds.
+        let mut service = service.enable_addr_auto();
+        let reaches = IfPredicate::new(move |interface| leads_to(listen.ip(), interface.ip()));
+        service.set_interfaces(vec![IfKind::Predicate(reaches)]);
+        Ok(self.daemon.register(service)?)
+    }
+
     /// Sends goodbye packets, so that clients drop the relay from their caches.
     pub async fn withdraw(self) {
         if let Ok(ended) = self.daemon.shutdown() {
@@ -153,7 +175,8 @@ async fn relay_of(service: &ResolvedService) -> Option<FoundRelay> {
     let address = best_of(addresses.collect(), service.port).await?;
     let name = mdns_sd::instance_name_unescaped(&service.fullname);
     let certificate = service.get_property_val_str(CERTIFICATE).and_then(Certificate::from_text);
-    Some(FoundRelay { name, room, address, needs_secret, certificate })
+    let cluster = service.get_property_val_str("cluster").and_then(|cluster| cluster.parse().ok());
+    Some(FoundRelay { name, room, cluster, address, needs_secret, certificate })
 }
 
 /// The first reachable address, IPv4 first. Falls back to an unreachable one, which an error can then name.

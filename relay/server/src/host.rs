@@ -1,5 +1,7 @@
 //! Starts and stops a relay with its hosted nodes. They share one process, one address and one data directory.
 
+mod files;
+
 use crate::driver::{
     self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeHandle, StartError, Way,
 };
@@ -9,27 +11,31 @@ use crate::http::tls_onboarding::{self, UntrustedAuthority};
 use crate::http::{self, AppState, OpenUploads};
 use crate::listener::{Routes, Server, Tls};
 use crate::memcached;
+use crate::mesh::{self, Mesh, MeshOptions};
 use crate::observer::{ObserverConfig, ObserverNode};
 use crate::other_rooms::OtherRooms;
-use crate::secret::{self, SecretError};
+use crate::secret::{SecretError, Secrets};
 use axum::Router;
-use base::ids::RoomName;
+use base::ids::{ClusterId, RoomName};
 use base::limits;
+use files::RelayFiles;
+use futures_util::future::OptionFuture;
 use node::NodeConfig;
-use node::wire::fragment::Pass;
+use node::wire::fragment::{Fingerprint, Pass};
 use node::wire::identity::RoomToken;
-use relay::broker::Gate;
 use relay::broker::faults::Chaos;
 use relay::broker::hub::Hub;
-use relay::broker::rooms::{RoomRecords, RoomRecordsError};
+use relay::broker::rooms::RoomRecordsError;
+use relay::broker::{Gate, RelayState};
 use relay::entrance::{Entrance, Origin, origin};
 use relay::os;
 use relay::tls::{self, Certificates, TlsError};
 use std::io;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpSocket};
+use tokio::task::JoinHandle;
 use url::Host;
 
 const LOG: &str = "relay::server::relay";
@@ -37,8 +43,9 @@ const LOG: &str = "relay::server::relay";
 #[derive(Clone, Debug)]
 pub struct RelayOptions {
     pub listen: SocketAddr,
-    /// Nodes hosted in this process.
-    pub nodes: usize,
+    pub join: Join,
+    /// Nodes hosted in this process. `None`: three, or one if there are other relays.
+    pub nodes: Option<usize>,
     /// `None`: a directory for this port in the user's data directory.
     pub data: Option<PathBuf>,
     /// The room of the hosted nodes and of the link.
@@ -62,6 +69,22 @@ pub struct RelayOptions {
     pub config: NodeConfig,
 }
 
+/// The other relays, from the link in `--join`. The default is none.
+#[derive(Clone, Default)]
+pub struct Join {
+    /// `http://HOST:PORT`. They may include this relay.
+    pub origins: Vec<String>,
+    pub secret: Option<String>,
+    pub authority: Option<Fingerprint>,
+}
+
+/// Omits the secret.
+impl std::fmt::Debug for Join {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Join").field("origins", &self.origins).finish_non_exhaustive()
+    }
+}
+
 /// Runs until [`RunningRelay::shutdown`].
 #[derive(Debug)]
 pub struct RunningRelay {
@@ -79,6 +102,8 @@ pub struct RunningRelay {
     observer: ObserverNode,
     other_rooms: OtherRooms,
     hub: Arc<Hub>,
+    room: RoomName,
+    dialler: JoinHandle<()>,
     server: Server,
     _directory: DataDirectory,
 }
@@ -91,6 +116,10 @@ pub enum HostError {
     MemcachedNeedsNode,
     #[error("a relay that only this machine reaches has no secret to replace: leave --new-secret out")]
     NoSecret,
+    #[error("--join needs the room's secret: use the whole link, with the part after #, or --secret-file")]
+    JoinNeedsSecret,
+    #[error("the link in --join has another secret than --secret-file: leave one of them out")]
+    TwoSecrets,
     #[error("cannot listen on {address}: {source}")]
     Listen { address: SocketAddr, source: io::Error },
     #[error(transparent)]
@@ -107,26 +136,26 @@ pub enum HostError {
 
 /// Listens, opens the directory, starts the nodes, and serves.
 pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
-    if options.memcached.is_some() && options.nodes == 0 {
+    if options.memcached.is_some() && options.nodes == Some(0) {
         return Err(HostError::MemcachedNeedsNode);
     }
     let (listener, addr) = bind(options.listen, "--listen").await?;
-    let for_memcached = match options.memcached {
-        Some(address) => Some(bind(address, "--memcached").await?),
-        None => None,
-    };
-    let data = match &options.data {
-        Some(path) => path.clone(),
-        None => driver::user_directory()?.join(format!("relay-{}", addr.port())),
-    };
-    let RelayFiles { directory, certificates, records, secret, secret_file } = open(&data, &options)?;
-    let RelayOptions { listen, room, public_url, config, .. } = options;
-    let token = secret.as_deref().map(RoomToken::member);
+    let for_memcached = OptionFuture::from(options.memcached.map(|address| bind(address, "--memcached")));
+    let for_memcached = for_memcached.await.transpose()?;
+    let default_data = || driver::user_directory().map(|home| home.join(format!("relay-{}", addr.port())));
+    let data = options.data.clone().map_or_else(default_data, Ok)?;
+    let files = files::open(&data, &options).await?;
+    let mesh = mesh_options(&options, &files, addr);
+    let RelayFiles { directory, identity, certificates, records, secrets, nodes } = files;
+    let Secrets { current: secret, file: secret_file, .. } = secrets;
+    let RelayOptions { listen, join, room, public_url, config, .. } = options;
+    let (token, scheme) = (mesh.token.clone(), mesh.scheme);
     let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes())));
-    let hub = Hub::new(records, Gate::new(token.clone()), chaos.clone(), listen.port() != 0);
+    let gate = Gate::new(token.clone(), mesh::id_of(&identity));
+    let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins);
+    let mesh = Mesh::new(mesh, hub.clone());
 
     let has_tls = certificates.is_some();
-    let scheme = if has_tls { "https" } else { "http" };
     let (place, http) = match &public_url {
         Some(url) => (Origin::Known(url.as_str().to_owned()), url.as_str().to_owned()),
         None => (Origin::Here { scheme, listen: addr }, origin(scheme, addr)),
@@ -135,7 +164,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let folder = data.display().to_string();
     let other_rooms = OtherRooms::new(hub.clone(), directory.path().join("observers"), config.clone());
     let hosting = Hosting { hub: hub.clone(), room: room.clone(), http, data, domain, config };
-    let (observer, nodes) = start_nodes(hosting, options.nodes, options.threads).await?;
+    let (observer, nodes) = start_nodes(hosting, nodes, options.threads).await?;
 
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
@@ -152,7 +181,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         entrance,
         uploads: OpenUploads::open(directory.path().join("uploads"), room.clone()),
     };
-    let server = serve(listener, state, hub.clone(), public_url, certificates);
+    let server = serve(listener, state, &hub, &mesh, public_url, certificates);
     let (memcached, memcached_listener) = for_memcached
         .map(|(listener, bound)| (bound, memcached::Listener::start(listener, nodes.clone())))
         .unzip();
@@ -173,45 +202,40 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         observer,
         other_rooms,
         hub,
+        room,
+        dialler: tokio::spawn(mesh.dial_all()),
         server,
         _directory: directory,
     })
 }
 
-/// The relay's locked directory, and its contents.
-struct RelayFiles {
-    directory: DataDirectory,
-    certificates: Option<Certificates>,
-    records: RoomRecords,
-    secret: Option<String>,
-    secret_file: Option<PathBuf>,
+fn mesh_options(options: &RelayOptions, files: &RelayFiles, listen: SocketAddr) -> MeshOptions {
+    let own_authority = files.certificates.as_ref().and_then(Certificates::fingerprint);
+    let has_public_certificate = files.certificates.is_some() && own_authority.is_none();
+    MeshOptions {
+        identity: files.identity.clone(),
+        room: options.room.clone(),
+        token: files.secrets.current.as_deref().map(RoomToken::member),
+        former_token: files
+            .secrets
+            .former
+            .as_ref()
+            .map(|(secret, until)| (RoomToken::member(secret), *until)),
+        authority: options.join.authority.or(own_authority),
+        join: options.join.origins.clone(),
+        scheme: if files.certificates.is_some() { "https" } else { "http" },
+        listen,
+        public: options.public_url.as_ref().map(|url| url.as_str().to_owned()),
+        is_only_public: has_public_certificate || listen.ip().is_loopback(),
+    }
 }
 
-fn open(data: &Path, options: &RelayOptions) -> Result<RelayFiles, HostError> {
-    let directory = DataDirectory::open(&data.join("relay"))?;
-    let path = directory.path();
-    let only_here = options.listen.ip().is_loopback() && options.public_url.is_none();
-    if options.new_secret && only_here {
-        return Err(HostError::NoSecret);
-    }
-    let host = options.public_url.as_ref().and_then(PublicUrl::host);
-    let certificates =
-        options.tls.clone().map(|source| Certificates::open(source, host, path)).transpose()?;
-    let records = RoomRecords::open(path)?;
-    if options.new_secret {
-        secret::make(path)?;
-    }
-    let secret = secret::of_room(only_here, options.secret_file.as_deref(), path)?;
-    let secret_file =
-        secret.as_ref().map(|_| options.secret_file.clone().unwrap_or_else(|| secret::file_in(path)));
-    Ok(RelayFiles { directory, certificates, records, secret, secret_file })
-}
-
-/// Serves the API, the page and the members' WebSocket, and starts renewing the certificate.
+/// Serves the API, the page and the WebSockets of members and relays, and starts renewing the certificate.
 fn serve(
     listener: TcpListener,
     state: AppState,
-    hub: Arc<Hub>,
+    hub: &Arc<Hub>,
+    mesh: &Arc<Mesh>,
     public_url: Option<PublicUrl>,
     certificates: Option<Certificates>,
 ) -> Server {
@@ -219,8 +243,12 @@ fn serve(
         Some(Host::Domain(name)) => name,
         _ => os::local_name(),
     };
-    let admission = Arc::new(Admission { has_secret: state.token.is_some(), public_url });
-    let router = http::router(state).merge(crate::socket::router(hub));
+    let admission =
+        Arc::new(Admission { has_secret: state.token.is_some(), public_url, hub: Some(hub.clone()) });
+    let authority = certificates.as_ref().and_then(Certificates::authority);
+    let issuer = authority.map(|authority| http::certificate::router(authority, state.token.clone()));
+    let sockets = crate::socket::router(hub.clone()).merge(mesh.router());
+    let router = http::router(state).merge(sockets).merge(issuer.unwrap_or_default());
     let tls = certificates.as_ref().map(|it| with_tls(it, name, router.clone()));
     let server = Server::start(listener, Routes { admission, router, tls });
     certificates.into_iter().for_each(Certificates::keep_up);
@@ -228,11 +256,18 @@ fn serve(
 }
 
 impl RunningRelay {
+    /// The cluster in the main room, once it has one.
+    pub fn cluster(&self) -> Option<ClusterId> {
+        self.hub.cluster_of(&self.room)
+    }
+
     /// Shuts down gracefully: transfers leadership, finishes open requests, and returns when all files are closed.
     pub async fn shutdown(mut self) {
         drop(self.memcached_listener);
         // This comes first, because a transfer needs the relay. Without remote members, no node could take over.
-        let has_others = self.hub.traffic().connections > self.nodes.len() as u64;
+        let is_linked =
+            self.hub.mesh_status(&self.room).relays.iter().any(|it| it.state == RelayState::Linked);
+        let has_others = is_linked || self.hub.traffic().connections > self.nodes.len() as u64;
         for node in self.nodes.iter().filter(|_| has_others) {
             node.leave(true).await;
         }
@@ -243,6 +278,7 @@ impl RunningRelay {
         self.observer.shutdown().await;
         self.other_rooms.shutdown().await;
         self.hub.shut_down();
+        self.dialler.abort();
         self.server.drain().await;
     }
 }
@@ -280,7 +316,7 @@ struct Hosting {
 
 async fn start_nodes(
     hosting: Hosting,
-    count: usize,
+    folders: Vec<PathBuf>,
     threads: Option<usize>,
 ) -> Result<(ObserverNode, Vec<NodeHandle>), HostError> {
     let Hosting { hub, room, http, data, domain, config } = hosting;
@@ -290,12 +326,13 @@ async fn start_nodes(
         data: data.join("guest"),
         config: config.clone(),
     })?;
+    let count = folders.len();
     let threads = if count == 0 { 0 } else { threads.unwrap_or_else(driver::cores).max(1) };
     let pool = Arc::new(ComputePool::new(threads).map_err(StartError::from)?);
     let mut nodes = Vec::with_capacity(count);
-    for number in 0..count {
+    for (number, folder) in folders.iter().enumerate() {
         let launch = Launch {
-            directory: DataDirectory::open(&data.join(format!("node-{}", number + 1)))?,
+            directory: DataDirectory::open(folder)?,
             way: Way::Hosted { hub: hub.clone(), room: room.clone() },
             name: None,
             http: Some(http.clone()),
@@ -347,7 +384,8 @@ mod tests {
         let data = tempfile::tempdir().unwrap();
         let relay = start(RelayOptions {
             listen: (Ipv4Addr::LOCALHOST, 0).into(),
-            nodes: 1,
+            join: Join::default(),
+            nodes: Some(1),
             data: Some(data.path().to_owned()),
             room: RoomName::default(),
             secret_file: None,

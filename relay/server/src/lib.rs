@@ -6,7 +6,7 @@
 //! - [`intake`] extracts texts from files.
 //! - [`service`] wraps a node's requests in typed calls, and [`api`] has their JSON.
 //! - [`backup`] and [`recovery`] make a new cluster from a file, or from one server's data.
-//! - [`http`] and [`memcached`] serve clients, and [`socket`] serves members.
+//! - [`http`] and [`memcached`] serve clients, [`socket`] serves members, and `mesh` links to other relays.
 //! - [`host`] runs a relay with its nodes, and [`standalone`] a single node.
 //!
 //! Each module that logs names its target in a constant `LOG`. Operators filter by targets, so they stay when code moves.
@@ -25,6 +25,7 @@ mod long_work;
 pub mod machine;
 pub mod memcached;
 mod memory;
+mod mesh;
 mod observer;
 mod other_rooms;
 pub mod person;

@@ -2,7 +2,7 @@
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
-use crate::http::{Reason, access, body, events, page};
+use crate::http::{Reason, access, body, cross_origin, events, page};
 use crate::keep_alive;
 use axum::Router;
 use axum::body::Body;
@@ -221,10 +221,14 @@ async fn answer(
     let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
     request.extensions_mut().insert(ConnectInfo(from));
     let request = body::drain_on_drop(request.map(Body::new));
-    let response = match admission.check(&request) {
-        Ok(()) => routes.oneshot(request).await?,
-        Err(refused) => refused.into_response(),
+    let origin = admission.page_of_relay(request.headers());
+    let preflight = origin.as_ref().and_then(|_| cross_origin::preflight(&request));
+    let mut response = match (admission.check(&request), preflight) {
+        (Ok(()), Some(preflight)) => preflight,
+        (Ok(()), None) => routes.oneshot(request).await?,
+        (Err(refused), _) => refused.into_response(),
     };
+    origin.into_iter().for_each(|origin| cross_origin::allow(origin, &mut response));
     log_request(from, &method, &response);
     Ok(end_streams(stopped, credential, page::secure(response, isolate)))
 }

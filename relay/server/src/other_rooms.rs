@@ -125,15 +125,15 @@ mod tests {
     #[tokio::test]
     async fn observers_are_limited_and_end_after_the_last_member() {
         let data = tempfile::tempdir().unwrap();
-        let hub = Hub::new(RoomRecords::open(data.path()).unwrap(), Gate::default(), None, false);
+        let hub = Hub::new(RoomRecords::open(data.path()).unwrap(), Gate::default(), None, false, Vec::new());
         let rooms = OtherRooms::new(hub.clone(), data.path().join("observers"), NodeConfig::default());
         let rooms = OtherRooms { check_interval: Duration::from_millis(10), ..rooms };
         let name = |number: usize| format!("room-{number}").parse::<RoomName>().unwrap();
         let join = |number: usize| {
             let (node, claim) =
                 (NodeId::from_bytes([1; 10]), Claim::Fresh { proposed: ClusterId::from_bytes([2; 10]) });
-            hub.attach(&name(number), Admitted { node, claim, profile: Profile::new("Ada", Kind::Tab) })
-                .unwrap()
+            let (profile, attempt) = (Profile::new("Ada", Kind::Tab), Default::default());
+            hub.attach(&name(number), Admitted { node, claim, profile, attempt, evidence: None }).unwrap()
         };
         let last = limits::OBSERVED_ROOMS_MAX;
         assert!(matches!(rooms.observer(&name(0)).await, Err(Unserved::Empty)));

@@ -31,6 +31,13 @@ struct RelayData {
     _directory: DataDirectory,
 }
 
+impl RelayData {
+    fn open(path: &Path) -> Result<RelayData, RecoveryError> {
+        let directory = DataDirectory::open(path)?;
+        Ok(RelayData { records: RoomRecords::open(path)?, _directory: directory })
+    }
+}
+
 #[derive(Debug, thiserror::Error)]
 pub enum RecoveryError {
     #[error(transparent)]
@@ -51,16 +58,15 @@ impl Recovery {
     /// Locks and reads the folder without changing it. Its relay or node must be stopped.
     pub fn open(data: &Path) -> Result<Recovery, RecoveryError> {
         let nothing = || IdleError::Nothing { path: data.to_owned() };
+        let relay = Some(data.join("relay")).filter(|relay| relay.is_dir());
+        let relay = relay.map(|relay| RelayData::open(&relay)).transpose()?;
         if DataDirectory::has_log(data) {
-            let recovery = Recovery { survivor: IdleNode::open(data)?, others: Vec::new(), relay: None };
-            return recovery.without_majority(data);
+            return Recovery { survivor: IdleNode::open(data)?, others: Vec::new(), relay }
+                .without_majority(data);
         }
-        let relay = data.join("relay");
-        if !relay.is_dir() {
+        if relay.is_none() {
             return Err(nothing().into());
         }
-        let directory = DataDirectory::open(&relay)?;
-        let records = RoomRecords::open(&relay)?;
         let mut nodes = Vec::new();
         for path in folders(data).map_err(|source| RecoveryError::Unreadable { path: data.into(), source })? {
             match IdleNode::open(&path) {
@@ -73,7 +79,6 @@ impl Recovery {
         nodes.sort_by_key(|node| (node.known.last.term, node.known.last.index));
         let survivor = nodes.pop().ok_or_else(nothing)?;
         nodes.retain(|node| node.cluster == survivor.cluster);
-        let relay = Some(RelayData { records, _directory: directory });
         Recovery { survivor, others: nodes, relay }.without_majority(data)
     }
 
@@ -117,9 +122,9 @@ impl Recovery {
             if rooms.is_empty() {
                 rooms.push(room);
             }
-            for room in rooms {
-                records.insert(room.clone(), cluster).map_err(RecoveryError::Unrecorded)?;
-            }
+            let mut recovered = records.records();
+            rooms.into_iter().for_each(|room| recovered.recover(room, cluster, survivor.cluster));
+            records.write(&recovered).map_err(RecoveryError::Unrecorded)?;
         }
         survivor.succeed(cluster)?;
         Ok(cluster)

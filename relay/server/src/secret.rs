@@ -7,10 +7,17 @@ use relay::os::replace_file;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 const LOG: &str = "relay::server::secret";
 
 const FILE_NAME: &str = "secret";
+
+/// The secret before the current one.
+const FORMER_FILE_NAME: &str = "former-secret";
+
+/// How long relays that were linked under the former secret can still link with it, so that they can be restarted one by one.
+const FORMER_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
 
 const SECRET_BYTES: usize = 16;
 
@@ -32,12 +39,30 @@ pub enum SecretError {
     Unwritable { path: PathBuf, source: io::Error },
 }
 
+pub(super) struct Secrets {
+    pub current: Option<String>,
+    /// Where `current` is stored.
+    pub file: Option<PathBuf>,
+    /// With the time until which it is valid between relays.
+    pub former: Option<(String, SystemTime)>,
+}
+
+impl Secrets {
+    pub fn read(only_here: bool, file: Option<&Path>, directory: &Path) -> Result<Secrets, SecretError> {
+        let current = of_room(only_here, file, directory)?;
+        let file = current.as_ref().map(|_| file.map_or_else(|| file_in(directory), Path::to_owned));
+        Ok(Secrets { current, file, former: former(directory) })
+    }
+}
+
+fn former(directory: &Path) -> Option<(String, SystemTime)> {
+    let path = directory.join(FORMER_FILE_NAME);
+    let since = path.metadata().ok()?.modified().ok()?;
+    Some((fs::read_to_string(path).ok()?.trim().to_owned(), since + FORMER_LIFETIME))
+}
+
 /// The secret in `file`, or else the one in `directory`, generated on first use. A local-only relay needs none.
-pub(super) fn of_room(
-    only_here: bool,
-    file: Option<&Path>,
-    directory: &Path,
-) -> Result<Option<String>, SecretError> {
+fn of_room(only_here: bool, file: Option<&Path>, directory: &Path) -> Result<Option<String>, SecretError> {
     match file {
         Some(path) => read(path).map(Some),
         None if only_here => Ok(None),
@@ -76,9 +101,29 @@ fn read(path: &Path) -> Result<String, SecretError> {
 /// Generates and saves a new secret, which invalidates all existing links.
 pub(super) fn make(directory: &Path) -> Result<String, SecretError> {
     let secret = BASE32_NOPAD.encode(&random_bytes::<SECRET_BYTES>()).to_ascii_lowercase();
-    replace_file(directory, FILE_NAME, secret.as_bytes())
-        .map_err(|source| SecretError::Unwritable { path: directory.join(FILE_NAME), source })?;
-    Ok(secret)
+    replace(directory, &secret).map(|()| secret)
+}
+
+/// Saves the secret of the link in `--join`, unless that link is from before `--new-secret`.
+pub(super) fn adopt(directory: &Path, secret: &str) -> Result<(), SecretError> {
+    if former(directory).is_some_and(|(former, _)| former == secret) {
+        tracing::warn!(target: LOG, "the link in --join has this relay's previous secret, which is ignored: use the new link");
+        return Ok(());
+    }
+    replace(directory, secret)
+}
+
+fn replace(directory: &Path, secret: &str) -> Result<(), SecretError> {
+    let write = |name: &str, text: &str| {
+        replace_file(directory, name, text.as_bytes())
+            .map_err(|source| SecretError::Unwritable { path: directory.join(name), source })
+    };
+    match fs::read_to_string(file_in(directory)) {
+        Ok(old) if old.trim() == secret => return Ok(()),
+        Ok(old) => write(FORMER_FILE_NAME, &old)?,
+        Err(_) => {}
+    }
+    write(FILE_NAME, secret)
 }
 
 #[cfg(test)]

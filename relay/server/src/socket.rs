@@ -22,10 +22,11 @@ use node::wire::session::{ClientFrame, Kind, Refusal, RelayFrame};
 use node::wire::{PIECES_SINCE, SESSION_VERSION, SESSION_VERSION_MIN};
 use relay::broker::hub::{Attachment, Hub};
 use relay::broker::mailbox::pass;
-use relay::broker::{Admitted, checked, decode, protocol};
+use relay::broker::{Admitted, Evidence, checked, decode, protocol};
 use serde::Deserialize;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout, timeout_at};
 
 const LOG: &str = "relay::server::socket";
@@ -35,6 +36,9 @@ pub const CLOSE_REFUSED: u16 = 4000;
 
 /// The limit of a Close frame.
 const CLOSE_REASON_BYTES_MAX: usize = 123;
+
+const QUEUE_TIME_MAX: Duration = Duration::from_secs(1);
+const QUEUE_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 type Stream = SplitStream<WebSocket>;
 
@@ -91,19 +95,32 @@ async fn upgrade(
         ApiError::new(rejection.status(), "bad_request", rejection.body_text())
             .hint("this is the socket of the cluster's members: open /r/ROOM in a browser, or use /api/v1")
     })?;
-    let share = handshakes.take(from.ip(), 1).ok_or_else(|| {
-        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "too many nodes are connecting")
-            .hint("try again in a moment")
-            .header(header::RETRY_AFTER, header::HeaderValue::from_static("1"))
-    })?;
-    let upgrade = upgrade
-        .read_buffer_size(limits::SOCKET_READ_BUFFER_BYTES)
-        .max_message_size(limits::SOCKET_MESSAGE_BYTES_MAX)
-        .max_frame_size(limits::SOCKET_MESSAGE_BYTES_MAX);
+    let share = handshake_share(&handshakes, from).await?;
     let origin = headers.get(header::ORIGIN).and_then(|origin| origin.to_str().ok());
     // Newer pages report this themselves.
     let has_disk = version > SESSION_VERSION_MIN || origin::gives_disk(origin);
-    Ok(upgrade.on_upgrade(move |socket| serve(hub, room, from, socket, version, has_disk, share)))
+    Ok(limited(upgrade).on_upgrade(move |socket| serve(hub, room, from, socket, version, has_disk, share)))
+}
+
+/// Waits briefly for a place among the handshakes: all members of a failed relay arrive at once, and Firefox backs off after a refusal.
+pub(crate) async fn handshake_share(handshakes: &FairShare, from: SocketAddr) -> ApiResult<Share> {
+    let deadline = Instant::now() + QUEUE_TIME_MAX;
+    while Instant::now() < deadline {
+        match handshakes.take(from.ip(), 1) {
+            Some(share) => return Ok(share),
+            None => tokio::time::sleep(QUEUE_POLL_INTERVAL).await,
+        }
+    }
+    Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "too many nodes are connecting")
+        .hint("try again in a moment")
+        .header(header::RETRY_AFTER, header::HeaderValue::from_static("1")))
+}
+
+pub(crate) fn limited(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {
+    upgrade
+        .read_buffer_size(limits::SOCKET_READ_BUFFER_BYTES)
+        .max_message_size(limits::SOCKET_MESSAGE_BYTES_MAX)
+        .max_frame_size(limits::SOCKET_MESSAGE_BYTES_MAX)
 }
 
 async fn serve(
@@ -170,15 +187,15 @@ async fn handshake(
     sink: &mut Sink,
     stream: &mut Stream,
 ) -> Result<Admitted, End> {
-    let nonce = relay::os::random_bytes();
-    sink.send(&RelayFrame::Challenge { nonce }).await?;
+    let salt = relay::os::random_bytes();
+    sink.send(&RelayFrame::Challenge { nonce: Evidence::challenge(hub.gate().relay, &salt) }).await?;
     let hello = loop {
         match next(stream).await? {
             Incoming::Frame(bytes) => break bytes,
             Incoming::KeepAlive => {}
         }
     };
-    let mut admitted = hub.gate().check(room, &nonce, &hello).map_err(End::Refused)?;
+    let mut admitted = hub.gate().check(room, &salt, &hello).map_err(End::Refused)?;
     admitted.profile.durable &= has_disk;
     // All members see the address, so it is set only for servers, to protect the privacy of browser users.
     sink.is_server = admitted.profile.kind == Kind::Server;

@@ -104,7 +104,7 @@ async fn start_with_http(
     let node = driver::start_node(options).await?;
     event_log::start(&node);
     let nodes = vec![node.clone()];
-    let admission = Arc::new(Admission { has_secret: token.is_some(), public_url });
+    let admission = Arc::new(Admission { has_secret: token.is_some(), public_url, hub: None });
     let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());
     let state = AppState {
         nodes,

@@ -120,6 +120,10 @@ short_id! {
     ClusterId, "cluster id"
 }
 short_id! {
+    /// Identifies a relay: the first 10 bytes of the BLAKE3 hash of its Ed25519 public key.
+    RelayId, "relay id"
+}
+short_id! {
     /// Identifies a stored text.
     DocumentId, "document id"
 }

@@ -6,5 +6,6 @@ pub mod codec;
 pub mod histogram;
 pub mod ids;
 pub mod limits;
+pub mod relay_list;
 pub mod rng;
 pub mod time;

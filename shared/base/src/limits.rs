@@ -30,6 +30,9 @@ pub const HOST_NAME_BYTES_MAX: usize = 253;
 
 // ---- Rooms and membership ----
 
+/// Relays that are linked to each other.
+pub const RELAYS_MAX: usize = 16;
+
 /// Rooms on one relay.
 pub const ROOMS_MAX: usize = 1024;
 

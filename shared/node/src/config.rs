@@ -73,6 +73,8 @@ pub enum Mutation {
     MemoryKeeps,
     /// A cluster stores something while its room may still be given to another.
     StoresUnreserved,
+    /// One machine can have a majority of the votes, although others could share them.
+    VotesInOneProcess,
 }
 
 impl NodeConfig {

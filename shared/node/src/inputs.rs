@@ -85,6 +85,9 @@ impl Node {
             let is_known = self.env.peers.remove(&node).is_some();
             self.joined(node, profile, !is_first && !is_known, ready);
         }
+        if let Some(by) = welcome.follows {
+            self.taken_over(welcome.cluster, by, ready);
+        }
         self.state_changed(ready);
     }
 
@@ -100,7 +103,7 @@ impl Node {
     fn disconnected(&mut self, ready: &mut Ready) {
         self.connected = false;
         self.view_publisher.touch();
-        self.bootstrap.disconnected();
+        self.bootstrap.disconnected(self.env.reservation.is_reserved());
         self.takeover.reset();
         let peers = std::mem::take(&mut self.env.peers);
         self.proposals.disconnected(&self.env);

@@ -10,6 +10,7 @@ fn main() {
             Part::Texts => Render::TEXTS,
             Part::Cluster => Render::CLUSTER,
             Part::Keys => Render::KEYS,
+            Part::Invite => Render::INVITE,
         };
         ready(Some(render)).boxed_local()
     });

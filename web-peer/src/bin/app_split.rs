@@ -13,6 +13,7 @@ async fn load(part: Part) -> Result<Render, SplitLoaderError> {
         Part::Texts => texts().await,
         Part::Cluster => cluster().await,
         Part::Keys => keys().await,
+        Part::Invite => invite().await,
     }
 }
 
@@ -29,4 +30,9 @@ fn cluster() -> Result<Render, SplitLoaderError> {
 #[wasm_split(keys, fallible)]
 fn keys() -> Result<Render, SplitLoaderError> {
     Ok(Render::KEYS)
+}
+
+#[wasm_split(invite, fallible)]
+fn invite() -> Result<Render, SplitLoaderError> {
+    Ok(Render::INVITE)
 }

@@ -2,8 +2,8 @@
 //! until it is ready, and matches replies to requests.
 
 use super::{
-    Attachment, CallId, Connection, READY, SelfView, Start, StorageView, ToPage, ToWorker, UploadOptions,
-    UploadProgress, from_value, in_pieces, post, post_with,
+    Attachment, CallId, Connection, READY, Relays, SelfView, Start, StorageView, ToPage, ToWorker,
+    UploadOptions, UploadProgress, from_value, in_pieces, post, post_with,
 };
 use base::ids::DocumentId;
 use base::limits;
@@ -26,6 +26,7 @@ const REQUESTS_BYTES_MAX: usize = 1 << 20;
 pub enum Notice {
     Identity(SelfView),
     Connection(Connection),
+    Relays(Relays),
     Storage(StorageView),
     Event(Event),
     /// The node has stopped with an error.
@@ -240,6 +241,7 @@ impl Client {
                 Notice::Identity(me)
             }
             ToPage::Connection(connection) => Notice::Connection(connection),
+            ToPage::Relays(relays) => Notice::Relays(relays),
             ToPage::Storage(storage) => Notice::Storage(storage),
             ToPage::Event(event) => Notice::Event(event),
             ToPage::Failed { message } => {

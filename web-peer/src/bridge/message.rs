@@ -10,7 +10,7 @@ use web_sys::Blob;
 /// What a worker posts, as a plain string, once its Wasm runs and listens. Messages before that would be lost.
 pub const READY: &str = "ready";
 
-const BRIDGE_VERSION: u8 = 1;
+const BRIDGE_VERSION: u8 = 2;
 
 /// Tabs and their workers trust each other; this only keeps a mistake from eating all memory.
 const MESSAGE_BYTES_MAX: usize = 64 << 20;

@@ -12,6 +12,7 @@ pub use client::{Client, ClientError, Notice};
 pub use message::{Attachment, READY, fits, from_value, in_pieces, post, post_with};
 
 use base::ids::{DocumentId, NodeId, RoomName};
+use base::relay_list::RelayList;
 use base::time::Duration;
 use node::api::{Event, Reply, Request, RequestError};
 use node::state_machine::{Origin, Retention};
@@ -62,6 +63,7 @@ pub enum ToPage {
     /// Sent at the start, and after a rename.
     Identity(SelfView),
     Connection(Connection),
+    Relays(Relays),
     Storage(StorageView),
     /// The results of all requests of a call, in order.
     Replies {
@@ -141,6 +143,28 @@ pub enum Connection {
         /// The relay is newer than this page.
         outdated: bool,
     },
+}
+
+/// The origins of the cluster's relays.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Relays {
+    /// The one that this tab is connected to.
+    pub current: String,
+    pub others: Vec<String>,
+}
+
+impl Relays {
+    pub fn of(list: &RelayList) -> Relays {
+        Relays { current: list.current().to_owned(), others: list.others() }
+    }
+
+    /// The addresses that a page from `origin` can use: browsers do not let one with TLS connect without.
+    pub fn usable_from(origin: &str, mut addresses: Vec<String>) -> Vec<String> {
+        addresses.retain(|address| {
+            address.starts_with("https:") || origin.starts_with("http:") && address.starts_with("http:")
+        });
+        addresses
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

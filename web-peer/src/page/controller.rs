@@ -5,7 +5,7 @@ use super::export::save;
 use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
 use super::place::{self, RoomAddress};
-use super::{ask, cluster, link, script, storage, table, watcher};
+use super::{ask, cluster, link, relays, script, storage, table, watcher};
 use crate::bridge::{Client, ClientError, Connection, Notice, Start};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
@@ -123,6 +123,7 @@ impl Controller {
                     view.members.iter().any(|member| member.node == view.node && cluster::votes(member)),
                 );
             }
+            Action::Notice(Notice::Relays(now)) => relays::set_current(&now.current),
             Action::Notice(Notice::Connection(Connection::Connected)) => place::is_up_to_date(),
             Action::Notice(Notice::Connection(Connection::Refused { outdated: true, .. })) => {
                 place::reload_outdated();

@@ -3,7 +3,7 @@
 use super::controller::Controller;
 use super::delay::Later;
 use super::export::save;
-use super::invite::Invite;
+use super::lazy::{Lazy, Part};
 use super::model::Model;
 use super::navigation::{View, ViewLink, use_new_room};
 use super::place::{self, RoomAddress};
@@ -47,7 +47,7 @@ pub fn Header(props: &Props) -> Html {
             if watches {
                 <p class="view-only">{ "View only" }</p>
             } else {
-                <Popover id="invite" label="Invite"><Invite connected={state == "good"} /></Popover>
+                <Popover id="invite" label="Invite"><Lazy part={Part::Invite} model={model.clone()} /></Popover>
             }
             <Popover id="menu" label="⋯" name="Menu" is_menu=true><Later><Menu model={model.clone()} /></Later></Popover>
         </header>

@@ -20,6 +20,12 @@ pub enum Part {
     Texts,
     Cluster,
     Keys,
+    /// The panel behind *Invite*.
+    Invite,
+}
+
+impl Part {
+    pub(super) const ALL: [Part; 4] = [Part::Texts, Part::Cluster, Part::Keys, Part::Invite];
 }
 
 /// Downloads a part's code. The result is `None` if that fails.
@@ -31,12 +37,12 @@ fn load(part: Part) -> LocalBoxFuture<'static, Option<Render>> {
     LOADER.get().expect("it is set before the page is shown")(part)
 }
 
-/// Loads a part ahead of its use, once `is_needed` holds.
+/// Loads parts ahead of their use, once `is_needed` holds.
 #[hook]
-pub(super) fn use_preload(part: Part, is_needed: bool) {
+pub(super) fn use_preload(parts: &'static [Part], is_needed: bool) {
     use_effect_with(is_needed, move |is_needed| {
         if *is_needed {
-            spawn_local(async move { _ = load(part).await });
+            parts.iter().for_each(|part| spawn_local(async move { _ = load(*part).await }));
         }
     });
 }
@@ -51,6 +57,9 @@ impl Render {
     pub const CLUSTER: Render =
         Render(|props| html! { <super::cluster::Cluster model={props.model.clone()} /> });
     pub const KEYS: Render = Render(|props| html! { <super::keys::Keys is_open={props.is_open} /> });
+    pub const INVITE: Render = Render(|props| {
+        html! { <super::invite::Invite connected={props.model.connection == Some(Connection::Connected)} /> }
+    });
 }
 
 #[derive(PartialEq, Properties)]

@@ -33,6 +33,7 @@ mod place;
 mod plot;
 mod popover;
 mod reading;
+mod relays;
 mod rules;
 mod script;
 mod storage;

@@ -5,7 +5,7 @@ use super::fields::AllFields;
 use super::folder::Folder;
 use super::lists::{Changed, merge};
 use super::reading::BroughtFile;
-use crate::bridge::{Connection, Notice, SelfView, StorageView, UploadProgress};
+use crate::bridge::{Connection, Notice, Relays, SelfView, StorageView, UploadProgress};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
@@ -30,6 +30,7 @@ const DELETED_KEY: u32 = u32::MAX;
 pub struct Model {
     pub me: Option<SelfView>,
     pub connection: Option<Connection>,
+    pub relays: Option<Relays>,
     pub storage: Option<StorageView>,
     pub cluster: Option<Rc<ClusterView>>,
     /// Members that were removed recently. The diagram of an election needs the rows of those that took part.
@@ -344,6 +345,7 @@ impl Model {
         match notice {
             Notice::Identity(me) => self.me = Some(me),
             Notice::Connection(connection) => self.connection = Some(connection),
+            Notice::Relays(relays) => self.relays = Some(relays),
             Notice::Storage(storage) => self.storage = Some(storage),
             Notice::Event(event) => self.event(event),
             Notice::Failed(message) => self.end(End::Failed(message)),

@@ -4,6 +4,7 @@ use super::controller::Controller;
 use super::delay::use_lasting;
 use super::model::{Model, Problem};
 use super::navigation::use_new_room;
+use super::relays::Moved;
 use super::{format, text};
 use crate::bridge::Connection;
 use gloo_timers::callback::Interval;
@@ -23,7 +24,7 @@ pub struct Props {
 
 #[component]
 pub fn Notices(props: &Props) -> Html {
-    let Model { cluster, connection, end, problems, .. } = &*props.model;
+    let Model { cluster, connection, end, problems, relays, .. } = &*props.model;
     let is_refused = matches!(connection, Some(Connection::Refused { .. }));
     // The header says when this page is disconnected.
     let is_cut_off = |view: &&Rc<ClusterView>| view.trouble_code == Some(TroubleCode::NotConnected);
@@ -36,6 +37,9 @@ pub fn Notices(props: &Props) -> Html {
     html! {
         <aside class="notices" aria-label="Notices" aria-live="polite">
             { for problems.iter().map(|problem| html! { <ProblemNote key={problem.key} problem={problem.clone()} /> }) }
+            if let Some(relays) = relays.clone().filter(|_| end.is_none()) {
+                <Moved {relays} />
+            }
             if let Some(view) = trouble.filter(|_| is_troubled) {
                 <Trouble view={view.clone()} />
             } else if let Some(warning) = warning.filter(|warning| is_warned && read.as_ref() != Some(warning)) {

@@ -1,7 +1,7 @@
 //! The page's location (relay, room and credentials), and its settings in web storage.
 
-use super::link;
 use super::navigation::View;
+use super::{link, relays};
 use crate::bridge::FormerSlot;
 use base::ids::{Hash, NodeId, RoomName};
 use js_sys::{Array, Reflect};
@@ -98,12 +98,18 @@ impl RoomAddress {
         format!("{}/ws/{}", self.origin.replacen("http", "ws", 1), self.room)
     }
 
-    fn own_address(&self) -> Address {
-        self.address_of(self.room.as_str())
+    /// The relay that the page uses: its own, until that fails.
+    fn relay(&self) -> String {
+        relays::current().unwrap_or_else(|| self.origin.clone())
     }
 
-    fn address_of(&self, room: &str) -> Address {
-        Address { page: format!("{}/r/{room}", self.origin), authority: self.fragment.authority }
+    /// This room at a relay.
+    pub fn at(&self, origin: &str) -> Address {
+        self.address_of(origin, self.room.as_str())
+    }
+
+    fn address_of(&self, origin: &str, room: &str) -> Address {
+        Address { page: format!("{origin}/r/{room}"), authority: self.fragment.authority }
     }
 
     /// An unused room on the same relay. An invitation is for its own room only.
@@ -112,13 +118,13 @@ impl RoomAddress {
         let name = friendly_name(NodeId::from_bytes(std::array::from_fn(random))).to_lowercase();
         let number = (js_sys::Math::random() * 1000.0) as u32;
         let room = format!("{}-{number}", name.replace(' ', "-"));
-        self.invitation().is_none().then(|| self.address_of(&room).link(self.pass()))
+        self.invitation().is_none().then(|| self.address_of(&self.relay(), &room).link(self.pass()))
     }
 
     /// The addresses to share, best first. The page's own is known to work, and wins unless it is loopback or the relay
     /// has a public URL.
     pub fn addresses(&self, relay: &LinksOfRelay) -> Vec<Address> {
-        let own = self.own_address();
+        let own = self.at(&self.relay());
         let others = relay.links.iter().map(|link| Address::of(link));
         let mut addresses: Vec<Address> = others.filter(|address| !address.is_of_this_machine()).collect();
         if addresses.is_empty() || !(relay.public || own.is_of_this_machine()) {
@@ -143,7 +149,7 @@ impl RoomAddress {
         }
         request.set_headers(&headers);
         request.set_signal(stop);
-        let url = format!("{}{path}", self.origin);
+        let url = format!("{}{path}", self.relay());
         let window = window().ok_or("there is no window")?;
         JsFuture::from(window.fetch_with_str_and_init(&url, &request)).await?.dyn_into()
     }

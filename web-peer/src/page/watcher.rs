@@ -3,12 +3,16 @@
 use super::answer::{Stop, next_piece, reason_of};
 use super::model::Action;
 use super::place::RoomAddress;
-use crate::bridge::{Connection, Notice};
+use super::relays;
+use crate::bridge::{Connection, Notice, Relays};
+use base::relay_list::{Failure, RelayList};
+use base::rng::Rng;
 use base::time::Duration;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use node::api::Event;
 use node::api::stream::Reader;
+use node::wire::host::RELAYS_HEADER;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::pin;
@@ -31,9 +35,12 @@ enum StreamError {
 
 /// Dispatches events, and reconnects until the link is refused.
 pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
+    let mut list =
+        RelayList::new(place.origin.clone(), Vec::new(), Rng::from_u64(js_sys::Math::random().to_bits()));
     loop {
         dispatch(Notice::Connection(Connection::Connecting).into());
-        let trouble = match follow(&place, &dispatch).await {
+        relays::set_current(list.current());
+        let trouble = match follow(&place, &mut list, &dispatch).await {
             Ok(()) if place.has_ended() => {
                 let reason = "Ask the person who shared it for a new one.".to_owned();
                 return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
@@ -48,12 +55,18 @@ pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
                 return dispatch(Notice::Connection(Connection::Refused { reason, outdated: true }).into());
             }
         };
-        dispatch(Notice::Connection(Connection::Waiting { reconnect_in: PAUSE, reason: trouble }).into());
-        TimeoutFuture::new(PAUSE.as_millis() as u32).await;
+        if list.failed(Failure::Unreachable) != Some(Duration::ZERO) {
+            dispatch(Notice::Connection(Connection::Waiting { reconnect_in: PAUSE, reason: trouble }).into());
+            TimeoutFuture::new(PAUSE.as_millis() as u32).await;
+        }
     }
 }
 
-async fn follow(place: &RoomAddress, dispatch: &impl Fn(Action)) -> Result<(), StreamError> {
+async fn follow(
+    place: &RoomAddress,
+    list: &mut RelayList,
+    dispatch: &impl Fn(Action),
+) -> Result<(), StreamError> {
     let unreachable = |_| StreamError::Broken("the relay cannot be reached".to_owned());
     let stop = Stop::new();
     let answer = in_time(place.fetch("cluster/live", Some(&stop.signal()))).await?.map_err(unreachable)?;
@@ -66,6 +79,9 @@ async fn follow(place: &RoomAddress, dispatch: &impl Fn(Action)) -> Result<(), S
     }
     let body = answer.body().ok_or_else(|| StreamError::Broken("the relay's answer is empty".to_owned()))?;
     let body: ReadableStreamDefaultReader = body.get_reader().unchecked_into();
+    let addresses = answer.headers().get(RELAYS_HEADER).ok().flatten().unwrap_or_default();
+    list.learn(Relays::usable_from(&place.origin, addresses.split(' ').map(str::to_owned).collect()));
+    dispatch(Notice::Relays(Relays::of(list)).into());
     dispatch(Notice::Connection(Connection::Connected).into());
     let mut reader = Reader::default();
     // The stream starts with a snapshot. It replaces the lists, to drop what was deleted while disconnected.

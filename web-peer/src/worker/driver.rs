@@ -354,6 +354,9 @@ impl Driver {
             self.storage_turn()?;
             self.sync()?;
         }
+        if let Some(relays) = self.link.relay_news.take() {
+            tell_page(&ToPage::Relays(relays));
+        }
         if let Some(connection) = self.link.news.take() {
             tell_page(&ToPage::Connection(connection));
         }

@@ -1,21 +1,21 @@
-//! The connection to the relay: handshake, keep-alives, and reconnection with back-off.
+//! The connection to a relay: handshake, keep-alives, and reconnection, to another relay if there is one.
 
 use super::clock::{after, scope};
 use super::signal::{Signal, Signals};
 use super::socket::Socket;
-use crate::bridge::Connection;
-use base::backoff::Backoff;
+use crate::bridge::{Connection, Relays};
 use base::codec::DecodeError;
 use base::ids::{ClusterId, RoomName};
 use base::limits;
+use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
-use base::time::Duration;
+use base::time::{Duration, Time};
 use gloo_timers::callback::Timeout;
 use node::Outgoing;
 use node::wire::identity::Identity;
 use node::wire::invitation::Credential;
 use node::wire::pieces::Arrived;
-use node::wire::session::{Claim, ClientFrame, Hello, Profile, Refusal, RelayFrame};
+use node::wire::session::{Attempt, Claim, ClientFrame, Hello, Profile, Refusal, RelayFrame};
 use node::wire::{PIECES_SINCE, SESSION_VERSION};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -68,7 +68,12 @@ const SILENT_INTERVALS_MAX: u32 =
 pub struct Link {
     credentials: Credentials,
     signals: Signals,
-    backoff: Backoff,
+    relays: RelayList,
+    attempt: Attempt,
+    /// Every relay has failed since the last connection.
+    is_retrying: bool,
+    /// The latest refusal that a relay would repeat.
+    refusal: Option<Refusal>,
     connection: u64,
     state: State,
     /// Whether a frame was sent in this keep-alive interval.
@@ -77,6 +82,7 @@ pub struct Link {
     unanswered: u32,
     /// A state change that the driver has yet to report to the page.
     pub news: Option<Connection>,
+    pub relay_news: Option<Relays>,
 }
 
 /// The timers stop when they are dropped with their state.
@@ -91,14 +97,18 @@ enum State {
 impl Link {
     pub fn connect(credentials: Credentials, signals: Signals, rng: Rng) -> Link {
         let mut link = Link {
+            relays: RelayList::new(credentials.origin(), Vec::new(), rng),
+            attempt: Attempt::of_run(Time::from_millis(js_sys::Date::now() as u64)),
+            is_retrying: false,
+            refusal: None,
             credentials,
             signals,
-            backoff: Backoff::new(rng),
             connection: 0,
             state: State::Ended,
             has_sent: false,
             unanswered: 0,
             news: None,
+            relay_news: None,
         };
         link.open();
         link
@@ -124,7 +134,7 @@ impl Link {
                 if !std::mem::take(&mut self.has_sent) {
                     self.notify(&ClientFrame::Profile(profile.clone()));
                 }
-                self.arm_keep_alive();
+                self.restart_timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::KeepAlive);
                 self.check_connection()
             }
             LinkEvent::Pump => {
@@ -173,25 +183,30 @@ impl Link {
     fn open(&mut self) {
         self.connection += 1;
         self.news = Some(Connection::Connecting);
-        match Socket::open(&self.credentials.url, self.connection, &self.signals) {
+        let url = format!("{}/ws/{}", self.relays.current().replacen("http", "ws", 1), self.credentials.room);
+        match Socket::open(&url, self.connection, &self.signals) {
             Ok(socket) => {
-                let timer = self.timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
+                let timer = self.timer(self.relays.timeout(), LinkEvent::HandshakeTooSlow);
                 self.state = State::Handshaking(socket, timer);
             }
             Err(error) => {
-                self.state = State::Ended;
-                let reason = format!("{} is not a valid relay address ({error:?})", self.credentials.url);
-                self.news = Some(Connection::Refused { reason, outdated: false });
+                let reason = format!("{url} is not a valid relay address ({error:?})");
+                if self.relays.others().is_empty() {
+                    self.state = State::Ended;
+                    self.news = Some(Connection::Refused { reason, outdated: false });
+                } else {
+                    self.state = State::Waiting(self.timer(Duration::ZERO, LinkEvent::Closed { reason }));
+                }
             }
         }
     }
 
     /// Probes the relay over HTTP first: after several failed WebSockets, Firefox delays the next by up to a minute.
     fn probe(&mut self) {
-        let timer = self.timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
+        let timer = self.timer(self.relays.timeout(), LinkEvent::HandshakeTooSlow);
         self.state = State::Waiting(timer);
         let (connection, signals) = (self.connection, self.signals.clone());
-        let answer = scope().fetch_with_str(&health_of(&self.credentials.url));
+        let answer = scope().fetch_with_str(&format!("{}/livez", self.relays.current()));
         spawn_local(async move {
             // A proxy answers with an error status while the relay is down.
             let what = match JsFuture::from(answer).await {
@@ -221,20 +236,27 @@ impl Link {
         let frame = match frame {
             Ok(frame) => frame,
             Err(DecodeError::Version { ours, theirs }) => {
-                return self.give_up(&Refusal::Version { relay: theirs, node: ours });
+                return self.refused(Refusal::Version { relay: theirs, node: ours });
             }
             Err(error) => return self.retry(error.to_string()),
         };
         match (frame, &mut self.state) {
-            (RelayFrame::Refused(refusal), _) if refusal.is_temporary() => self.retry(refusal.to_string()),
-            (RelayFrame::Refused(Refusal::OtherCluster { .. }), _) => {
-                self.close();
-                LinkOutcome::OtherCluster
-            }
-            (RelayFrame::Refused(refusal), _) => self.give_up(&refusal),
+            (RelayFrame::Refused(refusal), _) => self.refused(refusal),
             (RelayFrame::Challenge { nonce }, State::Handshaking(socket, _)) => {
                 socket.set_version(version);
-                socket.send(&ClientFrame::Hello(self.credentials.hello(&nonce, cluster, profile)));
+                socket.send(&ClientFrame::Hello(self.credentials.hello(
+                    &nonce,
+                    cluster,
+                    profile,
+                    self.attempt.advance(),
+                )));
+                // The relay is there, but may have to ask the others.
+                self.restart_timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
+                LinkOutcome::Nothing
+            }
+            (RelayFrame::Relays(addresses), State::Up(..)) => {
+                self.relays.learn(Relays::usable_from(&self.credentials.origin(), addresses));
+                self.relay_news = Some(Relays::of(&self.relays));
                 LinkOutcome::Nothing
             }
             (welcome @ RelayFrame::Welcome(_), State::Handshaking(..)) => self.admitted(welcome),
@@ -255,35 +277,51 @@ impl Link {
         if let State::Handshaking(socket, _) = std::mem::replace(&mut self.state, State::Ended) {
             self.state = State::Up(socket, timer);
         }
-        self.backoff.restart();
+        self.relays.connected();
+        self.is_retrying = false;
+        self.relay_news = Some(Relays::of(&self.relays));
         self.news = Some(Connection::Connected);
         LinkOutcome::Frame(welcome)
     }
 
     fn retry(&mut self, reason: String) -> LinkOutcome {
-        let pause = self.backoff.pause();
-        self.connection += 1;
-        let timer = self.timer(pause, LinkEvent::PauseOver);
-        self.news = Some(Connection::Waiting { reconnect_in: pause, reason });
-        match std::mem::replace(&mut self.state, State::Waiting(timer)) {
-            State::Up(..) => LinkOutcome::Lost,
-            _ => LinkOutcome::Nothing,
-        }
+        self.fail(Failure::Unreachable, reason)
     }
 
-    fn give_up(&mut self, refusal: &Refusal) -> LinkOutcome {
-        self.connection += 1;
-        let (reason, outdated) = (refusal.to_string(), refusal.is_for_old_nodes());
-        self.news = Some(Connection::Refused { reason, outdated });
-        match std::mem::replace(&mut self.state, State::Ended) {
-            State::Up(..) => LinkOutcome::Lost,
-            _ => LinkOutcome::Nothing,
+    fn refused(&mut self, refusal: Refusal) -> LinkOutcome {
+        let reason = refusal.to_string();
+        if refusal.is_temporary() {
+            return self.fail(Failure::Temporary, reason);
         }
+        self.refusal = Some(refusal);
+        self.fail(Failure::Final, reason)
     }
 
-    fn arm_keep_alive(&mut self) {
-        let next = self.timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::KeepAlive);
-        if let State::Up(_, timer) = &mut self.state {
+    /// Moves on to the next relay, or gives up if all have refused.
+    fn fail(&mut self, failure: Failure, reason: String) -> LinkOutcome {
+        let was_up = matches!(self.state, State::Up(..));
+        self.close();
+        match (self.relays.failed(failure), &self.refusal) {
+            (Some(Duration::ZERO), _) if self.is_retrying => self.probe(),
+            (Some(Duration::ZERO), _) => self.open(),
+            (Some(pause), _) => {
+                self.is_retrying = true;
+                self.state = State::Waiting(self.timer(pause, LinkEvent::PauseOver));
+                self.news = Some(Connection::Waiting { reconnect_in: pause, reason });
+            }
+            (None, Some(Refusal::OtherCluster { .. })) => return LinkOutcome::OtherCluster,
+            (None, refusal) => {
+                let outdated = refusal.as_ref().is_some_and(Refusal::is_for_old_nodes);
+                let reason = refusal.as_ref().map_or(reason, Refusal::to_string);
+                self.news = Some(Connection::Refused { reason, outdated });
+            }
+        }
+        if was_up { LinkOutcome::Lost } else { LinkOutcome::Nothing }
+    }
+
+    fn restart_timer(&mut self, delay: Duration, what: LinkEvent) {
+        let next = self.timer(delay, what);
+        if let State::Handshaking(_, timer) | State::Up(_, timer) = &mut self.state {
             *timer = next;
         }
     }
@@ -294,19 +332,26 @@ impl Link {
     }
 }
 
-fn health_of(url: &str) -> String {
-    let origin = url.split("/ws/").next().unwrap_or(url);
-    format!("{}/livez", origin.replacen("ws", "http", 1))
-}
-
 impl Credentials {
-    fn hello(&self, nonce: &[u8; 32], cluster: Option<ClusterId>, profile: &Profile) -> Hello {
+    /// The relay that has served the page.
+    fn origin(&self) -> String {
+        self.url.split("/ws/").next().unwrap_or(&self.url).replacen("ws", "http", 1)
+    }
+
+    fn hello(
+        &self,
+        nonce: &[u8; 32],
+        cluster: Option<ClusterId>,
+        profile: &Profile,
+        attempt: Attempt,
+    ) -> Hello {
         Hello {
             public_key: self.identity.public_key(),
             proof: self.identity.prove(&self.room, nonce),
             token: self.token.clone(),
             claim: cluster.map_or(Claim::Fresh { proposed: self.proposed }, Claim::Member),
             profile: profile.clone(),
+            attempt,
         }
     }
 }

@@ -9,14 +9,19 @@ use base::time::Duration;
 use node::Input;
 use node::program::{Level, Program};
 use node::storage::StorageError;
-use node::wire::session::{Peer, Presence, Profile};
+use node::wire::session::Profile;
 
 impl World {
     pub(super) fn happen(&mut self, due: Due) -> Result<(), Violation> {
         let Some(due) = self.unless_frozen(due) else { return Ok(()) };
+        self.dispatch(due)?;
+        self.run_relays()
+    }
+
+    fn dispatch(&mut self, due: Due) -> Result<(), Violation> {
         match due {
             Due::Frame { to, connection, from, frame_id, frame }
-                if self.network.arrives(from, frame_id)
+                if frame_id.is_none_or(|frame_id| self.network.arrives(from, frame_id))
                     && self.network.connection_of(to) == Some(connection) =>
             {
                 self.handle(to, Input::frame(from, frame))
@@ -48,6 +53,7 @@ impl World {
             Due::Start { node } => self.start(node),
             Due::Connect { node, boot } if self.boot_of(node) == boot => self.connect(node),
             Due::Thaw { node } => self.thaw(node),
+            Due::Relay(event) => self.relay_event(event),
             Due::Fault => {
                 self.fault();
                 Ok(())
@@ -103,29 +109,14 @@ impl World {
         member
             .start(&self.config, &mut self.rng, self.now, self.record)
             .map_err(|error| Violation::NoStart { node, message: error.to_string() })?;
+        member.profile = member.process.as_ref().map_or(&member.profile, |it| it.node.introduction()).clone();
         let boot = member.boot;
+        self.relays.start_client(node, member.host, self.now);
         self.checkers.started(node);
         self.note(node, || "starts".to_owned());
         self.handle(node, Input::Deadline)?;
         self.agenda.plan(self.now + Duration::from_millis(1), Due::Connect { node, boot });
         Ok(())
-    }
-
-    /// Connects a member to the relay, unless it is down or already connected.
-    fn connect(&mut self, node: NodeId) -> Result<(), Violation> {
-        let Some(member) = self.members.get(&node).filter(|member| member.is_up()) else { return Ok(()) };
-        if self.network.connection_of(node).is_some() {
-            return Ok(());
-        }
-        let (boot, profile) = (member.boot, member.profile.clone());
-        let claim = member.claim(&mut self.rng);
-        let Some(welcome) = self.admit(node, claim) else {
-            self.agenda.plan(self.now + Duration::from_millis(20), Due::Connect { node, boot });
-            return Ok(());
-        };
-        self.network.connect(node);
-        self.tell(node, &Presence::Joined(Peer { node, profile }));
-        self.handle(node, Input::Connected(welcome))
     }
 
     fn client(&mut self) -> Result<(), Violation> {

@@ -25,14 +25,21 @@ impl World {
         self.transcript.does(node, &ready, &mut told);
         let seen = process.node.inspect();
         self.transcript.stands(self.now, node, &seen, told);
+        let acknowledges =
+            ready.replies.iter().any(|(id, result)| result.is_ok() && !lifecycle::is_stop_request(*id));
         self.carry_out(node, &mut ready)?;
         self.ready = ready;
         let Some(member) = self.members.get_mut(&node) else { return Ok(()) };
         let Some(process) = &mut member.process else { return Ok(()) };
         self.checkers.check(node, &seen, &member.disk)?;
         self.memory.check(&seen.raft.membership)?;
-        if !self.network.is_reserved && !process.node.state().is_unused() {
-            return Err(Violation::Unreserved { node });
+        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.state().is_unused()) {
+            if !self.relays.reserved.contains(&cluster) {
+                return Err(Violation::Unreserved { node });
+            }
+            if acknowledges && *self.acknowledging.get_or_insert(cluster) != cluster {
+                return Err(Violation::TwoClusters { cluster });
+            }
         }
         let after = RaftState::of(&seen);
         let before = mem::replace(&mut process.raft_state, after);

@@ -3,31 +3,36 @@
 
 use super::{Due, World};
 use crate::checker::Violation;
-use base::ids::NodeId;
+use base::ids::{NodeId, RoomName};
 use base::time::Duration;
 use bytes::Bytes;
 use node::Outgoing;
 use node::wire::PEER_VERSION;
-use node::wire::session::{Class, Frame, Kind, Peer, Presence, Profile};
+use node::wire::session::{Claim, Class, Frame, Kind, Profile};
 
 impl World {
     pub(super) fn foreign_joins(&mut self) {
-        if self.foreign.is_some() {
+        // It must not keep a room that would otherwise be freed.
+        if self.foreign.is_some() || !self.is_kept() {
             return;
         }
         let node = NodeId::random(&mut self.rng);
-        let name = self.transcript.next_name();
-        let profile = Profile::new(name, Kind::Tab);
-        self.transcript.meet(node, &profile);
-        self.network.connect(node);
-        let peer = Peer { node, profile };
-        self.tell(node, &Presence::Joined(peer.clone()));
-        self.foreign = Some(peer);
+        self.transcript.meet(node, &Profile::new(self.transcript.next_name(), Kind::Tab));
+        self.relays.start_client(node, None, self.now);
+        self.foreign = Some(node);
         self.agenda.plan(self.now, Due::Foreign);
     }
 
     pub(super) fn foreign_speaks(&mut self) -> Result<(), Violation> {
-        let Some(foreign) = self.foreign.as_ref().map(|peer| peer.node) else { return Ok(()) };
+        let Some(foreign) = self.foreign else { return Ok(()) };
+        let cluster = self.relays.brokers().find_map(|broker| broker.cluster_of(&RoomName::default()));
+        if let Some(cluster) =
+            cluster.filter(|_| self.network.connection_of(foreign).is_none() && self.is_kept())
+        {
+            let profile =
+                Profile { reserves: true, ..Profile::new(self.transcript.name(foreign), Kind::Tab) };
+            let _tries_again_next_time = self.admit(foreign, Claim::Member(cluster), profile);
+        }
         let next = self.now + self.rng.between(Duration::from_millis(50), Duration::from_millis(1_500));
         self.agenda.plan(next, Due::Foreign);
         let others = self.network.connected().into_iter().filter(|node| *node != foreign);

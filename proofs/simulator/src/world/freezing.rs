@@ -37,6 +37,7 @@ impl World {
             | Due::Connect { node, .. } => *node,
             Due::Start { .. }
             | Due::Thaw { .. }
+            | Due::Relay(_)
             | Due::Fault
             | Due::Client
             | Due::Turn(_)

@@ -1,26 +1,21 @@
 //! Injects faults, within the bounds that the cluster guarantees to survive.
 
+use super::mesh::RelayEvent;
 use super::recovery::blocks;
 use super::{Due, World};
 use crate::faults::Fault;
 use crate::member::Member;
 use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
+use base::limits;
 use base::time::Duration;
-use node::wire::session::{Kind, Presence};
+use node::wire::session::Kind;
 use node::{BlockName, Input};
 
 /// More than this many members would only make runs slow.
 const MEMBERS_MAX: usize = 7;
 
 impl World {
-    fn hang_up(&mut self, node: NodeId) {
-        if self.network.connection_of(node).is_some() {
-            self.network.disconnect(node, &mut self.rng);
-            self.tell(node, &Presence::Left(node));
-        }
-    }
-
     /// The process dies, and the relay notices.
     pub(super) fn kill(&mut self, node: NodeId) {
         let Some(member) = self.members.get_mut(&node).filter(|member| member.is_up()) else { return };
@@ -30,7 +25,7 @@ impl World {
         self.workload.lost(node);
         let turns = self.keys.lost(node, self.now, &mut self.rng);
         self.take_turns(turns);
-        self.hang_up(node);
+        self.hang_up(node).into_iter().for_each(|seated| self.leave(seated, false));
     }
 
     pub(super) fn fault(&mut self) {
@@ -65,14 +60,7 @@ impl World {
                     self.clock_bounds.step(&mut member.clock, &mut self.rng);
                 }
             }
-            // A frozen member may be disconnected already, and would see the second loss after reconnecting.
-            Fault::Disconnect { node, time } if self.network.connection_of(node).is_some() => {
-                self.hang_up(node);
-                let boot = self.boot_of(node);
-                self.agenda.plan(self.now, Due::Input { node, boot, input: Input::Disconnected });
-                self.agenda.plan(self.now + time, Due::Connect { node, boot });
-            }
-            Fault::Disconnect { .. } => {}
+            Fault::Disconnect { node, time } => self.disconnect(node, time),
             Fault::Partition { group, one_way } => self.partition(&group, one_way),
             Fault::Cut { from, to } => self.network.cut(from, to),
             Fault::Heal => self.network.heal(),
@@ -96,6 +84,22 @@ impl World {
                 self.targeted_crash = Some(crash);
             }
         }
+    }
+
+    /// With several relays, the member may instead move at once, while its relay still waits for a timeout.
+    fn disconnect(&mut self, node: NodeId, time: Duration) {
+        // A frozen member may be disconnected already, and would see the second loss after reconnecting.
+        let Some(seated) = self.relays.seated(node) else { return };
+        if self.relays.are_several() && self.relays.rng.below(2) == 0 {
+            self.relays.half_open.push((node, seated));
+            self.agenda.plan(self.now + limits::SILENCE_MAX, Due::Relay(RelayEvent::TimedOut(seated)));
+            return self.lose_connection(node, None);
+        }
+        self.hang_up(node);
+        self.leave(seated, true);
+        let boot = self.boot_of(node);
+        self.agenda.plan(self.now, Due::Input { node, boot, input: Input::Disconnected });
+        self.agenda.plan(self.now + time, Due::Connect { node, boot });
     }
 
     /// Crashes `node` if its last transition triggers the pending targeted crash.

@@ -3,7 +3,6 @@
 use super::{Due, World, recovery::blocks};
 use crate::disk::Disk;
 use crate::member::Member;
-use crate::network::Room;
 use crate::workload::Call;
 use base::ids::{Hash, NodeId};
 use base::time::Duration;
@@ -27,12 +26,32 @@ impl World {
         let durable = eligibility == Eligibility::Never || self.memory.gives_disk(id, kind);
         // A tab without storage always loads the current version from the relay.
         let program = if durable { self.upgrades.first_program() } else { Program::this() };
-        let profile =
-            Profile { threads: 2, domain, durable, program, eligibility, ..Profile::new(name, kind) };
+        let profile = Profile {
+            threads: 2,
+            domain,
+            durable,
+            program,
+            eligibility,
+            reserves: true,
+            ..Profile::new(name, kind)
+        };
         self.transcript.meet(id, &profile);
         let disk = if durable { self.disks.disk_of(kind) } else { Disk::default() };
         self.members.insert(id, Member::new(id, profile, clock, disk));
         self.agenda.plan(self.now + delay, Due::Start { node: id });
+    }
+
+    /// With several relays, each runs one of the first servers, and the first relay sometimes two more.
+    pub(super) fn host_servers(&mut self) {
+        if !self.relays.are_several() {
+            return;
+        }
+        let extra = if self.relays.rng.below(4) == 0 { 2 } else { 0 };
+        (0..extra).for_each(|_| self.newcomer(Kind::Server));
+        let hosts = std::iter::repeat_n(0, extra).chain(0..self.relays.all.len());
+        for (member, relay) in self.members.values_mut().zip(hosts) {
+            (member.host, member.profile.domain) = (Some(relay), relay as u64 + 1);
+        }
     }
 
     /// Crashes a process and restarts it after `down`. Members without a disk are spared while others depend on them.
@@ -43,10 +62,6 @@ impl World {
             self.kill(node);
             self.agenda.plan(self.now + down, Due::Start { node });
         } else if self.memory.is_expendable || self.is_unheard(node) {
-            if !self.memory.is_expendable {
-                // The relay forgets a cluster without members.
-                (self.network.room, self.network.is_reserved) = (Room::Empty, false);
-            }
             self.kill(node);
             self.members.remove(&node);
             self.join_after(down, kind, Eligibility::AtOnce);
@@ -58,7 +73,9 @@ impl World {
         let cluster = |member: &Member| member.disk.issued_cluster();
         let own = self.members.get(&node).and_then(cluster);
         let is_alone = self.members.values().all(|other| other.id == node || cluster(other) != own);
-        own.is_some() && is_alone && self.workload.acknowledged + self.keys.answered == 0
+        // The relays would wait minutes for a member that they did not see leave.
+        let is_connected = self.network.connection_of(node).is_some();
+        own.is_some() && is_connected && is_alone && self.workload.acknowledged + self.keys.answered == 0
     }
 
     /// Occasionally closes all tabs without a disk.
@@ -74,7 +91,8 @@ impl World {
 
     /// Marks tabs without a disk as expendable, once members with disks have all votes and all acknowledged data.
     pub(super) fn look_at_disks(&mut self) {
-        if self.memory.is_expendable || !self.workload.is_idle() {
+        if self.memory.is_expendable || !self.workload.is_idle() || self.leader().is_none() || !self.is_kept()
+        {
             return;
         }
         let has_settled = |member: &Member| {
@@ -100,7 +118,7 @@ impl World {
 
     /// Adds a group of invited members to an established room, one group at a time.
     pub(super) fn guests_join(&mut self, guests: u64, stay: Duration) {
-        if self.leader().is_none() || !self.network.is_reserved || !self.guests().is_empty() {
+        if self.leader().is_none() || !self.is_kept() || !self.guests().is_empty() {
             return;
         }
         for number in 0..guests {

@@ -120,6 +120,9 @@ impl World {
         if self.memory.votes_in(&top.raft.membership) {
             return Ok(Some("votes of members with a disk alone".to_owned()));
         }
+        if let Some(missing) = self.missing_of_relays(&top.raft.membership.voters) {
+            return Ok(Some(missing));
+        }
         let lost = |hash: &Hash| !self.is_on_disk(hash);
         if let Some(hash) = self.workload.blocks().find(lost) {
             return Ok(Some(format!("block {hash} of an acknowledged document")));

@@ -1,88 +1,211 @@
-//! The simulated relay: admission, founding of the room, and presence.
+//! The members' connections to their relays: the handshake, and frames in both directions.
 
 use super::{Due, World};
-use crate::network::Room;
-use base::ids::NodeId;
+use crate::checker::Violation;
+use crate::network::FrameId;
+use crate::relays::{MemberLink, Output, Seated};
+use base::ids::{NodeId, RoomName};
+use base::relay_list::Failure;
 use base::time::Duration;
+use broker::{Admitted, Stage};
 use node::program::Program;
-use node::wire::session::{Claim, Peer, Presence, Welcome};
+use node::wire::session::{Claim, Class, ClientFrame, Frame, Profile, Refusal, RelayFrame};
 use node::{Input, RelayNotice};
 
-/// The latency of the relay's own notifications.
+/// The latency of the relay's own notifications. They are ordered and reliable, so all have the same.
 const NEWS_DELAY: Duration = Duration::from_millis(1);
 
 impl World {
-    /// The relay's side of a handshake.
-    pub(super) fn admit(&mut self, node: NodeId, claim: Claim) -> Option<Welcome> {
-        if !self.speaks(node) {
-            self.update(node);
-            return None;
-        }
-        let (cluster, founder) = match (self.network.room, claim) {
-            (Room::Empty, Claim::Fresh { proposed }) => {
-                self.network.room = Room::Founding(node, proposed);
-                (proposed, true)
-            }
-            (Room::Empty, Claim::Member(cluster) | Claim::Successor { cluster, .. }) => {
-                self.network.room = Room::Founded(cluster);
-                (cluster, false)
-            }
-            (Room::Founding(..), _) => return None,
-            (Room::Founded(cluster), Claim::Member(own) | Claim::Successor { cluster: own, .. })
-                if own != cluster =>
-            {
-                self.start_over(node);
-                return None;
-            }
-            (Room::Founded(cluster), _) => (cluster, false),
+    /// Connects a member to its next relay, unless it is down or already connected.
+    pub(super) fn connect(&mut self, node: NodeId) -> Result<(), Violation> {
+        let member = self.members.get_mut(&node).filter(|_| self.network.connection_of(node).is_none());
+        let Some(member) = member else { return Ok(()) };
+        let (Some(claim), profile) = (member.claim(&mut self.rng), member.profile.clone()) else {
+            return Ok(());
         };
-        let present = (self.network.connected().into_iter())
-            .filter(|other| *other != node)
-            .filter_map(|other| self.members.get(&other))
-            .map(|member| Peer { node: member.id, profile: member.profile.clone() })
-            .chain(self.foreign.clone())
-            .collect();
-        Some(Welcome { node, cluster, founder, reserved: self.network.is_reserved, present })
+        match self.admit(node, claim, profile) {
+            Ok(()) => self.run_relays(),
+            Err(refusal) => {
+                self.reconnect(node, refusal.as_ref());
+                Ok(())
+            }
+        }
+    }
+
+    /// The relay's side of a handshake. `Err(None)`: it is down.
+    pub(super) fn admit(
+        &mut self,
+        node: NodeId,
+        claim: Claim,
+        profile: Profile,
+    ) -> Result<(), Option<Refusal>> {
+        let client = self.relays.clients.get_mut(&node).ok_or(None)?;
+        let (relay, attempt) =
+            (client.relays.current().parse::<usize>().map_err(|_| None)?, client.attempt.advance());
+        let admitted = Admitted { node, claim, profile, attempt, evidence: None };
+        let admit = |world: &mut World| {
+            let link = MemberLink { outputs: world.relays.outputs.clone(), node, attempt };
+            let broker = world.relays.all[relay].broker.as_mut().ok_or(None)?;
+            broker.admit(&RoomName::default(), admitted.clone(), link).map_err(Some)
+        };
+        let connection = match admit(self) {
+            Err(Some(Refusal::Founding)) if !self.relays.are_several() => {
+                self.save_at_once(relay);
+                admit(self)?
+            }
+            admitted => admitted?,
+        };
+        let boot = self.relays.all[relay].boot;
+        if let Some(client) = self.relays.clients.get_mut(&node) {
+            client.seated = Some(Seated { relay, boot, connection, attempt });
+            client.relays.connected();
+        }
+        self.network.connect(node);
+        Ok(())
+    }
+
+    /// Does what a member's driver or its operator does after a refusal or a lost connection.
+    fn reconnect(&mut self, node: NodeId, refusal: Option<&Refusal>) {
+        let failure = match refusal {
+            None => Failure::Unreachable,
+            Some(refusal) if refusal.is_temporary() => Failure::Temporary,
+            Some(Refusal::Level { .. }) => return self.update(node),
+            Some(_) => Failure::Final,
+        };
+        let (boot, are_several) = (self.boot_of(node), self.relays.are_several());
+        let Some(client) = self.relays.clients.get_mut(&node) else { return };
+        let Some(pause) = client.relays.failed(failure) else { return self.start_over(node) };
+        let pause =
+            if are_several && client.host.is_none() { pause + NEWS_DELAY } else { Duration::from_millis(20) };
+        self.agenda.plan(self.now + pause, Due::Connect { node, boot });
+    }
+
+    /// Ends a member's connection at its own end, and returns it.
+    pub(super) fn hang_up(&mut self, node: NodeId) -> Option<Seated> {
+        self.network.disconnect(node, &mut self.rng);
+        self.relays.clients.get_mut(&node)?.seated.take()
+    }
+
+    /// Ends a connection at the relay. `is_silent`: it has timed out.
+    pub(super) fn leave(&mut self, seated: Seated, is_silent: bool) {
+        self.relays.half_open.retain(|(_, other)| *other != seated);
+        if let Some(broker) = self.relays.broker_of(seated) {
+            if is_silent {
+                broker.fell_silent(seated.connection);
+            }
+            broker.leave(seated.connection);
+        }
+    }
+
+    /// A member notices that its connection has ended.
+    pub(super) fn lose_connection(&mut self, node: NodeId, refusal: Option<&Refusal>) {
+        if self.hang_up(node).is_some() {
+            self.agenda
+                .plan(self.now, Due::Input { node, boot: self.boot_of(node), input: Input::Disconnected });
+            self.reconnect(node, refusal);
+        }
     }
 
     pub(super) fn notice(&mut self, node: NodeId, notice: RelayNotice) {
-        match notice {
-            RelayNotice::Founded => {
-                if let Room::Founding(founder, cluster) = self.network.room
-                    && founder == node
-                {
-                    self.network.room = Room::Founded(cluster);
-                    self.tell_one(node, Input::Founded);
-                    if self.memory.loses_founder(node) {
-                        self.note(node, || "is closed, and its cluster ends with it".to_owned());
-                        self.crash(node, Duration::from_millis(200));
-                    }
-                }
-            }
+        let frame = match notice {
+            RelayNotice::Founded => ClientFrame::Founded,
+            RelayNotice::Reserve => ClientFrame::Reserve,
+            RelayNotice::Block(nodes) => ClientFrame::Block(nodes),
             // Takeover is not simulated: tabs that others depend on always return.
-            RelayNotice::Succeed { .. } => {}
-            // Blocking is not simulated.
-            RelayNotice::Block(_) => {}
-            RelayNotice::Reserve => {
-                self.network.is_reserved = true;
-                self.network.connected().into_iter().for_each(|to| self.tell_one(to, Input::Reserved));
-            }
+            RelayNotice::Succeed { .. } => return,
             RelayNotice::Profile(profile) => {
-                self.network.level = self.network.level.max(profile.level);
                 if let Some(member) = self.members.get_mut(&node) {
                     member.profile = profile.clone();
                 }
-                self.tell(node, &Presence::Changed(Peer { node, profile }));
-                let mut outdated = self.network.connected();
-                outdated.retain(|node| !self.speaks(*node));
-                outdated.into_iter().for_each(|node| self.update(node));
+                ClientFrame::Profile(profile)
             }
+        };
+        let Some(seated) = self.relays.seated(node) else { return };
+        if let Some(broker) = self.relays.broker_of(seated) {
+            broker.handle(seated.connection, frame).expect("no Hello is sent");
         }
     }
 
-    /// Whether a member's program speaks the cluster's level.
-    fn speaks(&self, node: NodeId) -> bool {
-        self.members.get(&node).is_none_or(|member| member.profile.program.speaks(self.network.level))
+    pub(super) fn route(&mut self, from: NodeId, to: NodeId, class: Class, frame: Frame) {
+        let Some(seated) = self.relays.seated(from) else { return };
+        if let Some(broker) = self.relays.broker_of(seated) {
+            broker.route(seated.connection, to, class, frame);
+        }
+    }
+
+    /// Carries out what the brokers have queued.
+    pub(super) fn run_relays(&mut self) -> Result<(), Violation> {
+        (0..self.relays.all.len()).for_each(|relay| self.save(relay));
+        while let Some(output) = self.relays.outputs.pop() {
+            match output {
+                Output::ToRelay { from, to, link, message } => self.post(from, to, link, message),
+                Output::ToMember { node, attempt, frame } => {
+                    if self.relays.seated(node).is_some_and(|seated| seated.attempt == attempt) {
+                        self.pass_on(node, frame)?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn pass_on(&mut self, to: NodeId, frame: Result<RelayFrame, Refusal>) -> Result<(), Violation> {
+        let news = match frame {
+            Err(refusal) => {
+                self.note(to, || format!("is cut off: {refusal}"));
+                self.lose_connection(to, Some(&refusal));
+                return Ok(());
+            }
+            Ok(RelayFrame::Deliver { from, frame }) => return self.deliver(from, to, frame),
+            Ok(RelayFrame::Welcome(welcome)) => {
+                if welcome.follows.is_some() {
+                    self.durability.forgives_all(to);
+                    self.checkers.started(to);
+                }
+                return self.handle(to, Input::Connected(welcome));
+            }
+            Ok(RelayFrame::Relays(addresses)) => {
+                let client = self.relays.clients.get_mut(&to).filter(|client| client.host.is_none());
+                client.into_iter().for_each(|client| client.relays.learn(addresses.clone()));
+                return Ok(());
+            }
+            Ok(RelayFrame::Founded) if self.memory.loses_founder(to) => {
+                self.note(to, || "is closed, and its cluster ends with it".to_owned());
+                self.crash(to, Duration::from_millis(200));
+                Input::Founded
+            }
+            Ok(RelayFrame::Founded) => Input::Founded,
+            Ok(RelayFrame::Reserved) => Input::Reserved,
+            Ok(RelayFrame::Presence(presence)) => Input::Presence(presence),
+            Ok(RelayFrame::Succeeded { cluster, by }) => Input::Succeeded { cluster, by },
+            Ok(RelayFrame::Challenge { .. } | RelayFrame::Refused(_)) => {
+                unreachable!("the broker sends neither")
+            }
+        };
+        if let Some(connection) = self.network.connection_of(to) {
+            self.agenda.plan(self.now + NEWS_DELAY, Due::Notification { to, connection, news });
+        }
+        Ok(())
+    }
+
+    /// Subjects a frame that the receiver's relay has accepted to the network's faults.
+    fn deliver(&mut self, from: NodeId, to: NodeId, frame: Frame) -> Result<(), Violation> {
+        if frame.head == super::mesh::FORGED {
+            return Err(Violation::Forged { from, to });
+        }
+        let Some(connection) = self.network.connection_of(to) else { return Ok(()) };
+        let frame_id: Option<FrameId> = self.network.post(from);
+        for delay in self.network.deliveries(from, to, &mut self.rng) {
+            self.agenda
+                .plan(self.now + delay, Due::Frame { to, connection, from, frame_id, frame: frame.clone() });
+        }
+        Ok(())
+    }
+
+    /// Whether all running relays have the room on record for good.
+    pub(super) fn is_kept(&self) -> bool {
+        let is_kept = |owner: broker::Owner| owner.stage == Stage::Kept;
+        self.relays.brokers().all(|broker| broker.owner_of(&RoomName::default()).is_some_and(is_kept))
     }
 
     /// Upgrades a member that was refused as too old.
@@ -92,18 +215,5 @@ impl World {
             member.profile.program = Program::this();
         }
         self.crash(node, Duration::from_millis(20));
-    }
-
-    /// Notifies all other connected members.
-    pub(super) fn tell(&mut self, about: NodeId, presence: &Presence) {
-        for to in self.network.connected().into_iter().filter(|to| *to != about) {
-            self.tell_one(to, Input::Presence(presence.clone()));
-        }
-    }
-
-    /// The real relay's notifications are ordered and reliable per connection, so they all have the same delay here.
-    fn tell_one(&mut self, to: NodeId, news: Input) {
-        let Some(connection) = self.network.connection_of(to) else { return };
-        self.agenda.plan(self.now + NEWS_DELAY, Due::Notification { to, connection, news });
     }
 }

@@ -1,35 +1,36 @@
 //! Authenticates a node's `Hello` and validates its frames, so that the broker sees only checked input.
 
+use super::{Admitted, Evidence, protocol};
 use crate::os;
 use base::codec::DecodeError;
-use base::ids::{NodeId, RoomName};
+use base::ids::{RelayId, RoomName};
 use base::limits;
-use node::wire::identity::{Nonce, RoomToken};
+use base::time::Time;
+use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
-use node::wire::session::{Claim, ClientFrame, Eligibility, Profile, Refusal};
+use node::wire::session::{Attempt, ClientFrame, Eligibility, Profile, Refusal};
 
 /// Authenticates connecting nodes.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Gate {
     /// `None`: the relay listens on this machine only and asks for no secret.
     token: Option<RoomToken>,
+    pub relay: RelayId,
 }
 
-/// A node whose identity is verified, with the claim and profile that it sent.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Admitted {
-    pub node: NodeId,
-    pub claim: Claim,
-    pub profile: Profile,
+impl Default for Gate {
+    fn default() -> Gate {
+        Gate::new(None, RelayId::from_bytes([0; 10]))
+    }
 }
 
 impl Gate {
-    pub fn new(token: Option<RoomToken>) -> Gate {
-        Gate { token }
+    pub fn new(token: Option<RoomToken>, relay: RelayId) -> Gate {
+        Gate { token, relay }
     }
 
-    /// Verifies the first message of a connection that was challenged with `nonce`.
-    pub fn check(&self, room: &RoomName, nonce: &Nonce, message: &[u8]) -> Result<Admitted, Refusal> {
+    /// Verifies the first message of a connection that was sent the [`Evidence::challenge`] for `salt`.
+    pub fn check(&self, room: &RoomName, salt: &[u8; 32], message: &[u8]) -> Result<Admitted, Refusal> {
         if message.len() > limits::HELLO_BYTES_MAX {
             return Err(protocol("the first message is over its limit"));
         }
@@ -46,11 +47,15 @@ impl Gate {
         };
         let is_named = hello.profile.eligibility == Eligibility::AtOnce;
         let profile = Profile { permission, eligibility: Eligibility::of(shown, is_named), ..hello.profile };
-        if !hello.public_key.verify(room, nonce, &hello.proof) {
+        let node = hello.public_key.id();
+        let evidence = Evidence { public_key: hello.public_key, salt: *salt, proof: hello.proof };
+        if !evidence.proves(self.relay, room, node) {
             return Err(Refusal::BadProof);
         }
         check_profile(&profile)?;
-        Ok(Admitted { node: hello.public_key.id(), claim: hello.claim, profile })
+        let attempt =
+            if hello.attempt.run == Time::ZERO { Attempt::of_run(os::now()) } else { hello.attempt };
+        Ok(Admitted { node, claim: hello.claim, profile, attempt, evidence: Some(evidence) })
     }
 }
 
@@ -86,11 +91,7 @@ pub fn checked(decoded: Result<ClientFrame, DecodeError>) -> Result<ClientFrame,
     }
 }
 
-pub fn protocol(reason: &str) -> Refusal {
-    Refusal::Protocol { reason: reason.to_owned() }
-}
-
-fn check_profile(profile: &Profile) -> Result<(), Refusal> {
+pub(super) fn check_profile(profile: &Profile) -> Result<(), Refusal> {
     if profile.name.len() > limits::MEMBER_NAME_BYTES_MAX {
         return Err(protocol("the name is too long"));
     }
@@ -116,14 +117,14 @@ fn check_profile(profile: &Profile) -> Result<(), Refusal> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use base::ids::ClusterId;
+    use base::ids::{ClusterId, NodeId};
     use node::wire::SESSION_VERSION;
     use node::wire::identity::Identity;
     use node::wire::invitation::Invitation;
     use node::wire::minute::Minute;
-    use node::wire::session::{Frame, Hello, Kind};
+    use node::wire::session::{Claim, Frame, Hello, Kind};
 
-    const NONCE: Nonce = [5; 32];
+    const SALT: [u8; 32] = [5; 32];
 
     fn profile() -> Profile {
         Profile::new("Ada", Kind::Server)
@@ -133,16 +134,17 @@ mod tests {
         let identity = Identity::from_seed([1; 32]);
         Hello {
             public_key: identity.public_key(),
-            proof: identity.prove(&RoomName::default(), &NONCE),
+            proof: identity.prove(&RoomName::default(), &Evidence::challenge(Gate::default().relay, &SALT)),
             token: secret.map(RoomToken::member).map(Credential::Member),
             claim: Claim::Fresh { proposed: ClusterId::from_bytes([1; 10]) },
             profile: profile(),
+            attempt: Attempt::default(),
         }
     }
 
     fn check(secret: Option<&str>, hello: Hello) -> Result<Admitted, Refusal> {
-        let gate = Gate::new(secret.map(RoomToken::member));
-        gate.check(&RoomName::default(), &NONCE, &ClientFrame::Hello(hello).encode())
+        let gate = Gate::new(secret.map(RoomToken::member), Gate::default().relay);
+        gate.check(&RoomName::default(), &SALT, &ClientFrame::Hello(hello).encode())
     }
 
     #[test]
@@ -190,7 +192,7 @@ mod tests {
         let mut bytes = ClientFrame::Hello(hello(None)).encode();
         bytes[0] = 77;
         assert_eq!(
-            gate.check(&room, &NONCE, &bytes),
+            gate.check(&room, &SALT, &bytes),
             Err(Refusal::Version { relay: SESSION_VERSION, node: 77 })
         );
         for garbage in [
@@ -199,7 +201,7 @@ mod tests {
             &[SESSION_VERSION, 255, 255, 255, 255],
             &ClientFrame::Founded.encode(),
         ] {
-            let refusal = gate.check(&room, &NONCE, garbage).expect_err("garbage");
+            let refusal = gate.check(&room, &SALT, garbage).expect_err("garbage");
             assert!(matches!(refusal, Refusal::Protocol { .. }), "{garbage:?}: {refusal}");
         }
     }
@@ -210,7 +212,7 @@ mod tests {
         let padded = |bytes: usize| {
             let mut message = ClientFrame::Founded.encode();
             message.resize(bytes, 0);
-            gate.check(&RoomName::default(), &NONCE, &message)
+            gate.check(&RoomName::default(), &SALT, &message)
         };
         let over = Err(protocol("the first message is over its limit"));
         assert_ne!(padded(limits::HELLO_BYTES_MAX), over);

@@ -1,6 +1,6 @@
 //! The send queue of a connection: an async wrapper around [`Outbox`], so that a slow reader never blocks a writer.
 
-use crate::broker::{Offered, Outbox};
+use crate::broker::{Link, Offered, Outbox};
 use base::limits;
 use bytes::Bytes;
 use futures_util::{Sink, SinkExt as _};
@@ -8,6 +8,7 @@ use node::wire::cutter::Cutter;
 use node::wire::outbox::SizeLimits;
 use node::wire::session::{Carrier, Class, Refusal};
 use parking_lot::Mutex;
+use std::fmt::Debug;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
@@ -40,7 +41,24 @@ impl<T> Clone for Mailbox<T> {
 
 impl<T> Default for Mailbox<T> {
     fn default() -> Mailbox<T> {
-        let content = Mutex::new(Content { outbox: Outbox::default(), cut: None });
+        Mailbox::new(Outbox::default())
+    }
+}
+
+impl<T: Carrier + Debug + Send> Link<T> for Mailbox<T> {
+    fn offer(&self, class: Class, mut frame: T) -> Offered {
+        let bytes = frame.carried().map_or(0, |carried| carried.bytes());
+        self.put(class, bytes, frame)
+    }
+
+    fn cut(&self, reason: Refusal) {
+        Mailbox::cut(self, reason);
+    }
+}
+
+impl<T> Mailbox<T> {
+    pub fn new(outbox: Outbox<T>) -> Mailbox<T> {
+        let content = Mutex::new(Content { outbox, cut: None });
         Mailbox(Arc::new(MailboxState {
             content,
             changed: Notify::new(),
@@ -48,9 +66,7 @@ impl<T> Default for Mailbox<T> {
             dropped: AtomicU64::new(0),
         }))
     }
-}
 
-impl<T> Mailbox<T> {
     pub fn put(&self, class: Class, bytes: usize, frame: T) -> Offered {
         let offered = self.0.content.lock().outbox.offer(class, bytes, frame);
         if offered == Offered::Dropped {

@@ -1,5 +1,9 @@
-//! Persists which cluster owns which room, in three small JSON files that are replaced atomically.
+//! Keeps the broker's [`Records`] in small JSON files that are replaced atomically.
+//!
+//! Three of them list the clusters of the rooms, as every release reads them. A relay that is linked to others also writes
+//! `relays.json`, which has everything.
 
+use super::{Owner, Records, Stage};
 use base::ids::{ClusterId, RoomName};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -8,21 +12,21 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-const FILE_NAME: &str = "rooms.json";
-const IN_MEMORY_FILE_NAME: &str = "rooms-in-memory.json";
-
-const UNUSED_FILE_NAME: &str = "unused-clusters.json";
+const KEPT_FILE: &str = "rooms.json";
+const IN_MEMORY_FILE: &str = "rooms-in-memory.json";
+const UNUSED_FILE: &str = "unused-clusters.json";
+const MESH_FILE: &str = "relays.json";
 
 pub type Owners = BTreeMap<RoomName, ClusterId>;
 
 #[derive(Debug)]
 pub struct RoomRecords {
     directory: PathBuf,
-    rooms: Owners,
-    /// The rooms of in-memory clusters, whose members may outlive the relay's process.
+    /// The contents of each file.
+    kept: Owners,
     in_memory: Owners,
-    /// Clusters that were founded here and have stored nothing.
     unused: Vec<ClusterId>,
+    mesh: Option<Records>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -34,53 +38,58 @@ pub struct RoomRecordsError {
 
 impl RoomRecords {
     pub fn open(directory: &Path) -> Result<RoomRecords, RoomRecordsError> {
-        let rooms = read(directory.join(FILE_NAME))?;
-        let in_memory = read(directory.join(IN_MEMORY_FILE_NAME))?;
-        let unused = read(directory.join(UNUSED_FILE_NAME))?;
-        Ok(RoomRecords { directory: directory.to_owned(), rooms, in_memory, unused })
+        Ok(RoomRecords {
+            directory: directory.to_owned(),
+            kept: read(directory.join(KEPT_FILE))?,
+            in_memory: read(directory.join(IN_MEMORY_FILE))?,
+            unused: read(directory.join(UNUSED_FILE))?,
+            mesh: read(directory.join(MESH_FILE))?,
+        })
     }
 
     /// Whether the relay is new, or has lost its records.
     pub fn are_empty(&self) -> bool {
-        self.rooms.is_empty() && self.in_memory.is_empty() && self.unused.is_empty()
+        self.kept.is_empty() && self.in_memory.is_empty() && self.unused.is_empty()
     }
 
+    /// Whether the relay has been linked to another.
+    pub fn is_of_mesh(&self) -> bool {
+        self.mesh.is_some()
+    }
+
+    /// The rooms whose clusters are on a voter's disk.
     pub fn all(&self) -> Vec<(RoomName, ClusterId)> {
-        self.rooms.iter().map(|(room, cluster)| (room.clone(), *cluster)).collect()
+        self.kept.clone().into_iter().collect()
     }
 
-    /// The rooms of in-memory clusters, as read at startup.
-    pub fn take_in_memory(&mut self) -> Owners {
-        std::mem::take(&mut self.in_memory)
+    pub fn records(&self) -> Records {
+        let with = |owners: &Owners, stage| {
+            owners.clone().into_iter().map(move |(room, cluster)| (room, Owner::new(cluster, stage)))
+        };
+        let owners = with(&self.in_memory, Stage::Reserved).chain(with(&self.kept, Stage::Kept));
+        self.mesh.clone().unwrap_or_else(|| Records::lone(owners, self.unused.clone()))
     }
 
-    /// The clusters without data, as read at startup.
-    pub fn take_unused(&mut self) -> Vec<ClusterId> {
-        std::mem::take(&mut self.unused)
+    /// Durably replaces the files that differ. Their order ensures that a crash in between loses no owner.
+    pub fn write(&mut self, records: &Records) -> io::Result<()> {
+        let owners = |stage| {
+            let owners = records.owners().filter(|(_, owner)| owner.stage == stage);
+            owners.map(|(room, owner)| (room.clone(), owner.cluster)).collect()
+        };
+        let mesh = (self.is_of_mesh() || records.is_of_mesh()).then(|| records.clone());
+        replace(&self.directory, MESH_FILE, &mut self.mesh, mesh)?;
+        replace(&self.directory, KEPT_FILE, &mut self.kept, owners(Stage::Kept))?;
+        replace(&self.directory, IN_MEMORY_FILE, &mut self.in_memory, owners(Stage::Reserved))?;
+        replace(&self.directory, UNUSED_FILE, &mut self.unused, records.unused().collect())
     }
+}
 
-    /// Durably replaces the list of clusters without data.
-    pub fn write_unused(&self, clusters: &[ClusterId]) -> io::Result<()> {
-        self.write(UNUSED_FILE_NAME, &clusters)
+fn replace<T: PartialEq + Serialize>(directory: &Path, name: &str, old: &mut T, new: T) -> io::Result<()> {
+    if *old != new {
+        crate::os::replace_file(directory, name, &serde_json::to_vec_pretty(&new)?)?;
+        *old = new;
     }
-
-    /// Durably sets a room's owner. On failure, the records are unchanged.
-    pub fn insert(&mut self, room: RoomName, cluster: ClusterId) -> io::Result<()> {
-        let mut rooms = self.rooms.clone();
-        rooms.insert(room, cluster);
-        self.write(FILE_NAME, &rooms)?;
-        self.rooms = rooms;
-        Ok(())
-    }
-
-    /// Durably replaces the rooms of in-memory clusters.
-    pub fn write_in_memory(&self, rooms: &Owners) -> io::Result<()> {
-        self.write(IN_MEMORY_FILE_NAME, rooms)
-    }
-
-    fn write(&self, name: &str, records: &impl Serialize) -> io::Result<()> {
-        crate::os::replace_file(&self.directory, name, &serde_json::to_vec_pretty(records)?)
-    }
+    Ok(())
 }
 
 fn read<T: DeserializeOwned + Default>(path: PathBuf) -> Result<T, RoomRecordsError> {
@@ -97,21 +106,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rooms_are_found_again() {
+    fn a_single_relay_writes_only_the_files_of_earlier_releases() {
         let directory = tempfile::tempdir().unwrap();
-        let mut records = RoomRecords::open(directory.path()).unwrap();
-        let cluster = ClusterId::from_bytes([4; 10]);
-        records.insert(RoomName::default(), cluster).unwrap();
-        records.insert("attic".parse().unwrap(), cluster).unwrap();
-        let found = RoomRecords::open(directory.path()).unwrap().all();
-        assert_eq!(found, [("attic".parse().unwrap(), cluster), (RoomName::default(), cluster)]);
+        let owner = |number, stage| Owner::new(ClusterId::from_bytes([number; 10]), stage);
+        let owners = [("attic", owner(1, Stage::Kept)), ("cellar", owner(2, Stage::Reserved))];
+        let owners = owners.map(|(room, owner)| (room.parse().unwrap(), owner));
+        let records = Records::lone(owners, vec![ClusterId::from_bytes([3; 10])]);
+        RoomRecords::open(directory.path()).unwrap().write(&records).unwrap();
+        assert_eq!(RoomRecords::open(directory.path()).unwrap().records(), records);
+        assert!(!directory.path().join(MESH_FILE).exists());
     }
 
     #[test]
     fn a_file_that_is_no_record_is_named() {
         let directory = tempfile::tempdir().unwrap();
-        fs::write(directory.path().join(FILE_NAME), "[1, 2").unwrap();
+        fs::write(directory.path().join(KEPT_FILE), "[1, 2").unwrap();
         let error = RoomRecords::open(directory.path()).expect_err("no records");
-        assert!(error.to_string().contains(FILE_NAME), "{error}");
+        assert!(error.to_string().contains(KEPT_FILE), "{error}");
     }
 }

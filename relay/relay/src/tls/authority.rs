@@ -2,11 +2,12 @@
 
 use super::addresses::{self, LOCAL};
 use super::certificates::TlsError;
+use super::issued::Issue;
 use crate::{entrance, os};
 use node::wire::fragment::Fingerprint;
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, NameConstraints,
+    Issuer, KeyPair, KeyUsagePurpose, NameConstraints, PublicKeyData, SignatureAlgorithm,
 };
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -72,7 +73,7 @@ impl Authority {
         os::replace_file(directory, FILE_NAME, made.as_bytes()).map_err(|error| unusable(error.to_string()))
     }
 
-    fn read_from(directory: &Path) -> Result<Authority, TlsError> {
+    pub(super) fn read_from(directory: &Path) -> Result<Authority, TlsError> {
         let path = directory.join(FILE_NAME);
         let unusable = |reason: String| TlsError::Authority { path: path.clone(), reason };
         let pem = fs::read_to_string(&path).map_err(|error| unusable(error.to_string()))?;
@@ -84,7 +85,7 @@ impl Authority {
     }
 
     pub fn fingerprint(&self) -> Fingerprint {
-        Fingerprint::new(Sha256::digest(&self.certificate).into())
+        fingerprint_of(&self.certificate)
     }
 
     pub fn certificate(&self) -> &CertificateDer<'static> {
@@ -138,16 +139,43 @@ impl Authority {
 
     /// Issues a certificate, and returns the contents of its file: names, certificate and key.
     fn make(&self, names: &[String]) -> Result<String, rcgen::Error> {
+        let key = KeyPair::generate()?;
+        Ok(format!("{NAMES}{}\n{}{}", names.join(" "), self.sign(names, &key)?, key.serialize_pem()))
+    }
+
+    /// Certifies another relay's P-256 public key for its address.
+    pub fn issue(&self, address: IpAddr, key: &[u8]) -> Result<Issue, rcgen::Error> {
+        let certificate = self.sign(&[address.to_string()], &P256(key))?;
+        Ok(Issue { address, certificate, authority: data_encoding::BASE64.encode(&self.certificate) })
+    }
+
+    /// Returns the certificate in PEM.
+    fn sign(&self, names: &[String], key: &impl PublicKeyData) -> Result<String, rcgen::Error> {
         let mut parameters = CertificateParams::new(names)?;
         parameters.distinguished_name.push(DnType::CommonName, names.first().cloned().unwrap_or_default());
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         parameters.use_authority_key_identifier_extension = true;
         set_validity(&mut parameters, CERTIFICATE_LIFETIME);
-        let key = KeyPair::generate()?;
-        let certificate = parameters.signed_by(&key, &self.issuer)?;
-        Ok(format!("{NAMES}{}\n{}{}", names.join(" "), certificate.pem(), key.serialize_pem()))
+        Ok(parameters.signed_by(key, &self.issuer)?.pem())
     }
+}
+
+struct P256<'a>(&'a [u8]);
+
+impl PublicKeyData for P256<'_> {
+    fn der_bytes(&self) -> &[u8] {
+        self.0
+    }
+
+    fn algorithm(&self) -> &'static SignatureAlgorithm {
+        &rcgen::PKCS_ECDSA_P256_SHA256
+    }
+}
+
+/// `certificate` is in DER.
+pub(super) fn fingerprint_of(certificate: &[u8]) -> Fingerprint {
+    Fingerprint::new(Sha256::digest(certificate).into())
 }
 
 /// An issued certificate and its key.

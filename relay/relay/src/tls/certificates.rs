@@ -2,6 +2,7 @@
 
 use super::acme::{Acme, AcmeOptions};
 use super::authority::{self, Authority, Certified};
+use super::issued::{self, Issued};
 use super::{ACME_TLS_ALPN, Resolver, provider};
 use bytes::Bytes;
 use node::wire::fragment::Fingerprint;
@@ -28,6 +29,8 @@ pub enum Source {
     Files { certificate: PathBuf, key: PathBuf },
     /// A public authority.
     Acme(AcmeOptions),
+    /// The authority of another relay: see [`super::source_for`].
+    Issued(Issued),
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -60,7 +63,7 @@ pub struct Certificates {
 enum Supplier {
     /// `host`: an additional name or address, from the public URL.
     Own {
-        authority: Box<Authority>,
+        authority: Arc<Authority>,
         host: Option<String>,
     },
     Files {
@@ -68,6 +71,7 @@ enum Supplier {
         key: PathBuf,
     },
     Acme(Box<Acme>),
+    Issued(Issued),
 }
 
 impl Certificates {
@@ -92,6 +96,7 @@ impl Certificates {
             }
             Source::Files { certificate, key } => Supplier::Files { certificate, key },
             Source::Acme(options) => Supplier::Acme(Acme::open(options, directory)?.into()),
+            Source::Issued(issued) => Supplier::Issued(issued),
         };
         let resolver = Arc::new(Resolver::default());
         supplier.make()?.into_iter().for_each(|made| resolver.set_certificate(made));
@@ -122,20 +127,27 @@ impl Certificates {
         config.into()
     }
 
-    /// The fingerprint of the relay's own authority, which clients pin.
+    /// The fingerprint of this or another relay's own authority, which clients pin.
     pub fn fingerprint(&self) -> Option<Fingerprint> {
-        self.authority().map(Authority::fingerprint)
-    }
-
-    /// The certificate of the relay's own authority in DER, for users to install.
-    pub fn authority_certificate(&self) -> Option<Bytes> {
-        self.authority().map(|authority| Bytes::copy_from_slice(authority.certificate()))
-    }
-
-    fn authority(&self) -> Option<&Authority> {
         match &self.supplier {
-            Supplier::Own { authority, .. } => Some(authority),
-            Supplier::Files { .. } | Supplier::Acme(_) => None,
+            Supplier::Issued(issued) => Some(issued.authority),
+            _ => self.authority().map(|authority| authority.fingerprint()),
+        }
+    }
+
+    /// The certificate of that authority in DER, for users to install.
+    pub fn authority_certificate(&self) -> Option<Bytes> {
+        match &self.supplier {
+            Supplier::Issued(issued) => issued.authority_certificate().ok().map(Bytes::from),
+            _ => self.authority().map(|authority| Bytes::copy_from_slice(authority.certificate())),
+        }
+    }
+
+    /// The relay's own authority.
+    pub fn authority(&self) -> Option<Arc<Authority>> {
+        match &self.supplier {
+            Supplier::Own { authority, .. } => Some(authority.clone()),
+            Supplier::Files { .. } | Supplier::Acme(_) | Supplier::Issued(_) => None,
         }
     }
 }
@@ -152,11 +164,16 @@ fn plain(host: Host<String>) -> String {
 impl Supplier {
     /// Replaces the certificate if necessary. Returns the time until the next check.
     async fn renew(&mut self, resolver: &Resolver) -> Duration {
-        if let Supplier::Acme(acme) = self {
-            return acme.renew(resolver).await;
-        }
+        let pause = match self {
+            Supplier::Acme(acme) => return acme.renew(resolver).await,
+            Supplier::Issued(issued) => {
+                issued.renew().await;
+                issued::CHECK_INTERVAL
+            }
+            Supplier::Own { .. } | Supplier::Files { .. } => CHECK_INTERVAL,
+        };
         self.reload(resolver);
-        CHECK_INTERVAL
+        pause
     }
 
     fn reload(&self, resolver: &Resolver) {
@@ -184,6 +201,7 @@ impl Supplier {
                 Ok(Some(pair.map_err(|error| TlsError::Own(error.to_string()))?.into()))
             }
             Supplier::Acme(acme) => Ok(acme.saved()),
+            Supplier::Issued(issued) => issued.read().map(Some),
             Supplier::Files { certificate, key } => {
                 let unusable = |path: &Path, reason: &dyn fmt::Display| TlsError::File {
                     path: path.to_owned(),

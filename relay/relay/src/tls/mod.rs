@@ -1,16 +1,19 @@
 //! TLS for the relay ([`certificates`]). The certificate comes from files, from a public authority ([`acme`]), or from
-//! the relay's own ([`authority`]), which clients pin by the fingerprint in a link ([`trust`]).
+//! the relay's own ([`authority`]), which clients pin by the fingerprint in a link ([`trust`]). That one also signs for
+//! the relays that join it ([`issued`]).
 
 mod acme;
 mod addresses;
 mod authority;
 mod certificates;
+mod issued;
 pub mod trust;
 
 pub use acme::AcmeOptions;
 pub use addresses::is_local;
-pub use authority::covers as own_authority_covers;
+pub use authority::{Authority, covers as own_authority_covers};
 pub use certificates::{Certificates, Source, TlsError};
+pub use issued::{CERTIFICATE_PATH, Issue, Issuers, source_for};
 
 use parking_lot::RwLock;
 use rustls::crypto::{CryptoProvider, ring};

@@ -1,5 +1,6 @@
 //! Certificate pinning: a client trusts a relay's own authority if the link has its fingerprint.
 
+use super::authority::fingerprint_of;
 use super::provider;
 use node::wire::fragment::Fingerprint;
 use rustls::client::WebPkiServerVerifier;
@@ -7,7 +8,6 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
-use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 
 /// A configuration that trusts only this authority.
@@ -35,8 +35,7 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let is_ours =
-            |it: &&CertificateDer<'_>| Fingerprint::new(Sha256::digest(it).into()) == self.authority;
+        let is_ours = |it: &&CertificateDer<'_>| fingerprint_of(it) == self.authority;
         let Some(authority) = chain.iter().find(is_ours) else {
             return Err(Error::InvalidCertificate(CertificateError::UnknownIssuer));
         };

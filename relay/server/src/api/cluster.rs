@@ -1,6 +1,6 @@
 //! JSON types for the cluster and its members.
 
-use base::ids::{ClusterId, JobId, Kind, NodeId};
+use base::ids::{ClusterId, JobId, Kind, NodeId, RelayId};
 use base::limits;
 use base::time::Time;
 use node::api::{self, BlockedView, Happening, IncompleteView, Problem, RoleView, TroubleCode, What};
@@ -8,6 +8,7 @@ use node::program::{Level, Program};
 use node::state_machine::{MemberPolicy, Quarantine};
 use node::wire::peer::StoreStatus;
 use node::wire::session::Eligibility;
+use relay::broker::{RelayState, RelayStatus};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -44,6 +45,44 @@ pub struct ClusterView {
     /// Members that a manager has removed and blocked.
     #[serde(default)]
     pub blocked: Vec<BlockedView>,
+    /// The relays that this one knows, including itself. Empty in events, and in a node's own API.
+    #[serde(default)]
+    pub relays: Vec<RelayView>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RelayView {
+    pub relay: RelayId,
+    /// Where the other relays reach it.
+    pub address: Option<String>,
+    pub state: RelayStateView,
+    /// How long it has had no link to this relay, at most since this one started.
+    pub away_seconds: Option<u64>,
+    /// The members of this room that are connected to it.
+    pub members: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RelayStateView {
+    /// The relay that answers.
+    Here,
+    Linked,
+    /// It is linked, but has another cluster in this room.
+    OtherCluster,
+    Away,
+}
+
+impl From<RelayStatus> for RelayView {
+    fn from(RelayStatus { relay, address, state, members }: RelayStatus) -> RelayView {
+        let (state, away_seconds) = match state {
+            RelayState::Here => (RelayStateView::Here, None),
+            RelayState::Linked => (RelayStateView::Linked, None),
+            RelayState::OtherCluster(_) => (RelayStateView::OtherCluster, None),
+            RelayState::Away(time) => (RelayStateView::Away, Some(time.as_secs())),
+        };
+        RelayView { relay, address, state, away_seconds, members }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -283,6 +322,7 @@ impl From<api::ClusterView> for ClusterView {
             level,
             incomplete,
             blocked,
+            relays: Vec::new(),
         }
     }
 }
@@ -354,4 +394,7 @@ pub struct LinkList {
     /// addresses that it does not know, such as a forwarded port
     #[serde(default)]
     pub public: bool,
+    /// One link for each relay, if there are several
+    #[serde(default)]
+    pub relays: Vec<String>,
 }

@@ -9,7 +9,7 @@ mod keys;
 
 pub use cluster::{
     ClusterView, Happened, LinkList, MemberAnswer, MemberList, MemberView, OwnView, PolicyChange,
-    QuarantineView, QuorumView, StoreView, Transfer,
+    QuarantineView, QuorumView, RelayStateView, RelayView, StoreView, Transfer,
 };
 pub use documents::{
     AddedDocument, AddedFile, CountedFile, Described, DescribedText, Description, DocumentList, DocumentView,

@@ -19,6 +19,7 @@ pub use compute::{ComputePool, RunTask};
 pub use data_directory::{DataDirectory, DataError, earlier_folders, has_data_here, user_directory};
 pub use handle::{Connection, Measured, NodeEnd, NodeHandle};
 pub use recording::{RecordingError, RecordingOptions};
+pub(crate) use transport::dial::{Raw, dial};
 pub use transport::{RelayAddress, Way};
 
 use base::ids::NodeId;
@@ -133,7 +134,7 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     let Launch { directory, way, name, http, domain, threads, pool, record, voter, config, observer } =
         launch;
     let (completions, completed) = tokio::sync::mpsc::unbounded_channel();
-    let succession = idle::succession(&directory)?;
+    let (succession, folder) = (idle::succession(&directory)?, directory.path().to_owned());
     let (identity, stored, storage) = storage::open(directory, observer, completions.clone())?;
     let me = identity.id();
     let profile = Profile {
@@ -156,7 +157,7 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     let node = start.node()?;
     tokio::spawn(disk::report_free_space(storage.meter().clone(), completions.clone()));
     let profile = node.introduction().clone();
-    let transport = transport::start(way, identity, profile.clone(), claim);
+    let transport = transport::start(way, identity, folder, profile.clone(), claim);
     Ok(Runner::start(runner::Parts {
         me,
         profile,

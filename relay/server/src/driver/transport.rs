@@ -1,27 +1,31 @@
-//! A node's connection to its relay, in this process or over a WebSocket. A task reconnects with back-off.
+//! A node's connection to a relay, in this process or over a WebSocket. A task reconnects, to another relay if there is one.
 
-mod dial;
+pub(crate) mod dial;
+mod known;
 
 use base::backoff::Backoff;
 use base::ids::{ClusterId, RoomName};
+use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
 use dial::Socket;
 use node::wire::fragment::Fingerprint;
 use node::wire::identity::Identity;
 use node::wire::invitation::{Credential, Permission};
-use node::wire::session::{Claim, Class, ClientFrame, Eligibility, Profile, Refusal, RelayFrame, Welcome};
+use node::wire::session::{
+    Attempt, Claim, Class, ClientFrame, Eligibility, Profile, Refusal, RelayFrame, Welcome,
+};
 use parking_lot::Mutex;
 use relay::broker::hub::Hub;
 use relay::broker::mailbox::Mailbox;
-use relay::broker::{Admitted, Offered};
+use relay::broker::{Admitted, Evidence, Offered};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::task::JoinHandle;
 
 use super::handle::Connection;
 use super::idle::Succession;
-use relay::os::random_bytes;
+use relay::os::{self, random_bytes};
 
 const LOG: &str = "relay::driver::transport";
 
@@ -33,6 +37,8 @@ const INBOUND_MAX: usize = 8;
 pub struct RelayAddress {
     /// `http://HOST:PORT`, without a path.
     pub origin: String,
+    /// Other relays of the same cluster, in the same form.
+    pub others: Vec<String>,
     pub room: RoomName,
     pub token: Option<Credential>,
     /// The certificate authority to pin. `None`: the usual roots.
@@ -84,11 +90,12 @@ struct Uplink {
 struct Introduction {
     claim: Claim,
     profile: Profile,
+    attempt: Attempt,
 }
 
 /// Why a connection failed or ended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-enum LinkError {
+pub(crate) enum LinkError {
     #[error("the relay refused: {0}")]
     Refused(Refusal),
     #[error("the relay cannot be reached: {0}")]
@@ -105,13 +112,14 @@ enum LinkError {
 
 /// The task that maintains the connection.
 struct Connector {
-    way: Way,
     identity: Identity,
+    /// The node's data folder.
+    folder: PathBuf,
     link: Arc<Uplink>,
     events: mpsc::Sender<TransportEvent>,
     connection: watch::Sender<Connection>,
-    /// The relay has admitted this process before.
-    was_admitted: AtomicBool,
+    /// A relay has admitted this process before.
+    was_admitted: bool,
 }
 
 impl Way {
@@ -152,27 +160,33 @@ pub(super) fn claim(cluster: Option<ClusterId>, succession: Option<Succession>) 
     }
 }
 
-pub(super) fn start(way: Way, identity: Identity, profile: Profile, claim: Claim) -> Transport {
+pub(super) fn start(
+    way: Way,
+    identity: Identity,
+    folder: PathBuf,
+    profile: Profile,
+    claim: Claim,
+) -> Transport {
     let room = match &way {
         Way::Hosted { room, .. } => room.clone(),
         Way::Remote(address) => address.room.clone(),
     };
     let link = Arc::new(Uplink {
         outbox: Mailbox::default(),
-        introduction: Mutex::new(Introduction { claim, profile }),
+        introduction: Mutex::new(Introduction { claim, profile, attempt: Attempt::of_run(os::now()) }),
         reset: Notify::new(),
     });
     let (event_sender, events) = mpsc::channel(INBOUND_MAX);
     let (connection_sender, connection) = watch::channel(Connection::Connecting { trouble: None });
     let connector = Connector {
-        way,
         identity,
+        folder,
         link: link.clone(),
         events: event_sender,
         connection: connection_sender,
-        was_admitted: AtomicBool::new(false),
+        was_admitted: false,
     };
-    let task = tokio::spawn(connector.run());
+    let task = tokio::spawn(connector.run(way));
     Transport { room, events, link, connection, connected: false, task }
 }
 
@@ -238,25 +252,53 @@ impl Transport {
 }
 
 impl Connector {
-    /// Reconnects until the relay refuses permanently, or the runner stops.
-    async fn run(self) {
+    /// Reconnects until the node is refused permanently, or the runner stops.
+    async fn run(mut self, way: Way) {
+        let refusal = match way {
+            Way::Hosted { hub, room } => self.stay_hosted(&hub, &room).await,
+            Way::Remote(address) => self.stay_connected(&address).await,
+        };
+        if let Some(refusal) = refusal {
+            let _ = self.connection.send(Connection::Refused(refusal.clone()));
+            let _ = self.events.send(TransportEvent::Refused(refusal)).await;
+        }
+    }
+
+    async fn stay_hosted(&mut self, hub: &Arc<Hub>, room: &RoomName) -> Option<Refusal> {
         let mut backoff = Backoff::new(Rng::new(random_bytes()));
         loop {
-            let trouble = match &self.way {
-                Way::Hosted { hub, room } => self.run_hosted(hub, room, &mut backoff).await,
-                Way::Remote(address) => self.run_remote(address, &mut backoff).await,
-            };
-            let trouble = match trouble {
-                Ok(()) => return,
-                Err(trouble) => trouble,
-            };
-            if let Some(refusal) = trouble.is_final(self.was_admitted.load(Ordering::Relaxed)) {
-                let _ = self.connection.send(Connection::Refused(refusal.clone()));
-                let _ = self.events.send(TransportEvent::Refused(refusal)).await;
-                return;
+            let trouble = self.run_hosted(hub, room, &mut backoff).await.err()?;
+            if let Some(refusal) = trouble.is_final(self.was_admitted) {
+                return Some(refusal);
             }
             self.report_error(&trouble);
-            tokio::time::sleep(backoff.pause()).await;
+            let _unchanged = tokio::time::timeout(backoff.pause(), hub.until_changed()).await;
+        }
+    }
+
+    async fn stay_connected(&mut self, address: &RelayAddress) -> Option<Refusal> {
+        let mut relays =
+            RelayList::new(address.origin.clone(), address.others.clone(), Rng::new(random_bytes()));
+        known::read(&self.folder).into_iter().for_each(|addresses| relays.learn(addresses));
+        let mut last_refusal = None;
+        loop {
+            let trouble = self.run_remote(address, &mut relays).await.err()?;
+            let failure = match trouble.is_final(self.was_admitted) {
+                // The other relays would take longer to say the same.
+                Some(refusal @ Refusal::InUse { .. }) => return Some(refusal),
+                Some(refusal) => {
+                    last_refusal = Some(refusal);
+                    Failure::Final
+                }
+                None if matches!(trouble, LinkError::Refused(_)) => Failure::Temporary,
+                None => Failure::Unreachable,
+            };
+            let Some(pause) = relays.failed(failure) else { return last_refusal };
+            // Only the last failure of a round is reported, or the log would alternate between them.
+            if !pause.is_zero() || *self.connection.borrow() == Connection::Connected {
+                self.report_error(&trouble);
+            }
+            tokio::time::sleep(pause).await;
         }
     }
 
@@ -277,20 +319,24 @@ impl Connector {
 
     /// Runs one connection to the relay in this process. `Ok` if the runner has stopped.
     async fn run_hosted(
-        &self,
+        &mut self,
         hub: &Arc<Hub>,
         room: &RoomName,
         backoff: &mut Backoff,
     ) -> Result<(), LinkError> {
-        let Introduction { claim, profile } = self.link.introduction.lock().clone();
-        let admitted = Admitted { node: self.identity.id(), claim, profile };
-        let attachment = hub.attach(room, admitted).map_err(LinkError::Refused)?;
+        let Introduction { claim, profile, attempt } = self.link.next_introduction();
+        let salt = random_bytes();
+        let proof = self.identity.prove(room, &Evidence::challenge(hub.gate().relay, &salt));
+        let evidence = Some(Evidence { public_key: self.identity.public_key(), salt, proof });
+        let admitted = Admitted { node: self.identity.id(), claim, profile, attempt, evidence };
+        let attachment = hub.attach_once(room, admitted).await.map_err(LinkError::Refused)?;
         self.link.outbox.clear();
         let trouble = loop {
             tokio::select! {
                 received = attachment.next() => match received {
                     Ok(RelayFrame::Welcome(welcome)) => {
-                        if !self.welcomed(welcome, backoff).await { return Ok(()) }
+                        backoff.restart();
+                        if !self.welcomed(welcome).await { return Ok(()) }
                     }
                     Ok(frame) => {
                         if self.events.send(TransportEvent::Received(frame)).await.is_err() { return Ok(()) }
@@ -309,16 +355,26 @@ impl Connector {
     }
 
     /// Runs one WebSocket connection. `Ok` if the runner has stopped.
-    async fn run_remote(&self, address: &RelayAddress, backoff: &mut Backoff) -> Result<(), LinkError> {
-        let introduction = self.link.introduction.lock().clone();
-        let (mut socket, welcome) = Socket::connect(address, &self.identity, introduction).await?;
+    async fn run_remote(&mut self, address: &RelayAddress, relays: &mut RelayList) -> Result<(), LinkError> {
+        let introduction = self.link.next_introduction();
+        let (mut socket, welcome) = Socket::connect(address, relays, &self.identity, introduction).await?;
         self.link.outbox.clear();
-        if !self.welcomed(welcome, backoff).await {
+        relays.connected();
+        let (node, cluster, relay) = (self.identity.id(), welcome.cluster, relays.current());
+        tracing::info!(target: LOG, %node, %cluster, relay, "connected to the relay");
+        if !self.welcomed(welcome).await {
             return Ok(());
         }
+        let learn = |addresses: Vec<String>| {
+            // A link with TLS promises that the token is never sent in the clear.
+            let is_safe = |other: &String| other.starts_with("https:") || address.origin.starts_with("http:");
+            let addresses: Vec<String> = addresses.into_iter().filter(is_safe).collect();
+            known::write(&self.folder, &addresses);
+            relays.learn(addresses);
+        };
         let (sink, stream) = socket.halves();
         let trouble = tokio::select! {
-            ended = dial::read(stream, &self.events) => match ended {
+            ended = dial::read(stream, &self.events, learn) => match ended {
                 Ok(()) => return Ok(()),
                 Err(trouble) => trouble,
             },
@@ -329,15 +385,8 @@ impl Connector {
         self.left(trouble).await
     }
 
-    async fn welcomed(&self, welcome: Welcome, backoff: &mut Backoff) -> bool {
-        backoff.restart();
-        self.was_admitted.store(true, Ordering::Relaxed);
-        let (node, cluster) = (self.identity.id(), welcome.cluster);
-        match self.way {
-            // The relay in this process has already logged it.
-            Way::Hosted { .. } => {}
-            Way::Remote(_) => tracing::info!(target: LOG, %node, %cluster, "connected to the relay"),
-        }
+    async fn welcomed(&mut self, welcome: Welcome) -> bool {
+        self.was_admitted = true;
         let _ = self.connection.send(Connection::Connected);
         self.events.send(TransportEvent::Connected(welcome)).await.is_ok()
     }
@@ -347,6 +396,14 @@ impl Connector {
             Ok(()) => Err(trouble),
             Err(_) => Ok(()),
         }
+    }
+}
+
+impl Uplink {
+    fn next_introduction(&self) -> Introduction {
+        let mut introduction = self.introduction.lock();
+        introduction.attempt.advance();
+        introduction.clone()
     }
 }
 
@@ -383,6 +440,7 @@ mod tests {
         let name = |origin: &str, room: &str| {
             let address = RelayAddress {
                 origin: origin.to_owned(),
+                others: Vec::new(),
                 room: room.parse().unwrap(),
                 token: None,
                 authority: None,

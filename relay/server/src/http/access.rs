@@ -225,6 +225,14 @@ fn is_other_room(state: &AppState, room: &RoomName, headers: &HeaderMap) -> bool
         && state.token.as_ref().is_none_or(has_link)
 }
 
+/// Accepts only the room's secret, and no invitation.
+pub fn check_secret(token: &RoomToken, headers: &HeaderMap) -> ApiResult<()> {
+    match shown(headers)? {
+        Credential::Member(given) if token.admits(&given) => Ok(()),
+        _ => Err(wrong_secret()),
+    }
+}
+
 /// The credential in the `Authorization` header.
 fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
     let Some(given) = headers.get(header::AUTHORIZATION) else {
@@ -320,6 +328,10 @@ impl InPath for base::ids::JobId {
 
 impl InPath for base::ids::NodeId {
     const PARAMETER: &'static str = "node";
+}
+
+impl InPath for base::ids::RelayId {
+    const PARAMETER: &'static str = "relay";
 }
 
 /// An identifier in the path. A malformed one results in 404.

@@ -1,13 +1,13 @@
 //! Routes for the cluster as a whole: status, members, leadership, links and backups.
 
-use super::Shared;
 use super::access::{Access, Id, Permit};
 use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
-use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, Transfer};
+use super::{Shared, relays};
+use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, RelayView, Transfer};
 use crate::backup::{Backup, collect};
 use crate::driver::NodeHandle;
 use axum::Json;
@@ -39,10 +39,13 @@ pub async fn show(
     if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(&access.room)) {
         own.push(room_claimed());
     }
+    let mesh = state.hub.as_ref().map(|hub| hub.mesh_status(&access.room));
+    own.extend(mesh.iter().flat_map(|mesh| relays::problems(mesh, view.cluster.is_some())));
+    let relays = mesh.into_iter().flat_map(|mesh| mesh.relays).map(RelayView::from).collect();
     let warnings = view.warning.into_iter().chain(own.iter().map(|problem| problem.message.clone()));
     let warning = Some(warnings.collect::<Vec<_>>().join(" ")).filter(|warning| !warning.is_empty());
     let problems = own.into_iter().chain(view.problems).collect();
-    Ok(Json(ClusterView { warning, problems, ..view }))
+    Ok(Json(ClusterView { warning, problems, relays, ..view }))
 }
 
 /// Nodes of this process that have ended, and why.
@@ -188,7 +191,10 @@ pub async fn remove(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
 )]
 pub async fn links(Permit(room): Permit, _: NoParameters, State(state): State<Shared>) -> Json<LinkList> {
     let public = matches!(state.entrance.place, Origin::Known(_));
-    Json(LinkList { links: Entrance { room, ..state.entrance.clone() }.links(None), public })
+    let entrance = Entrance { room, ..state.entrance.clone() };
+    let at = |origin| Entrance { place: Origin::Known(origin), ..entrance.clone() }.links(None);
+    let relays = state.hub.iter().flat_map(|hub| hub.addresses()).flat_map(at).collect();
+    Json(LinkList { links: entrance.links(None), public, relays })
 }
 
 /// The estimated size of a backup.

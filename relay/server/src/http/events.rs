@@ -1,5 +1,6 @@
 //! Streams a node's events: as server-sent events for programs, and in a binary format for view-only pages.
 
+use super::Shared;
 use super::access::{Access, Id, without_passages};
 use super::description::Binary;
 use super::error::ApiResult;
@@ -8,6 +9,7 @@ use super::query::NoParameters;
 use crate::api::{ClusterView, DocumentView, Happened, JobView, ProgressView, StateView};
 use crate::driver::NodeHandle;
 use axum::body::{Body, Bytes};
+use axum::extract::State;
 use axum::http::header;
 use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
@@ -15,6 +17,7 @@ use base::ids::JobId;
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{Event, stream as frames};
 use node::state_machine::{Document, Job};
+use node::wire::host::RELAYS_HEADER;
 use serde::Serialize;
 use std::convert::Infallible;
 use std::time::Duration;
@@ -189,7 +192,7 @@ pub const PAGE_STREAM_TYPE: &str = "application/x-wordraft-events";
     get, path = "/cluster/live", tag = "cluster", operation_id = "watch_page",
     responses((status = 200, body = Binary, content_type = "application/x-wordraft-events")),
 )]
-pub async fn of_page(access: Access, _: NoParameters) -> ApiResult<Response> {
+pub async fn of_page(access: Access, State(state): State<Shared>, _: NoParameters) -> ApiResult<Response> {
     let shows_passages = access.may_count();
     let node = access.node;
     // Subscribes before reading the state, so that no event is missed. Duplicates are harmless.
@@ -202,7 +205,9 @@ pub async fn of_page(access: Access, _: NoParameters) -> ApiResult<Response> {
     let first = stream::iter(first).map(move |event| frame(Some(event), shows_passages));
     let pieces =
         first.chain(stream::unfold((node, events, shows_passages), next_frame)).map(Ok::<_, Infallible>);
-    Ok(([(header::CONTENT_TYPE, PAGE_STREAM_TYPE)], Body::from_stream(pieces)).into_response())
+    let relays =
+        [(RELAYS_HEADER, state.hub.as_ref().map(|hub| hub.addresses().join(" ")).unwrap_or_default())];
+    Ok(([(header::CONTENT_TYPE, PAGE_STREAM_TYPE)], relays, Body::from_stream(pieces)).into_response())
 }
 
 /// A node, its events, and whether the client may see passages.

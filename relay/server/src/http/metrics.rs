@@ -11,7 +11,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use base::histogram::Histogram;
 use futures_util::future::join_all;
-use relay::broker::Traffic;
+use relay::broker::{MeshStatus, RelayState, Traffic};
 use serde_json::json;
 use std::fmt::Write as _;
 use tokio::time::timeout;
@@ -27,6 +27,17 @@ const OF_THE_RELAY: [Metric<Traffic>; 4] = [
     }),
     counter("relay_slow_readers_total", "Members that were cut off because they read too slowly.", |of| {
         of.slow_readers.into()
+    }),
+];
+
+const OF_THE_MESH: [Metric<MeshStatus>; 2] = [
+    gauge("relays_known", "Relays of this cluster, including this one.", |of| {
+        (of.relays.len() as u64).into()
+    }),
+    gauge("relays_linked", "Relays that carry frames for this one, including itself.", |of| {
+        let linked =
+            of.relays.iter().filter(|relay| matches!(relay.state, RelayState::Here | RelayState::Linked));
+        (linked.count() as u64).into()
     }),
 ];
 
@@ -122,6 +133,8 @@ pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters
     write(&mut text, &OF_THE_PROGRAM, &[(version, ())]);
     let relay: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.traffic())).collect();
     write(&mut text, &OF_THE_RELAY, &relay);
+    let mesh: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.mesh_status(&state.room))).collect();
+    write(&mut text, &OF_THE_MESH, &mesh);
     write(&mut text, &OF_ALL_NODES, &nodes);
     let running: Vec<_> = nodes.into_iter().filter_map(|(labels, node)| Some((labels, node?))).collect();
     write(&mut text, &OF_A_NODE, &running);

@@ -6,9 +6,11 @@
 pub(crate) mod access;
 mod ask;
 pub(crate) mod body;
+pub(crate) mod certificate;
 mod client;
 mod cluster;
 mod count;
+pub(crate) mod cross_origin;
 mod description;
 mod docs;
 mod documents;
@@ -29,6 +31,7 @@ mod packed;
 pub(crate) mod page;
 mod query;
 mod redirect;
+mod relays;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls_onboarding;
@@ -128,6 +131,7 @@ fn described(state: &AppState) -> Described {
         .of_room(Manage, routes!(cluster::remove))
         .of_room(Manage, routes!(cluster::pardon))
         .of_room(Manage, routes!(cluster::set_policy))
+        .of_room(Manage, routes!(relays::remove))
 }
 
 async fn wrong_method(method: axum::http::Method) -> ApiError {

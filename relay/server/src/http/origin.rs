@@ -1,9 +1,11 @@
 //! Checks where a request comes from, before authentication: guards against CSRF, DNS rebinding and unexpected proxies.
 
 use super::error::{ApiError, ApiResult};
-use axum::http::{HeaderMap, HeaderName, Request, StatusCode, Version, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Version, header};
 use node::wire::host::{HOST_HEADER, is_loopback};
+use relay::broker::hub::Hub;
 pub use relay::entrance::{ParsePublicUrlError, PublicUrl};
+use std::sync::Arc;
 
 /// Exempt, because supervisors and load balancers have no secret, and may connect by any route.
 const HEALTH: [&str; 2] = ["/livez", "/readyz"];
@@ -14,9 +16,24 @@ pub struct Admission {
     /// Without a secret, the server trusts this machine and must refuse all others.
     pub has_secret: bool,
     pub public_url: Option<PublicUrl>,
+    /// Knows the other relays, if this is one.
+    pub hub: Option<Arc<Hub>>,
 }
 
 impl Admission {
+    /// The request's origin, if its page may have come from another relay of this cluster.
+    ///
+    /// A relay has names that the others do not know, so in a room with a secret any origin counts. That is safe: a page needs the token
+    /// for everything, and browsers never add it themselves. Without a secret, only the ports of the relays on this machine count.
+    pub fn page_of_relay(&self, headers: &HeaderMap) -> Option<HeaderValue> {
+        let origin = headers.get(header::ORIGIN)?;
+        let relays = self.hub.as_ref()?.addresses();
+        let (_, host) = origin.to_str().ok()?.split_once("://")?;
+        let has_port = |relay: &String| relay.rsplit(':').next() == host.rsplit(':').next();
+        let is_allowed = |relay| self.has_secret || is_loopback(host) && has_port(relay);
+        relays.iter().any(is_allowed).then(|| origin.clone())
+    }
+
     /// Refuses cross-site requests and, if the room has no secret, all requests from other machines.
     pub fn check<B>(&self, request: &Request<B>) -> ApiResult<()> {
         if HEALTH.contains(&request.uri().path()) {
@@ -29,7 +46,8 @@ impl Admission {
         }
         // The browser's same-origin policy protects reads. It does not cover WebSockets, which open with a GET.
         let changes = !request.method().is_safe() || headers.contains_key(header::UPGRADE);
-        let origin = text(headers, header::ORIGIN).filter(|_| changes);
+        let origin =
+            text(headers, header::ORIGIN).filter(|_| changes && self.page_of_relay(headers).is_none());
         if self.may_connect(origin, text(headers, header::HOST), opened_here(headers)) {
             return Ok(());
         }
@@ -88,7 +106,7 @@ mod tests {
     use super::*;
 
     fn with_secret(public_url: Option<&str>) -> Admission {
-        Admission { has_secret: true, public_url: public_url.map(|url| url.parse().unwrap()) }
+        Admission { has_secret: true, public_url: public_url.map(|url| url.parse().unwrap()), hub: None }
     }
 
     #[track_caller]

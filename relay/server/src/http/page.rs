@@ -152,10 +152,10 @@ pub fn policy_of(html: &[u8]) -> HeaderMap {
     policy.into_iter().map(|policy| (header::CONTENT_SECURITY_POLICY, policy)).collect()
 }
 
-/// Nothing from other hosts, and no script but the page's own. Sockets may go to any relay.
+/// Nothing from other hosts, and no script but the page's own. Sockets and requests may go to any relay.
 fn content_security_policy(inline_scripts: &[String]) -> String {
     format!(
-        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' {}; worker-src 'self'; connect-src 'self' ws: wss:; \
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' {}; worker-src 'self'; connect-src 'self' ws: wss: http: https:; \
          style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; font-src 'self'; manifest-src 'self'; \
          base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
         inline_scripts.join(" ")

@@ -1,6 +1,7 @@
 //! Talks to the HTTP interface of a relay or node, and turns its errors into exit codes.
 
 use super::failure::{Failure, Kind};
+use super::hosts::Hosts;
 use super::link::Link;
 use super::output::Output;
 use ::relay::tls::trust;
@@ -13,6 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use server::http::{KEY_HEADER, NAME_HEADER};
 use server::person;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -21,13 +23,14 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Event streams send keep-alives more often than this.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// An HTTP client for one room on one relay.
+/// An HTTP client for one room, at any relay of its link.
 #[derive(Clone)]
 pub struct Client {
     http: reqwest::Client,
     /// Has no read timeout, because reqwest's keeps running while the request body is still being sent.
     uploads: reqwest::Client,
     link: Link,
+    hosts: Arc<Hosts>,
 }
 
 /// The shape of all errors (`server::http::ApiError`).
@@ -49,9 +52,7 @@ fn identity_headers(link: &Link) -> HeaderMap {
     let contributes = link.token().is_some_and(|token| token.permission() == Permission::Contribute);
     let name = utf8_percent_encode(&person::name(), NON_ALPHANUMERIC).to_string();
     let key = if contributes { person::key() } else { None };
-    let host = link.origin().split_once("://").map(|(_, host)| host.to_owned());
-    let headers =
-        [(NAME_HEADER, Some(name)), (KEY_HEADER, key), (HeaderName::from_static(HOST_HEADER), host)];
+    let headers = [(NAME_HEADER, Some(name)), (KEY_HEADER, key)];
     let shown = |(header, value): (HeaderName, Option<String>)| Some((header, value?.parse().ok()?));
     headers.into_iter().filter_map(shown).collect()
 }
@@ -86,12 +87,13 @@ impl Client {
             let built = builder().build().or_else(without);
             built.map_err(|error| Failure::failed(format!("no connection can be made: {}", cause(&error))))
         };
-        Ok(Client { http: built(&|| builder().read_timeout(read_timeout))?, uploads: built(&uploads)?, link })
+        let (http, uploads) = (built(&|| builder().read_timeout(read_timeout))?, built(&uploads)?);
+        Ok(Client { http, uploads, hosts: Hosts::new(link.origins().to_vec()).into(), link })
     }
 
     /// Whether the relay is on a loopback address, where no proxy is expected to limit request sizes.
     pub fn is_on_this_machine(&self) -> bool {
-        self.link.origin().split_once("://").is_some_and(|(_, host)| is_loopback(host))
+        self.link.hosts().all(is_loopback)
     }
 
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
@@ -114,13 +116,41 @@ impl Client {
 
     /// Sends a request, and turns an error status into a failure.
     pub async fn send(&self, request: RequestBuilder) -> Result<Response, Failure> {
+        let response = self.exchange(request).await?;
+        if response.status().is_success() { Ok(response) } else { Err(refused(response).await) }
+    }
+
+    /// Sends a request, and returns any answer. If a relay fails, another gets the request, unless that could make a change twice.
+    pub async fn exchange(&self, request: RequestBuilder) -> Result<Response, Failure> {
         let (http, request) = request.build_split();
         let request = request.map_err(|error| self.unreachable(&error))?;
         let is_change = request.method() != Method::GET;
-        let response = http.execute(request).await.map_err(|error| {
-            if is_change && !error.is_connect() { self.unanswered(&error) } else { self.unreachable(&error) }
-        })?;
-        if response.status().is_success() { Ok(response) } else { Err(refused(response).await) }
+        let may_have_happened = |error: &reqwest::Error| is_change && !error.is_connect();
+        let copy = self.hosts.are_several().then(|| request.try_clone()).flatten();
+        let answer = match (self.execute(&http, request).await, copy) {
+            (Err(error), Some(copy)) if !may_have_happened(&error) => self.execute(&http, copy).await,
+            (answer, _) => answer,
+        };
+        answer.map_err(|error| {
+            if may_have_happened(&error) { self.unanswered(&error) } else { self.unreachable(&error) }
+        })
+    }
+
+    async fn execute(
+        &self,
+        http: &reqwest::Client,
+        mut request: reqwest::Request,
+    ) -> reqwest::Result<Response> {
+        let origin = self.hosts.choose(&self.http).await;
+        if let Ok(url) = format!("{origin}{}", &request.url()[url::Position::BeforePath..]).parse() {
+            *request.url_mut() = url;
+        }
+        if let Some(host) = origin.split_once("://").and_then(|(_, host)| host.parse().ok()) {
+            request.headers_mut().insert(HOST_HEADER, host);
+        }
+        let answer = http.execute(request).await;
+        self.hosts.note(answer.as_ref().is_ok_and(|answer| !answer.status().is_server_error()));
+        answer
     }
 
     pub async fn fetch<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, Failure> {
@@ -166,26 +196,30 @@ impl Client {
 
     /// The connection failed after a change was sent, so its outcome is unknown.
     fn unanswered(&self, error: &reqwest::Error) -> Failure {
-        let message =
-            format!("{} did not answer; the change may have happened: {}", self.link.origin(), cause(error));
+        let message = format!(
+            "{} did not answer; the change may have happened: {}",
+            self.hosts.current(),
+            cause(error)
+        );
         Failure::new(Kind::TimedOut, message).hint("check whether it has before you try again")
     }
 
     fn silent(&self) -> Failure {
-        Failure::new(Kind::TimedOut, format!("{} did not answer in time", self.link.origin()))
+        Failure::new(Kind::TimedOut, format!("{} did not answer in time", self.hosts.current()))
             .hint("try again; `wordraft status` may show the reason")
     }
 
     /// The connection failed before there was an answer.
     fn unreachable(&self, error: &reqwest::Error) -> Failure {
-        let origin = self.link.origin();
+        let origin = self.hosts.current();
+        self.hosts.note(false);
         if error.is_timeout() && !error.is_connect() {
             return self.silent();
         }
         if error.is_connect() || error.is_timeout() {
             return Failure::new(
                 Kind::Unavailable,
-                format!("no relay answers at {origin}: {}", cause(error)),
+                format!("no relay answers at {}: {}", self.link.origins().join(", "), cause(error)),
             )
             .hint("start one with `wordraft relay`, or name another with --relay LINK or WORDRAFT_RELAY. If its machine is lost, the other servers still have the data: see \"The relay's machine is lost\" in docs/operating.md");
         }

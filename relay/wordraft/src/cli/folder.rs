@@ -68,7 +68,7 @@ async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
 
 /// The cluster id that the relay has recorded, which is available while all members are offline.
 async fn recorded_cluster(client: &Client) -> Option<ClusterId> {
-    let answer = client.request(Method::GET, "cluster").send().await.ok()?;
+    let answer = client.exchange(client.request(Method::GET, "cluster")).await.ok()?;
     answer.headers().get(CLUSTER_HEADER)?.to_str().ok()?.parse().ok()
 }
 

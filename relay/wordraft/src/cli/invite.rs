@@ -32,10 +32,13 @@ pub struct Arguments {
     /// Also print a QR code
     #[arg(long)]
     qr: bool,
+    /// One link with all relays, for --relay, WORDRAFT_RELAY and --join. Browsers cannot open it
+    #[arg(long, conflicts_with = "qr")]
+    all: bool,
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let Arguments { watch, contribute, until, qr } = arguments;
+    let Arguments { watch, contribute, until, qr, all } = arguments;
     let permission = match (watch, contribute) {
         (true, _) => Permission::View,
         (_, true) => Permission::Contribute,
@@ -43,12 +46,19 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     };
     let pass = pass(&global.relay, permission, until)?;
     let client = Client::new(global.relay.clone())?;
-    let LinkList { links, .. } = client.fetch(client.request(Method::GET, "links")).await?;
+    let LinkList { mut links, relays, .. } = client.fetch(client.request(Method::GET, "links")).await?;
     let with_pass = |link: &String| {
         let (address, fragment) = link.split_once('#').unwrap_or((link, ""));
         let fragment = Fragment { pass: pass.clone(), ..Fragment::parse(fragment) };
         format!("{address}{fragment}")
     };
+    if all {
+        let each = if relays.is_empty() { &links[..links.len().min(1)] } else { &relays };
+        let each = each.iter().filter_map(|link| link.parse::<Link>().ok());
+        links = each.reduce(|all, link| all.with_hosts_of(&link)).iter().map(Link::with_fragment).collect();
+    } else {
+        links.extend(relays.iter().filter(|link| !links.contains(link)).cloned().collect::<Vec<_>>());
+    }
     let links: Vec<String> = links.iter().map(with_pass).collect();
     let best = links.first().ok_or_else(|| Failure::failed("the relay does not know its own address"))?;
     if output.is_json() {

@@ -1,4 +1,4 @@
-//! Links to rooms: `http://HOST:PORT/r/ROOM#SECRET`.
+//! Links to rooms: `http://HOST:PORT/r/ROOM#SECRET`. For the command line, a link may name several hosts, separated by commas.
 
 use base::ids::RoomName;
 use node::wire::fragment::{Fingerprint, Fragment, Pass};
@@ -13,8 +13,8 @@ pub const DEFAULT: &str = "http://127.0.0.1:3000/r/lobby";
 /// The address of a room, with its secret or invitation.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Link {
-    /// Scheme, host and port, without a slash at the end.
-    origin: String,
+    /// Scheme, host and port of each relay, without a slash at the end. Never empty, and all have the same scheme.
+    origins: Vec<String>,
     room: RoomName,
     fragment: Fragment,
 }
@@ -30,12 +30,16 @@ impl Link {
     /// A relay at an address of the local network, with TLS if it has an authority.
     pub fn to_address(address: SocketAddr, room: RoomName, authority: Option<Fingerprint>) -> Link {
         let scheme = if authority.is_some() { "https" } else { "http" };
-        Link { origin: format!("{scheme}://{address}"), room, fragment: Fragment { pass: None, authority } }
+        Link {
+            origins: vec![format!("{scheme}://{address}")],
+            room,
+            fragment: Fragment { pass: None, authority },
+        }
     }
 
     /// A relay at the address for which it has a certificate.
     pub fn to_url(url: &PublicUrl, room: RoomName) -> Link {
-        Link { origin: url.as_str().to_owned(), room, fragment: Fragment::default() }
+        Link { origins: vec![url.as_str().to_owned()], room, fragment: Fragment::default() }
     }
 
     /// With a placeholder for the secret, for hints.
@@ -54,8 +58,37 @@ impl Link {
         Link { fragment, ..self }
     }
 
+    /// Adds the hosts of another link to the same room, if it has the same scheme.
+    pub fn with_hosts_of(mut self, other: &Link) -> Link {
+        for origin in other.origins.iter().filter(|_| other.scheme() == self.scheme()).collect::<Vec<_>>() {
+            if !self.origins.contains(origin) {
+                self.origins.push(origin.clone());
+            }
+        }
+        self
+    }
+
+    /// The whole link, with its secret.
+    pub fn with_fragment(&self) -> String {
+        format!("{self}{}", self.fragment)
+    }
+
+    fn scheme(&self) -> &'static str {
+        if self.origin().starts_with("https:") { "https" } else { "http" }
+    }
+
+    /// The first relay.
     pub fn origin(&self) -> &str {
-        &self.origin
+        &self.origins[0]
+    }
+
+    pub fn origins(&self) -> &[String] {
+        &self.origins
+    }
+
+    /// `HOST:PORT` of each relay.
+    pub fn hosts(&self) -> impl Iterator<Item = &str> {
+        self.origins.iter().filter_map(|origin| Some(origin.split_once("://")?.1))
     }
 
     pub fn room(&self) -> &RoomName {
@@ -80,7 +113,7 @@ impl Link {
 /// Omits the secret, so that links can appear in messages and logs.
 impl fmt::Display for Link {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/r/{}", self.origin, self.room)
+        write!(f, "{}://{}/r/{}", self.scheme(), self.hosts().collect::<Vec<_>>().join(","), self.room)
     }
 }
 
@@ -103,9 +136,15 @@ impl FromStr for Link {
         }
         let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '[' | ']');
-        if authority.is_empty() || !authority.chars().all(plain) {
-            return Err(wrong("the host is missing or contains invalid characters"));
+        if path.contains("://") || path.starts_with('/') && authority.contains(',') {
+            return Err(wrong(
+                "it is several links; name the hosts in one, as in http://HOST:PORT,HOST:PORT/r/ROOM",
+            ));
         }
+        if authority.split(',').any(|host| host.is_empty() || !host.chars().all(plain)) {
+            return Err(wrong("a host is missing or contains invalid characters"));
+        }
+        let origins = authority.split(',').map(|host| format!("{scheme}://{host}")).collect();
         let room = match path.trim_end_matches('/') {
             "" => RoomName::default(),
             path => {
@@ -113,7 +152,7 @@ impl FromStr for Link {
                 node::wire::host::split_view(name).0.parse().map_err(|error| wrong(&format!("{error}")))?
             }
         };
-        Ok(Link { origin: format!("{scheme}://{authority}"), room, fragment: Fragment::parse(fragment) })
+        Ok(Link { origins, room, fragment: Fragment::parse(fragment) })
     }
 }
 
@@ -128,6 +167,18 @@ mod tests {
         assert_eq!((link.origin(), link.room().as_str()), ("https://relay.example:8443", "attic"));
         assert_eq!(link.token(), Some(Credential::Member(RoomToken::member("s3cret"))));
         assert_eq!(link.to_string(), "https://relay.example:8443/r/attic", "a message shows no secret");
+    }
+
+    #[test]
+    fn a_link_may_name_several_hosts() {
+        let text = "https://a:1,[::1]:2,c/r/attic#s3cret";
+        let link: Link = text.parse().unwrap();
+        assert_eq!(link.origins(), ["https://a:1", "https://[::1]:2", "https://c"]);
+        assert_eq!(link.with_fragment(), text);
+        assert!("http://a,/r/b".parse::<Link>().is_err());
+        for two in ["http://a:1,http://b:1/r/c", "http://a:1/r/c,http://b:1/r/c"] {
+            assert!(two.parse::<Link>().unwrap_err().to_string().contains("several links"), "{two}");
+        }
     }
 
     #[test]

@@ -8,6 +8,9 @@ use base::ids::RoomName;
 use node::wire::fragment::Pass;
 use server::host::RunningRelay;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const CLUSTER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Options that replace a complete link. `wordraft relay` defines its own with the same names.
 #[derive(Clone, Debug, clap::Args)]
@@ -40,7 +43,8 @@ impl Search {
                 .hint("stop the program that uses UDP port 5353, or use --relay LINK")
         })?;
         let relay = choose(&found, self.room.as_ref())?;
-        let link = link_to(relay);
+        let others = found.iter().filter(|other| other.has_cluster_of(relay));
+        let link = others.fold(link_to(relay), |link, other| link.with_hosts_of(&link_to(other)));
         if relay.needs_secret && secret.is_none() {
             return Err(secret_needed(relay, &link));
         }
@@ -49,12 +53,12 @@ impl Search {
     }
 }
 
-/// Picks the matching relay. Fails unless there is exactly one.
+/// Picks the matching relay. Fails unless there is exactly one, or all belong to one cluster.
 fn choose<'a>(found: &'a [FoundRelay], room: Option<&RoomName>) -> Result<&'a FoundRelay, Failure> {
     let fits = |relay: &&FoundRelay| room.is_none_or(|room| relay.room == *room);
     let fitting: Vec<&FoundRelay> = found.iter().filter(fits).collect();
     match (fitting.as_slice(), room) {
-        ([relay], _) => Ok(relay),
+        ([relay, others @ ..], _) if others.iter().all(|other| other.has_cluster_of(relay)) => Ok(relay),
         ([], Some(room)) if !found.is_empty() => {
             let message = format!("no relay in the local network has the room {room}, but there is\n{}", list(found));
             Err(Failure::new(Kind::NotFound, message).hint("choose another --room, or omit it"))
@@ -121,5 +125,20 @@ pub fn announce(running: &RunningRelay) -> Option<Announcement> {
             tracing::error!(%error, "not announced in the local network");
             None
         }
+    }
+}
+
+/// Announces the room's cluster whenever it changes, so that clients can tell which relays belong together.
+pub async fn keep_cluster_current(running: &RunningRelay, announcement: Option<&Announcement>) {
+    let Some(announcement) = announcement else { return };
+    let mut announced = None;
+    loop {
+        if let Some(cluster) = running.cluster().filter(|cluster| announced != Some(*cluster)) {
+            announced = Some(cluster);
+            if let Err(error) = announcement.set_cluster(cluster) {
+                tracing::warn!(%error, "the cluster is not announced in the local network");
+            }
+        }
+        tokio::time::sleep(CLUSTER_CHECK_INTERVAL).await;
     }
 }

@@ -19,6 +19,7 @@ mod failure;
 mod fields;
 mod folder;
 mod hiding;
+mod hosts;
 mod input;
 mod invite;
 mod jobs;
@@ -39,6 +40,7 @@ mod progress;
 mod reading;
 mod recover;
 mod relay;
+mod relays;
 mod replay;
 mod report;
 mod retry;
@@ -74,7 +76,7 @@ struct Cli {
 /// What every command understands.
 #[derive(Clone, Debug, clap::Args)]
 struct Global {
-    /// The link of the room to use: http://HOST:PORT/r/ROOM#SECRET
+    /// The link of the room to use: http://HOST:PORT/r/ROOM#SECRET. Separate several relays with commas: HOST:PORT,HOST:PORT
     #[arg(long, global = true, value_name = "LINK", env = "WORDRAFT_RELAY", default_value = link::DEFAULT)]
     relay: Link,
     #[command(flatten)]
@@ -88,7 +90,7 @@ struct Global {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    Relay(relay::Arguments),
+    Relay(Box<relay::Arguments>),
     Node(node::Arguments),
     Count(count::Arguments),
     Ngrams(ngrams::Arguments),
@@ -101,6 +103,7 @@ enum Command {
     Link(invite::Arguments),
     Status(status::StatusArguments),
     Members(status::MembersArguments),
+    Relays(relays::Arguments),
     Leader(status::LeaderArguments),
     Backup(backup::BackupArguments),
     Restore(backup::RestoreArguments),
@@ -190,7 +193,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     let found = if needs_relay { global.search.link(&global.relay).await? } else { global.relay.clone() };
     let global = &Global { relay: found, ..global.clone() };
     let end = match command {
-        Command::Relay(arguments) => relay::run(arguments, global.logging.format(), output).await,
+        Command::Relay(arguments) => relay::run(*arguments, global.logging.format(), output).await,
         Command::Node(arguments) => node::run(global, arguments, output).await,
         Command::Count(arguments) => count::run(global, arguments, output).await,
         Command::Ngrams(arguments) => ngrams::run(global, arguments, output).await,
@@ -202,6 +205,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Link(arguments) => invite::run(global, arguments, output).await,
         Command::Status(arguments) => status::status(global, arguments, output).await,
         Command::Members(arguments) => status::members(global, arguments, output).await,
+        Command::Relays(arguments) => relays::run(global, arguments, output).await,
         Command::Leader(arguments) => status::leader(global, arguments, output).await,
         Command::Backup(arguments) => backup::backup(global, arguments, output).await,
         Command::Restore(arguments) => backup::restore(arguments, output),

@@ -65,6 +65,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     }
     let relay = RelayAddress {
         origin: global.relay.origin().to_owned(),
+        others: global.relay.origins()[1..].to_vec(),
         room: global.relay.room().clone(),
         token: global.relay.token(),
         authority: global.relay.authority(),

@@ -197,7 +197,8 @@ mod tests {
         let data = tempfile::tempdir().unwrap();
         let relay = host::start(RelayOptions {
             listen: "127.0.0.1:0".parse().unwrap(),
-            nodes: 1,
+            join: Default::default(),
+            nodes: Some(1),
             data: Some(data.path().to_owned()),
             room: RoomName::default(),
             secret_file: None,

@@ -44,7 +44,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let (former, last) = (remains.survivor.cluster, remains.survivor.known.last);
     let cluster = remains.recover(global.relay.room()).map_err(refused)?;
     print_message!(
-        "Done. Start it as before: wordraft {program} --data {} …\nOther servers must join with new data folders. Tabs rejoin automatically.",
+        "Done. Start it as before: wordraft {program} --data {} …\nOther servers and relays must join with new data folders. Tabs rejoin automatically.",
         data.display()
     );
     if output.is_json() {

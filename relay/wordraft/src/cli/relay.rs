@@ -1,6 +1,7 @@
 //! `wordraft relay`.
 
 use super::failure::Failure;
+use super::link::Link;
 use super::logging::LogFormat;
 use super::output::{self, Output};
 use super::tls::TlsChoice;
@@ -10,8 +11,10 @@ use base::ids::RoomName;
 use base::limits;
 use node::NodeConfig;
 use node::program::Level;
+use node::wire::fragment::Pass;
+use node::wire::host::is_loopback;
 use server::driver::{DataError, StartError};
-use server::host::{self, HostError, RelayOptions, RunningRelay};
+use server::host::{self, HostError, Join, RelayOptions, RunningRelay};
 use server::http::origin::PublicUrl;
 use server::machine;
 use std::io::IsTerminal as _;
@@ -20,21 +23,25 @@ use std::path::PathBuf;
 
 /// Run a relay and its own nodes
 ///
-/// It prints a link: open it in a browser, or join from another machine with `wordraft node --relay LINK`.
+/// It prints a link: open it in a browser, or join from another machine with `wordraft relay --join LINK`. With three relays, any
+/// one machine can fail.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// Listen on this address; port 0 chooses a free port
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
     listen: SocketAddr,
-    /// Number of nodes to run in this process
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    nodes: usize,
+    /// Link to the relays of this link. It may name several, including this one: http://HOST:PORT,HOST:PORT/r/ROOM#SECRET
+    #[arg(long, value_name = "LINK")]
+    join: Option<Link>,
+    /// Number of nodes to run in this process [default: 3, or 1 with --join]
+    #[arg(long, value_name = "N")]
+    nodes: Option<usize>,
     /// Data folder [default: one for this port, in the user's data directory]
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Room that the relay's nodes join
-    #[arg(long, value_name = "ROOM", default_value_t)]
-    room: RoomName,
+    /// Room that the relay's nodes join [default: lobby, or the room in --join]
+    #[arg(long, value_name = "ROOM")]
+    room: Option<RoomName>,
     /// File with the room's secret [default: a generated one; none on a loopback address]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
@@ -63,49 +70,44 @@ pub struct Arguments {
     chaos: bool,
 }
 
+impl Arguments {
+    fn options(self) -> Result<RelayOptions, Failure> {
+        let Arguments { listen, nodes, data, secret_file, new_secret, chaos, .. } = self;
+        if self.mdns && listen.ip().is_loopback() {
+            let message =
+                format!("{listen} is only reachable from this machine, so the relay cannot be announced");
+            return Err(Failure::usage(message)
+                .hint("use an address that others can reach, such as --listen 0.0.0.0:3000"));
+        }
+        let (tls, public_url) = self.tls.with(self.public_url)?;
+        let only_here = listen.ip().is_loopback() && public_url.is_none();
+        let (join, room) = match self.join {
+            Some(link) => (joining(&link, self.room, only_here)?, link.room().clone()),
+            None => (Join::default(), self.room.unwrap_or_default()),
+        };
+        Ok(RelayOptions {
+            listen,
+            join,
+            nodes,
+            data,
+            room,
+            secret_file,
+            new_secret,
+            public_url,
+            tls,
+            memcached: self.memcached.address(),
+            chaos,
+            domain: Some(self.machine.domain()),
+            threads: None,
+            config: config(self.store_max, &self.level),
+        })
+    }
+}
+
 pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -> Result<(), Failure> {
     relay::allow_open_files();
-    let Arguments {
-        listen,
-        nodes,
-        data,
-        room,
-        secret_file,
-        new_secret,
-        public_url,
-        tls,
-        mdns,
-        store_max,
-        memcached,
-        machine,
-        level,
-        chaos,
-    } = arguments;
-    if mdns && listen.ip().is_loopback() {
-        let message =
-            format!("{listen} is only reachable from this machine, so the relay cannot be announced");
-        return Err(Failure::usage(message)
-            .hint("use an address that others can reach, such as --listen 0.0.0.0:3000"));
-    }
-    let config = config(store_max, &level);
-    let (tls, public_url) = tls.with(public_url)?;
-    let memcached = memcached.address();
-    let options = RelayOptions {
-        listen,
-        nodes,
-        data,
-        room,
-        secret_file,
-        new_secret,
-        public_url,
-        tls,
-        memcached,
-        chaos,
-        domain: Some(machine.domain()),
-        threads: None,
-        config,
-    };
-    let running = host::start(options).await.map_err(not_started)?;
+    let Arguments { mdns, new_secret, .. } = arguments;
+    let running = host::start(arguments.options()?).await.map_err(not_started)?;
     if new_secret {
         tracing::warn!(
             "the room has a new secret: all earlier links are revoked. Tabs and machines that had one \
@@ -113,8 +115,18 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
         );
     }
     announce(&running, format, output)?;
-    let announcement = if mdns { local_network::announce(&running) } else { None };
-    let signal = signals::received().await;
+    let mut announcement = None;
+    let announce = async {
+        if mdns {
+            announcement = local_network::announce(&running);
+            local_network::keep_cluster_current(&running, announcement.as_ref()).await;
+        }
+        std::future::pending().await
+    };
+    let signal = tokio::select! {
+        signal = signals::received() => signal,
+        never = announce => never,
+    };
     let stopping = async {
         if let Some(announcement) = announcement {
             announcement.withdraw().await;
@@ -122,6 +134,28 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
         running.shutdown().await;
     };
     signals::stop(signal, stopping).await
+}
+
+/// Checks the link in `--join`. `only_here`: no other machine can reach this relay.
+fn joining(link: &Link, room: Option<RoomName>, only_here: bool) -> Result<Join, Failure> {
+    if room.is_some_and(|room| room != *link.room()) {
+        return Err(Failure::usage("--room differs from the room in --join").hint("leave --room out"));
+    }
+    if only_here && !link.hosts().all(is_loopback) {
+        return Err(Failure::usage("this relay listens on a loopback address, where the others cannot reach it")
+            .hint("add --listen 0.0.0.0:3000. On a machine that others cannot reach, use `wordraft node --relay LINK`"));
+    }
+    let secret = match link.pass() {
+        Some(Pass::Invitation(_)) => {
+            return Err(Failure::not_allowed(
+                "the link in --join is an invitation, and a relay needs the room's secret",
+            )
+            .hint("use the link that another relay has printed, or `wordraft node --relay LINK`"));
+        }
+        Some(Pass::Secret(secret)) => Some(secret.clone()),
+        None => None,
+    };
+    Ok(Join { origins: link.origins().to_vec(), secret, authority: link.authority() })
 }
 
 #[derive(Debug, clap::Args)]
@@ -213,9 +247,11 @@ fn not_started(error: HostError) -> Failure {
             let allow = "sudo setcap cap_net_bind_service=+ep $(command -v wordraft)";
             Failure::failed(error.to_string()).hint(format!("ports below 1024 require a permission: {allow}"))
         }
-        HostError::MemcachedNeedsNode | HostError::NoSecret | HostError::Tls(TlsError::PublicName(_)) => {
-            Failure::usage(error.to_string())
-        }
+        HostError::MemcachedNeedsNode
+        | HostError::NoSecret
+        | HostError::JoinNeedsSecret
+        | HostError::TwoSecrets
+        | HostError::Tls(TlsError::PublicName(_)) => Failure::usage(error.to_string()),
         _ => Failure::failed(error.to_string()),
     }
 }

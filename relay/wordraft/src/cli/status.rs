@@ -5,7 +5,7 @@ use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::size::{show, thousands};
 use super::text_table::{Align, TextTable};
-use super::{Global, watch};
+use super::{Global, relays, watch};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::program::Program;
@@ -226,6 +226,10 @@ fn write_view(view: &ClusterView, output: &mut Output) -> Result<(), Failure> {
     output.line(headline(view))?;
     problem_lines(view, output).into_iter().try_for_each(|line| output.line(line))?;
     output.line("")?;
+    if view.relays.len() > 1 {
+        relays::write(&view.relays, output)?;
+        output.line("")?;
+    }
     write_members(view, output)
 }
 

@@ -60,7 +60,13 @@ async fn start(relay: &TestRelay, run_task: RunTask) -> (NodeHandle, TempDir) {
     let origin = format!("http://127.0.0.1:{}", relay.port());
     let node = launch(Launch {
         directory: DataDirectory::open(data.path()).expect("a directory of its own"),
-        way: Way::Remote(RelayAddress { origin, room: RoomName::default(), token: None, authority: None }),
+        way: Way::Remote(RelayAddress {
+            origin,
+            others: Vec::new(),
+            room: RoomName::default(),
+            token: None,
+            authority: None,
+        }),
         name: None,
         http: None,
         domain: None,

@@ -46,7 +46,13 @@ async fn a_node_answers_a_relay_that_closes() {
     let origin = format!("http://{}", listener.local_addr().unwrap());
     let data = tempfile::tempdir().unwrap();
     let node = start_node(NodeOptions {
-        relay: RelayAddress { origin, room: RoomName::default(), token: None, authority: None },
+        relay: RelayAddress {
+            origin,
+            others: Vec::new(),
+            room: RoomName::default(),
+            token: None,
+            authority: None,
+        },
         data: Some(data.path().to_owned()),
         name: None,
         http: None,

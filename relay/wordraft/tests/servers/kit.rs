@@ -32,6 +32,7 @@ impl TestRelay {
     pub fn address(&self) -> RelayAddress {
         RelayAddress {
             origin: format!("http://{}", self.relay.addr),
+            others: Vec::new(),
             room: RoomName::default(),
             token: None,
             authority: None,
@@ -42,7 +43,8 @@ impl TestRelay {
 pub fn options(nodes: usize, directory: &Path) -> RelayOptions {
     RelayOptions {
         listen: "127.0.0.1:0".parse().unwrap(),
-        nodes,
+        join: Default::default(),
+        nodes: Some(nodes),
         data: Some(directory.to_owned()),
         room: RoomName::default(),
         secret_file: None,

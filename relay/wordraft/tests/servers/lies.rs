@@ -32,8 +32,13 @@ async fn liars_get_no_word_into_a_verified_count_and_are_named() {
 }
 
 async fn lie(name: &str, relay: &str) {
-    let relay =
-        RelayAddress { origin: relay.to_owned(), room: RoomName::default(), token: None, authority: None };
+    let relay = RelayAddress {
+        origin: relay.to_owned(),
+        others: Vec::new(),
+        room: RoomName::default(),
+        token: None,
+        authority: None,
+    };
     let node = launch(Launch {
         directory: DataDirectory::open(Path::new(".")).expect("a directory of its own"),
         way: Way::Remote(relay),

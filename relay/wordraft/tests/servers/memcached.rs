@@ -52,8 +52,9 @@ async fn start(nodes: usize) -> (RunningRelay, SocketAddr, TempDir) {
     let directory = tempfile::tempdir().unwrap();
     let loopback = "127.0.0.1:0".parse().unwrap();
     let options = RelayOptions {
+        join: Default::default(),
         listen: loopback,
-        nodes,
+        nodes: Some(nodes),
         data: Some(directory.path().to_owned()),
         room: RoomName::default(),
         secret_file: None,

@@ -65,6 +65,7 @@ impl Peer {
             token: secret.map(RoomToken::member).map(Credential::Member),
             claim: Claim::Member(cluster(1)),
             profile: profile("peer"),
+            attempt: Default::default(),
         }
     }
 

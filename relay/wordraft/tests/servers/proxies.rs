@@ -67,6 +67,7 @@ impl Site {
         let data = tempfile::tempdir().unwrap();
         let address = RelayAddress {
             origin: format!("https://127.0.0.1:{}", self.proxy.place.port),
+            others: Vec::new(),
             room: RoomName::default(),
             token: token.map(Credential::Member),
             authority: Some(self.proxy.place.fingerprint),

@@ -60,6 +60,7 @@ async fn a_damaged_store_is_named() {
     std::fs::write(directory.path().join("log.journal"), vec![b'#'; 100_000]).unwrap();
     let relay = RelayAddress {
         origin: "http://127.0.0.1:9".to_owned(),
+        others: Vec::new(),
         room: RoomName::default(),
         token: None,
         authority: None,
@@ -94,6 +95,7 @@ async fn a_node_without_a_relay_keeps_trying_and_says_why() {
     let directory = tempfile::tempdir().unwrap();
     let address = RelayAddress {
         origin: format!("http://{addr}"),
+        others: Vec::new(),
         room: RoomName::default(),
         token: None,
         authority: None,

@@ -129,6 +129,7 @@ async fn assert_no_orphan_is_left(relay: &TestRelay, mut servers: Vec<Server>) {
         server.process.stop().await;
         let address = RelayAddress {
             origin: format!("http://127.0.0.1:{}", relay.port()),
+            others: Vec::new(),
             room: RoomName::default(),
             token: None,
             authority: None,

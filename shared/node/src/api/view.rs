@@ -146,6 +146,12 @@ pub enum ProblemCode {
     NodeStopped,
     /// Servers of an earlier cluster wait for the room, and nothing can be stored there yet.
     RoomClaimed,
+    /// A known relay has no link to this one.
+    RelayAway,
+    /// Two linked relays have different clusters in this room.
+    TwoClusters,
+    /// Too few relays are linked to found a cluster or a room.
+    FoundingWaits,
 }
 
 impl From<TroubleCode> for ProblemCode {

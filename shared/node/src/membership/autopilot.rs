@@ -327,7 +327,8 @@ impl Facts<'_> {
         };
         let is_unproven =
             class != Class::Server && !self.candidates.get(&node).is_some_and(|seen| seen.returned);
-        let machine = self.candidates.get(&node).map_or(Machine::Of(node), |candidate| candidate.machine);
+        let seen = self.candidates.get(&node).filter(|_| !config.broken(Mutation::VotesInOneProcess));
+        let machine = seen.map_or(Machine::Of(node), |candidate| candidate.machine);
         let is_automatic = !self.is_chosen(node);
         Rank { class, is_automatic, incumbency, is_unproven, node, machine }
     }

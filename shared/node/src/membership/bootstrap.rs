@@ -53,7 +53,7 @@ impl Bootstrap {
         ready: &mut Ready,
     ) -> Result<(), BootstrapError> {
         match self.cluster {
-            Some(ours) if ours != welcome.cluster => {
+            Some(ours) if ours != welcome.cluster && welcome.follows.is_none() => {
                 return Err(OtherCluster { ours, theirs: welcome.cluster }.into());
             }
             Some(_) => {}
@@ -92,7 +92,9 @@ impl Bootstrap {
         }
     }
 
-    pub fn disconnected(&mut self) {
+    /// A room that is not reserved may go to another cluster now, and this one must not answer reads in its place.
+    pub fn disconnected(&mut self, is_reserved: bool) {
+        self.confirmed &= is_reserved;
         self.announce_after = None;
     }
 }

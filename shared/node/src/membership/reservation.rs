@@ -30,6 +30,10 @@ impl Reservation {
         *self = Reservation { is_reserved, ..Reservation::default() };
     }
 
+    pub fn is_reserved(&self) -> bool {
+        self.is_reserved
+    }
+
     pub fn confirmed(&mut self) {
         self.is_reserved = true;
     }

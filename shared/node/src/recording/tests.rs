@@ -31,6 +31,7 @@ fn live(recorder: &mut Recorder, file: &mut Vec<u8>) {
     let (upload, retention) = (RequestId(1), Retention::Keep);
     let mut coming = VecDeque::from([
         Input::Connected(Welcome {
+            follows: None,
             node: node.id(),
             cluster,
             founder: true,

@@ -52,7 +52,14 @@ impl Cluster {
         let cluster_then = unused.unwrap_or(cluster);
         self.handle(
             id,
-            Input::Connected(Welcome { node: id, cluster: cluster_then, founder, reserved, present }),
+            Input::Connected(Welcome {
+                node: id,
+                cluster: cluster_then,
+                founder,
+                reserved,
+                follows: None,
+                present,
+            }),
         );
         if let (Some(_), Some(by)) = (unused, by) {
             self.later(

@@ -63,7 +63,8 @@ fn a_node_without_a_relay_says_so() {
 fn a_node_that_is_refused_says_why() {
     let (mut cluster, _, [node, _]) = three(202);
     let other = ClusterId::from_bytes([9; 10]);
-    let welcome = Welcome { node, cluster: other, founder: false, present: Vec::new(), reserved: true };
+    let welcome =
+        Welcome { node, cluster: other, founder: false, present: Vec::new(), reserved: true, follows: None };
     cluster.handle(node, Input::Connected(welcome));
     let said = trouble(&cluster, node).expect("a trouble").to_string();
     assert!(said.starts_with("This node cannot take part: ") && said.contains(&other.to_string()), "{said}");

@@ -5,6 +5,9 @@ use core::net::IpAddr;
 /// Carries the host that a wordraft client connected to, because some proxies rewrite `Host` without a forwarding header.
 pub const HOST_HEADER: &str = "wordraft-host";
 
+/// Tells a view-only page the origins of all relays, separated by spaces.
+pub const RELAYS_HEADER: &str = "wordraft-relays";
+
 /// Whether `host`, with or without a port, is a loopback name or address.
 pub fn is_loopback(host: &str) -> bool {
     let name = match host.strip_prefix('[') {

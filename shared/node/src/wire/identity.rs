@@ -88,6 +88,12 @@ impl RoomToken {
         RoomToken(blake3::derive_key("wordraft 2026 room token: metrics", self.to_text().as_bytes()))
     }
 
+    /// A MAC of `message` with this token as its key. It proves the token without revealing it.
+    pub fn tag(&self, message: &[u8]) -> RoomToken {
+        let key = blake3::derive_key("wordraft 2026 room token: tag", &self.0);
+        RoomToken(*blake3::keyed_hash(&key, message).as_bytes())
+    }
+
     /// Formats the token for `Authorization: Bearer`.
     pub fn to_text(&self) -> String {
         data_encoding::HEXLOWER.encode(&self.0)

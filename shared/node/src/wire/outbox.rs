@@ -43,14 +43,19 @@ struct Queue<T> {
 
 impl<T> Default for Outbox<T> {
     fn default() -> Outbox<T> {
-        Outbox {
-            control: Queue::new(limits::CONTROL_QUEUE_BYTES_MAX),
-            bulk: Queue::new(limits::BULK_QUEUE_BYTES_MAX),
-        }
+        Outbox::for_members(1)
     }
 }
 
 impl<T> Outbox<T> {
+    /// Queues that hold as much as those of this many members together.
+    pub fn for_members(members: usize) -> Outbox<T> {
+        Outbox {
+            control: Queue::new(members * limits::CONTROL_QUEUE_BYTES_MAX),
+            bulk: Queue::new(members * limits::BULK_QUEUE_BYTES_MAX),
+        }
+    }
+
     pub fn offer(&mut self, class: Class, bytes: usize, frame: T) -> Offered {
         let (queue, when_full) = match class {
             Class::Control => (&mut self.control, Offered::TooSlow),

@@ -19,6 +19,7 @@ use crate::program::{Level, Program};
 use base::codec::{DecodeError, decode, encode};
 use base::ids::{ClusterId, NodeId};
 use base::limits;
+use base::time::Time;
 use bytes::Bytes;
 use raft::Position;
 use serde::{Deserialize, Serialize};
@@ -62,6 +63,29 @@ pub struct Hello {
     pub token: Option<Credential>,
     pub claim: Claim,
     pub profile: Profile,
+    pub attempt: Attempt,
+}
+
+/// Orders the connections of one node, so that all relays agree on which is the current one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempt {
+    /// When the node's process started. Earlier versions do not say, and the relay fills in the time of the connection.
+    pub run: Time,
+    /// Counts the connections of that process.
+    pub number: u32,
+}
+
+impl Attempt {
+    /// The state of a process that started at `run`, and has not connected yet.
+    pub fn of_run(run: Time) -> Attempt {
+        Attempt { run, number: 0 }
+    }
+
+    /// Counts a new connection, and returns it.
+    pub fn advance(&mut self) -> Attempt {
+        self.number = self.number.saturating_add(1);
+        *self
+    }
 }
 
 /// What a node's store says about the cluster it belongs to.
@@ -213,6 +237,8 @@ pub enum RelayFrame {
     },
     /// Broadcast: the room is now reserved for its cluster, which may start storing data.
     Reserved,
+    /// The addresses of all relays, as `http://HOST:PORT`. Sent after the welcome if there are several, and whenever they change.
+    Relays(Vec<String>),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -223,6 +249,9 @@ pub struct Welcome {
     pub founder: bool,
     /// Whether the room is reserved for this cluster. If not, the cluster can lose it until it stores data.
     pub reserved: bool,
+    /// The node's own cluster is empty or lost. It joins `cluster` through this member, as after [`RelayFrame::Succeeded`], before it
+    /// sends or answers anything.
+    pub follows: Option<NodeId>,
     /// The other nodes connected to the room.
     pub present: Vec<Peer>,
 }

@@ -111,7 +111,9 @@ impl From<Peer> for session::Peer {
 impl From<session::ClientFrame> for ClientFrame {
     fn from(frame: session::ClientFrame) -> ClientFrame {
         match frame {
-            session::ClientFrame::Hello(session::Hello { public_key, proof, token, claim, profile }) => {
+            session::ClientFrame::Hello(session::Hello {
+                public_key, proof, token, claim, profile, ..
+            }) => {
                 let claim = match claim {
                     Claim::Successor { cluster, .. } => Claim::Member(cluster),
                     claim => claim,
@@ -139,7 +141,15 @@ impl From<ClientFrame> for session::ClientFrame {
         match frame {
             ClientFrame::Hello(Hello { public_key, proof, token, claim, profile }) => {
                 let (token, profile) = (token.map(Credential::Member), profile.into());
-                session::ClientFrame::Hello(session::Hello { public_key, proof, token, claim, profile })
+                let attempt = session::Attempt::default();
+                session::ClientFrame::Hello(session::Hello {
+                    public_key,
+                    proof,
+                    token,
+                    claim,
+                    profile,
+                    attempt,
+                })
             }
             ClientFrame::Send { to, class, frame } => session::ClientFrame::Send { to, class, frame },
             ClientFrame::Founded => session::ClientFrame::Founded,
@@ -157,6 +167,7 @@ impl From<session::RelayFrame> for RelayFrame {
                 cluster,
                 founder,
                 reserved: _,
+                follows: _,
                 present,
             }) => {
                 let present = present.into_iter().map(Peer::from).collect();
@@ -189,8 +200,8 @@ impl From<session::RelayFrame> for RelayFrame {
             session::RelayFrame::Succeeded { cluster, .. } => {
                 RelayFrame::Refused(Refusal::OtherCluster { node: cluster, room: cluster })
             }
-            // Harmless: old members know that the room is founded, and never request a reservation.
-            session::RelayFrame::Reserved => RelayFrame::Founded,
+            // Harmless: old members know that the room is founded, never request a reservation, and use one relay.
+            session::RelayFrame::Reserved | session::RelayFrame::Relays(_) => RelayFrame::Founded,
         }
     }
 }
@@ -203,7 +214,14 @@ impl From<RelayFrame> for session::RelayFrame {
                 let present = present.into_iter().map(session::Peer::from).collect();
                 // Old relays never reassign a room.
                 let reserved = true;
-                session::RelayFrame::Welcome(session::Welcome { node, cluster, founder, reserved, present })
+                session::RelayFrame::Welcome(session::Welcome {
+                    node,
+                    cluster,
+                    founder,
+                    reserved,
+                    follows: None,
+                    present,
+                })
             }
             RelayFrame::Founded => session::RelayFrame::Founded,
             RelayFrame::Refused(refusal) => session::RelayFrame::Refused(refusal),

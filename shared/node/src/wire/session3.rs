@@ -129,9 +129,9 @@ impl From<Peer> for session::Peer {
 impl From<session::ClientFrame> for ClientFrame {
     fn from(frame: session::ClientFrame) -> ClientFrame {
         match frame {
-            session::ClientFrame::Hello(session::Hello { public_key, proof, token, claim, profile }) => {
-                ClientFrame::Hello(Hello { public_key, proof, token, claim, profile: profile.into() })
-            }
+            session::ClientFrame::Hello(session::Hello {
+                public_key, proof, token, claim, profile, ..
+            }) => ClientFrame::Hello(Hello { public_key, proof, token, claim, profile: profile.into() }),
             session::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
             session::ClientFrame::Founded => ClientFrame::Founded,
             session::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
@@ -149,7 +149,15 @@ impl From<ClientFrame> for session::ClientFrame {
         match frame {
             ClientFrame::Hello(Hello { public_key, proof, token, claim, profile }) => {
                 let profile = profile.into();
-                session::ClientFrame::Hello(session::Hello { public_key, proof, token, claim, profile })
+                let attempt = session::Attempt::default();
+                session::ClientFrame::Hello(session::Hello {
+                    public_key,
+                    proof,
+                    token,
+                    claim,
+                    profile,
+                    attempt,
+                })
             }
             ClientFrame::Send { to, class, frame } => session::ClientFrame::Send { to, class, frame },
             ClientFrame::Founded => session::ClientFrame::Founded,
@@ -170,6 +178,7 @@ impl From<session::RelayFrame> for RelayFrame {
                 cluster,
                 founder,
                 reserved: _,
+                follows: _,
                 present,
             }) => {
                 let present = present.into_iter().map(Peer::from).collect();
@@ -193,8 +202,8 @@ impl From<session::RelayFrame> for RelayFrame {
                 session::Presence::Left(node) => Presence::Left(node),
             }),
             session::RelayFrame::Succeeded { cluster, by } => RelayFrame::Succeeded { cluster, by },
-            // Harmless: old members know that the room is founded, and never request a reservation.
-            session::RelayFrame::Reserved => RelayFrame::Founded,
+            // Harmless: old members know that the room is founded, never request a reservation, and use one relay.
+            session::RelayFrame::Reserved | session::RelayFrame::Relays(_) => RelayFrame::Founded,
         }
     }
 }
@@ -207,7 +216,14 @@ impl From<RelayFrame> for session::RelayFrame {
                 let present = present.into_iter().map(session::Peer::from).collect();
                 // Old relays never reassign a room.
                 let reserved = true;
-                session::RelayFrame::Welcome(session::Welcome { node, cluster, founder, reserved, present })
+                session::RelayFrame::Welcome(session::Welcome {
+                    node,
+                    cluster,
+                    founder,
+                    reserved,
+                    follows: None,
+                    present,
+                })
             }
             RelayFrame::Founded => session::RelayFrame::Founded,
             RelayFrame::Refused(refusal) => session::RelayFrame::Refused(refusal),

@@ -44,7 +44,7 @@ pub fn Texts(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
     let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
     use_question_in_address(model.asked.clone());
-    use_preload(Part::Texts, !model.uploads.is_empty());
+    use_preload(&[Part::Texts], !model.uploads.is_empty());
     let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());

@@ -1,11 +1,28 @@
 //! Tests of what the hub persists, and when.
 
 use super::*;
-use node::wire::session::{Claim, Kind, Profile};
+use crate::broker::Stage;
+use node::wire::session::{Attempt, Claim, Kind, Profile};
 
 fn admitted(number: u8, claim: Claim) -> Admitted {
     let profile = Profile::new("Ash", Kind::Server);
-    Admitted { node: NodeId::from_bytes([number; 10]), claim, profile }
+    Admitted {
+        node: NodeId::from_bytes([number; 10]),
+        claim,
+        profile,
+        attempt: Attempt::default(),
+        evidence: None,
+    }
+}
+
+fn hub_in(directory: &std::path::Path, is_known: bool) -> Arc<Hub> {
+    Hub::new(RoomRecords::open(directory).unwrap(), Gate::default(), None, is_known, Vec::new())
+}
+
+/// The number of in-memory clusters on record.
+fn in_memory(directory: &std::path::Path) -> usize {
+    let records = RoomRecords::open(directory).unwrap().records();
+    records.owners().filter(|(_, owner)| owner.stage == Stage::Reserved).count()
 }
 
 /// Collects the logged numbers of dropped frames.
@@ -34,7 +51,7 @@ async fn operators_read_how_much_a_slow_reader_has_lost() {
     let lost = Lost::default();
     let _told = tracing::subscriber::set_default(tracing_subscriber::registry().with(lost.clone()));
     let directory = tempfile::tempdir().unwrap();
-    let hub = Hub::new(RoomRecords::open(directory.path()).unwrap(), Gate::default(), None, false);
+    let hub = hub_in(directory.path(), false);
     let claim = Claim::Member(ClusterId::from_bytes([7; 10]));
     let [slow, other] =
         [1, 2].map(|number| hub.attach(&RoomName::default(), admitted(number, claim.clone())).unwrap());
@@ -52,15 +69,15 @@ async fn operators_read_how_much_a_slow_reader_has_lost() {
 }
 
 fn tab(number: u8, claim: Claim) -> Admitted {
-    let Admitted { node, claim, profile } = admitted(number, claim);
-    Admitted { node, claim, profile: Profile { durable: false, ..profile } }
+    let server = admitted(number, claim);
+    Admitted { profile: Profile { durable: false, ..server.profile }, ..server }
 }
 
 #[tokio::test]
 async fn a_room_that_no_disk_has_is_remembered_until_its_last_member_leaves() {
     let directory = tempfile::tempdir().unwrap();
-    let hub = || Hub::new(RoomRecords::open(directory.path()).unwrap(), Gate::default(), None, false);
-    let remembered = || RoomRecords::open(directory.path()).unwrap().take_in_memory().len();
+    let hub = || hub_in(directory.path(), false);
+    let remembered = || in_memory(directory.path());
     let (room, cluster) = (RoomName::default(), ClusterId::from_bytes([7; 10]));
     let relay = hub();
     let founder = relay.attach(&room, tab(1, Claim::Fresh { proposed: cluster })).unwrap();
@@ -74,8 +91,8 @@ async fn a_room_that_no_disk_has_is_remembered_until_its_last_member_leaves() {
     assert_eq!(relay.attach(&room, admitted(2, newcomer)).err(), Some(Refusal::Deserted));
     drop(relay.attach(&room, tab(1, Claim::Member(cluster))).unwrap());
     assert_eq!(remembered(), 1, "others may be on their way back");
-    relay.broker().stop_waiting();
-    relay.persist_in_memory();
+    relay.broker().tick(os::now() + Duration::from_secs(61));
+    relay.save();
     assert_eq!(remembered(), 0);
 }
 
@@ -83,21 +100,20 @@ async fn a_room_that_no_disk_has_is_remembered_until_its_last_member_leaves() {
 async fn what_could_not_be_recorded_is_recorded_by_the_next_who_comes() {
     let directory = tempfile::tempdir().unwrap();
     let obstacle = directory.path().join("rooms-in-memory.json");
-    let relay = Hub::new(RoomRecords::open(directory.path()).unwrap(), Gate::default(), None, false);
+    let relay = hub_in(directory.path(), false);
     std::fs::create_dir(&obstacle).unwrap();
     let (room, cluster) = (RoomName::default(), ClusterId::from_bytes([7; 10]));
     let founder = relay.attach(&room, tab(1, Claim::Fresh { proposed: cluster })).unwrap();
-    founder.handle(ClientFrame::Founded).unwrap();
+    assert_eq!(founder.handle(ClientFrame::Founded), Err(Refusal::NotRecorded));
     std::fs::remove_dir(&obstacle).unwrap();
     let _second = relay.attach(&room, tab(2, Claim::Member(cluster))).unwrap();
-    assert_eq!(RoomRecords::open(directory.path()).unwrap().take_in_memory().len(), 1);
+    assert_eq!(in_memory(directory.path()), 1);
 }
 
 #[tokio::test]
 async fn nobody_is_told_whose_a_room_is_before_that_is_recorded() {
     let directory = tempfile::tempdir().unwrap();
-    let records = RoomRecords::open(directory.path()).unwrap();
-    let hub = Hub::new(records, Gate::default(), None, false);
+    let hub = hub_in(directory.path(), false);
     let room = RoomName::default();
     let cluster = ClusterId::from_bytes([7; 10]);
     let fresh = Claim::Fresh { proposed: cluster };
@@ -125,10 +141,12 @@ async fn the_room_is_recorded_before_anything_is_stored_there() {
     let directory = tempfile::tempdir().unwrap();
     let records = || RoomRecords::open(directory.path()).unwrap();
     let (room, cluster) = (RoomName::default(), ClusterId::from_bytes([7; 10]));
+    let unused = || records().records().unused().collect::<Vec<_>>();
     let today = |is_known| {
-        let hub = Hub::new(records(), Gate::default(), None, is_known);
-        let Admitted { node, claim, profile } = admitted(1, Claim::Fresh { proposed: cluster });
-        let founder = Admitted { node, claim, profile: Profile { reserves: true, ..profile.clone() } };
+        let hub = hub_in(directory.path(), is_known);
+        let founder = admitted(1, Claim::Fresh { proposed: cluster });
+        let profile = founder.profile.clone();
+        let founder = Admitted { profile: Profile { reserves: true, ..profile.clone() }, ..founder };
         let founder = hub.attach(&room, founder).unwrap();
         founder.handle(ClientFrame::Founded).unwrap();
         founder.handle(ClientFrame::Profile(Profile { reserves: true, votes: true, ..profile })).unwrap();
@@ -137,12 +155,12 @@ async fn the_room_is_recorded_before_anything_is_stored_there() {
     let founder = today(true);
     founder.handle(ClientFrame::Reserve).unwrap();
     assert_eq!(records().all(), [], "members that the relay has forgotten may be on their way");
-    assert_eq!(records().take_unused(), [cluster]);
+    assert_eq!(unused(), [cluster]);
     drop(founder);
 
     let founder = today(false);
     founder.handle(ClientFrame::Reserve).unwrap();
-    assert_eq!((records().all(), records().take_unused()), (vec![(room.clone(), cluster)], vec![]));
+    assert_eq!((records().all(), unused()), (vec![(room.clone(), cluster)], vec![]));
     let mut said = Vec::new();
     while !founder.is_silent() {
         said.push(founder.next().await.unwrap());

@@ -3,11 +3,13 @@
 use super::{Introduction, LinkError, RelayAddress, TransportEvent, Uplink};
 use base::codec::DecodeError;
 use base::limits;
+use base::relay_list::RelayList;
 use bytes::Bytes;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
 use node::wire::SESSION_VERSION;
 use node::wire::cutter::Cutter;
+use node::wire::fragment::Fingerprint;
 use node::wire::host::HOST_HEADER;
 use node::wire::identity::Identity;
 use node::wire::pieces::{Arrived, Joiner};
@@ -24,7 +26,7 @@ use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
 use tokio_tungstenite::{Connector, MaybeTlsStream, WebSocketStream, connect_async_tls_with_config};
 
-type Raw = WebSocketStream<MaybeTlsStream<TcpStream>>;
+pub(crate) type Raw = WebSocketStream<MaybeTlsStream<TcpStream>>;
 
 pub(super) struct Stream {
     socket: SplitStream<Raw>,
@@ -43,14 +45,18 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    /// Connects and authenticates.
+    /// Connects to the current one of `relays`, and authenticates.
     pub async fn connect(
         address: &RelayAddress,
+        relays: &RelayList,
         identity: &Identity,
         introduction: Introduction,
     ) -> Result<(Socket, Welcome), LinkError> {
+        let late = |_| LinkError::Unreachable("it does not answer in time".to_owned());
+        let path = format!("/ws/{}?session={SESSION_VERSION}", address.room);
         let attempt = async {
-            let (socket, stream) = dial(address).await?.split();
+            let dialled = timeout(relays.timeout(), dial(relays.current(), &path, address.authority));
+            let (socket, stream) = dialled.await.map_err(late)??.split();
             let sink = Sink { socket, version: SESSION_VERSION };
             let stream = Stream { socket: stream, joiner: Joiner::default() };
             let mut socket = Socket { sink, stream };
@@ -59,8 +65,7 @@ impl Socket {
                 Err(trouble) => Err(socket.sink.leave(trouble).await),
             }
         };
-        let late = || LinkError::Unreachable("it does not answer in time".to_owned());
-        timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.unwrap_or_else(|_| Err(late()))
+        timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.map_err(late)?
     }
 
     pub fn halves(&mut self) -> (&mut Sink, &mut Stream) {
@@ -80,13 +85,14 @@ impl Socket {
             RelayFrame::Refused(refusal) => return Err(LinkError::Refused(refusal)),
             _ => return Err(LinkError::NoRelay("it does not begin with a challenge".to_owned())),
         };
-        let Introduction { claim, profile } = introduction;
+        let Introduction { claim, profile, attempt } = introduction;
         let hello = Hello {
             public_key: identity.public_key(),
             proof: identity.prove(&address.room, &nonce),
             token: address.token.clone(),
             claim,
             profile,
+            attempt,
         };
         self.sink.send(&ClientFrame::Hello(hello)).await?;
         match next(&mut self.stream).await? {
@@ -97,11 +103,11 @@ impl Socket {
     }
 }
 
-async fn dial(address: &RelayAddress) -> Result<Raw, LinkError> {
-    let RelayAddress { origin, room, authority, .. } = address;
+/// Opens a WebSocket to a relay. `authority`: the certificate authority to pin.
+pub(crate) async fn dial(origin: &str, path: &str, authority: Option<Fingerprint>) -> Result<Raw, LinkError> {
     // "http" becomes "ws", and "https" becomes "wss".
     let url = match origin.strip_prefix("http") {
-        Some(rest) => format!("ws{rest}/ws/{room}?session={SESSION_VERSION}"),
+        Some(rest) => format!("ws{rest}{path}"),
         None => return Err(LinkError::Unreachable(format!("{origin} is not a relay address"))),
     };
     let mut request =
@@ -117,11 +123,7 @@ async fn dial(address: &RelayAddress) -> Result<Raw, LinkError> {
     let connector = authority.map(|authority| Connector::Rustls(trust::client_config(authority).into()));
     match connect_async_tls_with_config(request, Some(config), without_delay, connector).await {
         Ok((socket, _)) => {
-            match socket.get_ref() {
-                MaybeTlsStream::Plain(stream) => set_low_latency(stream),
-                MaybeTlsStream::Rustls(stream) => set_low_latency(stream.get_ref().0),
-                _ => {}
-            }
+            set_low_latency(socket.get_ref().get_ref());
             Ok(socket)
         }
         Err(SocketError::Http(response)) => {
@@ -131,14 +133,19 @@ async fn dial(address: &RelayAddress) -> Result<Raw, LinkError> {
     }
 }
 
-/// Forwards the relay's frames to the runner. `Ok` if the runner has stopped.
+/// Forwards the relay's frames to the runner, and the addresses of all relays to `learn`. `Ok` if the runner has stopped.
 pub(super) async fn read(
     stream: &mut Stream,
     events: &mpsc::Sender<TransportEvent>,
+    mut learn: impl FnMut(Vec<String>),
 ) -> Result<(), LinkError> {
     loop {
         let received = match next(stream).await? {
             RelayFrame::Refused(refusal) => return Err(LinkError::Refused(refusal)),
+            RelayFrame::Relays(addresses) => {
+                learn(addresses);
+                continue;
+            }
             frame => TransportEvent::Received(frame),
         };
         if events.send(received).await.is_err() {

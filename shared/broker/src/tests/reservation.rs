@@ -1,32 +1,16 @@
 //! Tests of rooms whose cluster has stored nothing.
 
 use super::*;
-
-/// The profile of a current server whose cluster has these `voters`.
-fn server(who: char, voters: &str) -> Profile {
-    let (votes, voters) = (voters.contains(who), voters.chars().map(node).collect());
-    Profile { reserves: true, votes, voters, kind: Kind::Server, ..profile(who) }
-}
+use node::program::Level;
+use node::wire::session::Kind;
 
 /// A room that `x` has founded, as the only voter of cluster 1.
 fn unused() -> Scene {
     let mut scene = Scene::new();
     scene.enter_as('x', fresh(1), server('x', "")).founded('x');
     scene.expect(&["x < welcome, founder of 1, present []", "x < it is recorded"]);
-    scene.broker.profile(scene.links[&'x'].0, server('x', "x"));
+    scene.profile('x', server('x', "x"));
     scene
-}
-
-fn reserve(scene: &mut Scene, who: char) -> Unreserved {
-    let connection = scene.links[&who].0;
-    let unreserved = scene.broker.unreserved(connection).expect("nobody has asked before");
-    scene.broker.reserve(connection, unreserved);
-    scene.read();
-    unreserved
-}
-
-fn succeeded(number: u8, by: char) -> String {
-    format!("{:?}", RelayFrame::Succeeded { cluster: cluster(number), by: node(by) })
 }
 
 #[test]
@@ -34,19 +18,16 @@ fn one_who_tried_a_room_alone_does_not_lock_it_and_follows_the_next() {
     let mut scene = unused();
     scene.leave('x').enter_as('y', fresh(2), server('y', "")).founded('y');
     scene.expect(&["y < welcome, founder of 2, present []", "y < it is recorded"]);
-    scene.enter_as('x', member(1), server('x', "x")).expect(&[
-        "x < welcome, member of 1, present [y]",
-        &format!("x < {}", succeeded(2, 'y')),
-        "y < x joined",
-    ]);
+    scene
+        .enter_as('x', member(1), server('x', "x"))
+        .expect(&["x < welcome, follows y into 2, present [y]", "y < x joined"]);
 }
 
 #[test]
 fn what_a_cluster_may_have_stored_keeps_its_room() {
     let mut scene = unused();
-    assert_eq!(reserve(&mut scene, 'x'), Unreserved { cluster: cluster(1), is_on_disk: true });
-    scene.expect(&["x < Reserved"]);
-    assert_eq!(scene.broker.unreserved(scene.links[&'x'].0), None);
+    scene.say('x', ClientFrame::Reserve).expect(&["record 1", "x < Reserved"]);
+    scene.say('x', ClientFrame::Reserve).expect(&[]);
     let refused = format!("refused: {:?}", Refusal::OtherCluster { node: cluster(7), room: cluster(1) });
     scene.enter_as('a', member(7), server('a', "a")).expect(&[&format!("a {refused}")]);
     scene.leave('x').enter_as('a', member(7), server('a', "a")).expect(&[&format!("a {refused}")]);
@@ -60,17 +41,15 @@ fn a_majority_that_was_here_before_gets_the_room_back_from_a_cluster_without_dat
     for who in ['a', 'a', 'b'] {
         scene.enter_as(who, member(7), server(who, "abcde")).expect(&[&format!("{who} {waits}")]);
     }
+    scene.say('x', ClientFrame::Reserve).expect(&[]);
     scene.enter_as('c', member(7), server('c', "abcde")).expect(&[
         "record 7",
         "c < welcome, member of 7, present []",
         "x cut: Founding",
     ]);
-    scene.enter_as('x', member(1), server('x', "x")).expect(&[
-        "c < x joined",
-        "x < welcome, member of 1, present [c]",
-        &format!("x < {}", succeeded(7, 'c')),
-    ]);
-    assert_eq!(scene.broker.unreserved(scene.links[&'c'].0), None, "it may have stored something");
+    scene
+        .enter_as('x', member(1), server('x', "x"))
+        .expect(&["c < x joined", "x < welcome, follows c into 7, present [c]"]);
 }
 
 /// A browser may still have what it stored when another relay had this address.
@@ -92,22 +71,18 @@ fn the_level_of_a_cluster_that_has_to_go_is_not_that_of_the_room() {
     scene.enter_as('a', member(7), server('a', "a")).log.clear();
     let newest = Profile { level: Level::NEWEST, ..server('x', "x") };
     scene.enter_as('x', member(1), newest.clone());
-    scene.broker.profile(scene.links[&'x'].0, newest.clone());
-    let room = |scene: &Scene| scene.broker.rooms[&RoomName::default()].level;
+    scene.profile('x', newest.clone());
+    let room = |scene: &Scene| scene.brokers[0].rooms[&RoomName::default()].level;
     assert_eq!(room(&scene), Level::FIRST);
-    scene.broker.profile(scene.links[&'x'].0, server('x', "a"));
-    scene.broker.profile(scene.links[&'x'].0, newest);
+    scene.profile('x', server('x', "a"));
+    scene.profile('x', newest);
     assert_eq!(room(&scene), Level::NEWEST, "it speaks of the room's cluster again");
 }
 
 #[test]
 fn the_room_of_an_earlier_program_that_votes_is_reserved_for_it() {
     let mut scene = unused();
-    scene.enter('b', fresh(2));
-    let b = scene.links[&'b'].0;
-    assert!(!scene.broker.may_store_unasked(b));
-    scene.broker.profile(b, Profile { votes: true, ..profile('b') });
-    assert!(scene.broker.may_store_unasked(b));
-    reserve(&mut scene, 'b');
-    assert!(!scene.broker.may_store_unasked(b));
+    scene.enter('b', fresh(2)).expect(&["b < welcome, member of 1, present [x]", "x < b joined"]);
+    scene.profile('b', Profile { votes: true, ..profile('b') });
+    scene.expect(&["record 1", "b < Reserved", "x < b is b and shown", "x < Reserved"]);
 }

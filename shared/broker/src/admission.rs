@@ -1,0 +1,247 @@
+//! Decides whether a node may join a room, and as a member of which cluster. See `docs/decisions/0001-founding-a-room.md`.
+
+use crate::ledger::{Owner, Stage};
+use crate::room::{Connection, Location, Member, Room, is_durable};
+use crate::{Broker, ConnectionId, Evidence, Link, Message, Seat, protocol};
+use base::ids::{ClusterId, NodeId, RoomName};
+use base::limits;
+use base::time::{Duration, Time};
+use node::wire::invitation::Permission;
+use node::wire::session::{Attempt, Claim, Class, Kind, Profile, Refusal, RelayFrame, Welcome};
+
+/// How often a tab may ask for the room of its cluster, for about 3 s in total. The other members of that cluster would have asked by
+/// then, and the page should not keep its user waiting.
+const TAB_ATTEMPTS_MAX: u32 = 6;
+
+/// A member of another relay that is still there after this time is alive: its connection, or the link, would have timed out.
+const CONTEST_MAX: Duration = limits::SILENCE_MAX.saturating_mul(2);
+
+/// A node whose identity is verified, with the claim and profile that it sent.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Admitted {
+    pub node: NodeId,
+    pub claim: Claim,
+    pub profile: Profile,
+    pub attempt: Attempt,
+    pub evidence: Option<Evidence>,
+}
+
+/// How a node can join.
+enum Verdict {
+    /// As a member or the founder of this owner, which may have to get the room first.
+    Joins(Owner),
+    /// It leaves its own cluster for the room's, through the member `by`.
+    Follows { own: ClusterId, by: NodeId },
+}
+
+impl Broker {
+    /// Admits a node, and notifies the other members.
+    ///
+    /// If the room needs a new owner first, the node is refused with [`Refusal::Founding`]. The driver can ask again as soon as
+    /// [`Broker::is_deciding`] is false.
+    pub fn admit(
+        &mut self,
+        name: &RoomName,
+        admitted: Admitted,
+        link: impl Link<RelayFrame> + 'static,
+    ) -> Result<ConnectionId, Refusal> {
+        self.check_open(name, &admitted)?;
+        self.check_seat(name, &admitted)?;
+        let verdict = self.judge(name, &admitted)?;
+        if let Verdict::Joins(owner) = verdict
+            && self.owner_of(name) != Some(owner)
+        {
+            self.propose(name, Some(owner));
+            return Err(Refusal::Founding);
+        }
+        let Admitted { node, profile, attempt, evidence, .. } = admitted;
+        let id = self.new_connection();
+        let room = self.rooms.get(name).ok_or(Refusal::Founding)?;
+        let owner = room.owner.ok_or(Refusal::Founding)?;
+        let mut welcome = Welcome {
+            node,
+            cluster: owner.cluster,
+            founder: matches!(owner.stage, Stage::Founding { .. }),
+            reserved: owner.is_reserved(),
+            follows: None,
+            present: room.peers_of(node),
+        };
+        let mut succeeded = None;
+        match verdict {
+            Verdict::Joins(_) => {}
+            Verdict::Follows { by, .. } if profile.reserves => welcome.follows = Some(by),
+            // Earlier programs need two frames for this.
+            Verdict::Follows { own, by } => {
+                (welcome.cluster, succeeded) =
+                    (own, Some(RelayFrame::Succeeded { cluster: owner.cluster, by }));
+            }
+        }
+        for frame in [RelayFrame::Welcome(welcome)].into_iter().chain(succeeded) {
+            link.offer(Class::Control, frame);
+        }
+        if !self.addresses.is_empty() {
+            link.offer(Class::Control, RelayFrame::Relays(self.addresses.clone()));
+        }
+        let follows = matches!(verdict, Verdict::Follows { .. });
+        let seat = Seat { cluster: owner.cluster, attempt, profile, frozen: false, follows, evidence };
+        let at = Location::Here(Connection { id, link: Box::new(link), has_founded: false });
+        self.connections.insert(id, (name.clone(), node));
+        self.seat(name, node, Member { seat, at, contested: None });
+        self.review(name);
+        Ok(id)
+    }
+
+    /// Checks that the relay and the room currently accept such a node.
+    fn check_open(&self, name: &RoomName, admitted: &Admitted) -> Result<(), Refusal> {
+        let Admitted { node, claim, profile, .. } = admitted;
+        if self.closed {
+            return Err(Refusal::ShuttingDown);
+        }
+        if self.ledger.is_full_without(name) {
+            return Err(Refusal::TooManyRooms { rooms_max: limits::ROOMS_MAX as u32 });
+        }
+        if matches!(claim, Claim::Successor { .. }) && profile.permission != Permission::Manage {
+            return Err(protocol("only those who manage a room can give it another cluster"));
+        }
+        let room = self.rooms.get(name);
+        let has_nothing = |room: &Room| room.in_memory().is_some() && room.is_deserted();
+        if matches!(claim, Claim::Fresh { .. }) && room.is_some_and(has_nothing) {
+            return Err(Refusal::Deserted);
+        }
+        if profile.observer && !self.is_founded(name) {
+            return Err(Refusal::Founding);
+        }
+        let Some(room) = room else { return Ok(()) };
+        if room.blocked.1.contains(node) {
+            return Err(Refusal::Blocked);
+        }
+        if room.members.len() >= limits::ROOM_MEMBERS_MAX && !room.members.contains_key(node) {
+            return Err(Refusal::RoomFull { members_max: limits::ROOM_MEMBERS_MAX as u32 });
+        }
+        room.check_level(profile)
+    }
+
+    /// A member has one seat. Only a later connection of the same process takes it; another process may run on a copy of its folder.
+    fn check_seat(&mut self, name: &RoomName, admitted: &Admitted) -> Result<(), Refusal> {
+        let member = self.rooms.get_mut(name).and_then(|room| room.members.get_mut(&admitted.node));
+        let Some(Member { seat, at, contested }) = member else { return Ok(()) };
+        let is_same_process = seat.attempt.run == admitted.attempt.run;
+        match at {
+            Location::Lost(_) => Ok(()),
+            _ if is_same_process && admitted.attempt.number > seat.attempt.number => Ok(()),
+            Location::There(_) if !is_same_process => {
+                let is_recent = |(_, last): &(Time, Time)| self.now.since(*last) < CONTEST_MAX;
+                let first = contested.filter(is_recent).map_or(self.now, |(first, _)| first);
+                *contested = Some((first, self.now));
+                match self.now.since(first) >= CONTEST_MAX {
+                    true => Err(Refusal::InUse { name: seat.profile.name.clone() }),
+                    false => Err(Refusal::AlreadyConnected),
+                }
+            }
+            _ => Err(Refusal::AlreadyConnected),
+        }
+    }
+
+    fn judge(&mut self, name: &RoomName, admitted: &Admitted) -> Result<Verdict, Refusal> {
+        let &Admitted { node, ref claim, ref profile, .. } = admitted;
+        let (own, former) = match *claim {
+            Claim::Fresh { proposed } => return self.judge_fresh(name, node, proposed, profile),
+            Claim::Member(own) => (own, None),
+            Claim::Successor { cluster, former, .. } => (cluster, Some(former)),
+        };
+        let is_unused = self.ledger.is_unused(own);
+        let stage = if is_unused { Stage::Unused } else { Stage::stored(is_durable(profile)) };
+        let claimant = Owner { former, ..Owner::new(own, stage) };
+        let Some((room, owner)) = self.rooms.get(name).and_then(|room| Some((room, room.owner?))) else {
+            return Ok(Verdict::Joins(claimant));
+        };
+        if let Stage::Founding { founder, .. } = owner.stage {
+            // The founder has reconnected, with the cluster on its disk.
+            let has_founded = founder == node && owner.cluster == own;
+            return if has_founded { Ok(Verdict::Joins(claimant)) } else { Err(Refusal::Founding) };
+        }
+        if owner.cluster == own {
+            return Ok(Verdict::Joins(self.for_program(owner, profile)));
+        }
+        if let Claim::Successor { former, voters, .. } = claim
+            && *former == owner.cluster
+        {
+            let is_lost = !room.has_majority(voters);
+            return if is_lost {
+                Ok(Verdict::Joins(claimant))
+            } else {
+                Err(Refusal::NotLost { room: *former })
+            };
+        }
+        let missed_takeover = owner.former == Some(own) && room.in_memory().is_some();
+        let is_here = |by: &NodeId| *by == node || room.members.contains_key(by);
+        if let Some(by) = owner.taken_by.filter(|by| missed_takeover && is_here(by)) {
+            return Ok(Verdict::Follows { own, by });
+        }
+        if is_unused {
+            return Ok(Verdict::Follows { own, by: contact(room).ok_or(Refusal::Founding)? });
+        }
+        if owner.is_reserved() {
+            return Err(Refusal::OtherCluster { node: own, room: owner.cluster });
+        }
+        self.ask_for_room(name, node, own, profile).map(|()| Verdict::Joins(claimant))
+    }
+
+    fn judge_fresh(
+        &self,
+        name: &RoomName,
+        node: NodeId,
+        proposed: ClusterId,
+        profile: &Profile,
+    ) -> Result<Verdict, Refusal> {
+        let founding = Owner::new(proposed, Stage::Founding { founder: node, reserves: profile.reserves });
+        match self.owner_of(name) {
+            None => Ok(Verdict::Joins(founding)),
+            Some(owner) if owner == founding => Ok(Verdict::Joins(founding)),
+            Some(Owner { stage: Stage::Founding { .. }, .. }) => Err(Refusal::Founding),
+            Some(owner) => Ok(Verdict::Joins(self.for_program(owner, profile))),
+        }
+    }
+
+    /// Earlier programs store data without asking. One relay reserves the room when they start to vote; several may be too slow for that.
+    fn for_program(&self, owner: Owner, profile: &Profile) -> Owner {
+        match owner.stage == Stage::Unused && !profile.reserves && !self.ledger.is_alone() {
+            true => Owner { stage: Stage::Reserved, ..owner },
+            false => owner,
+        }
+    }
+
+    /// A node of another cluster asks for a room whose cluster has stored nothing. It gets it when most of its voters have asked.
+    fn ask_for_room(
+        &mut self,
+        name: &RoomName,
+        node: NodeId,
+        own: ClusterId,
+        profile: &Profile,
+    ) -> Result<(), Refusal> {
+        let room = self.rooms.get_mut(name).ok_or(Refusal::Founding)?;
+        let current = room.cluster().ok_or(Refusal::Founding)?;
+        // An observer has no data to lose, and earlier programs do not say who votes.
+        if profile.observer || profile.voters.is_empty() {
+            return Err(Refusal::OtherCluster { node: own, room: current });
+        }
+        let is_server = profile.kind == Kind::Server;
+        let attempts = room.asked(node, own, is_server, self.now);
+        let has_asked = |voter: &&NodeId| room.asking.get(voter).is_some_and(|(cluster, _)| *cluster == own);
+        if profile.voters.iter().filter(has_asked).count() > profile.voters.len() / 2 {
+            return Ok(());
+        }
+        self.send_to_all(&Message::Asks { room: name.clone(), node, cluster: own, is_server });
+        match is_server || attempts < TAB_ATTEMPTS_MAX {
+            true => Err(Refusal::Outnumbered { room: current }),
+            false => Err(Refusal::OtherCluster { node: own, room: current }),
+        }
+    }
+}
+
+/// The member through which a node whose own cluster has no data joins the room's cluster: a voter if there is one.
+fn contact(room: &Room) -> Option<NodeId> {
+    let members = room.members.iter().filter(|(_, member)| !member.seat.profile.observer);
+    let members = members.filter(|(_, member)| !member.seat.follows);
+    members.max_by_key(|(_, member)| member.seat.profile.votes).map(|(node, _)| *node)
+}

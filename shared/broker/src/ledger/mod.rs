@@ -1,0 +1,184 @@
+//! How the relays agree on the owner of each room. See `docs/decisions/0012-relays-agree-by-paxos.md`.
+//!
+//! Each room has a register that is changed by compare-and-set, as in CASPaxos ([`paxos`]). There are no requests and answers: every
+//! relay reports its saved [`Records`] to all others, and acts on their reports. [`roster`] says which relays vote.
+
+mod paxos;
+mod records;
+mod roster;
+
+pub use records::{Owner, Records, RelayRecord, Stage};
+
+use crate::Config;
+use base::ids::{ClusterId, RelayId, RoomName};
+use base::limits;
+use base::time::Time;
+use paxos::Proposal;
+use records::Register;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug)]
+pub(crate) struct Ledger {
+    config: Config,
+    /// What is on disk. Only this is reported, and has effect.
+    saved: Records,
+    /// What is to be saved next.
+    next: Records,
+    has_unsaved: bool,
+    /// What each linked relay has reported.
+    peers: BTreeMap<RelayId, Reported>,
+    /// This relay's status as last reported.
+    status: Status,
+    /// The addresses in `--join` that have not answered since the start.
+    unreached: BTreeSet<String>,
+    proposals: BTreeMap<RoomName, Proposal>,
+    /// When this relay last promised another one's ballot.
+    promised_at: BTreeMap<RoomName, Time>,
+}
+
+/// A relay's status, and its registers that have changed. `None`: it has deleted that one.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Report {
+    status: Status,
+    registers: Vec<(RoomName, Option<Register>)>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Status {
+    relays: BTreeMap<RelayId, RelayRecord>,
+    linked: BTreeSet<RelayId>,
+    established: bool,
+    /// It has reached all addresses in its `--join`.
+    has_reached_all: bool,
+    round: u64,
+}
+
+#[derive(Debug, Default)]
+struct Reported {
+    status: Status,
+    registers: BTreeMap<RoomName, Register>,
+}
+
+impl Report {
+    pub(crate) fn rooms(&self) -> impl Iterator<Item = &RoomName> {
+        self.registers.iter().map(|(name, _)| name)
+    }
+}
+
+impl Ledger {
+    pub fn new(config: Config, mut records: Records, now: Time) -> Ledger {
+        records.relays.entry(config.me).or_default();
+        let mut ledger = Ledger {
+            unreached: config.join.iter().cloned().collect(),
+            config,
+            saved: records.clone(),
+            next: records,
+            has_unsaved: false,
+            peers: BTreeMap::new(),
+            status: Status::default(),
+            proposals: BTreeMap::new(),
+            promised_at: BTreeMap::new(),
+        };
+        ledger.advance(now, |_| false);
+        ledger.status = ledger.own_status();
+        ledger
+    }
+
+    pub fn owner(&self, name: &RoomName) -> Option<Owner> {
+        self.saved.register(name).chosen.owner
+    }
+
+    pub fn is_unused(&self, cluster: ClusterId) -> bool {
+        self.saved.unused.contains(&cluster)
+    }
+
+    pub fn is_full_without(&self, name: &RoomName) -> bool {
+        self.next.rooms.len() >= limits::ROOMS_MAX && !self.next.rooms.contains_key(name)
+    }
+
+    /// The cluster that a linked relay has on record for the room, if both have one on disk and they differ.
+    pub fn other_cluster(&self, relay: RelayId, name: &RoomName) -> Option<ClusterId> {
+        let own = self.saved.register(name).chosen.kept()?;
+        let other = self.peers.get(&relay)?.registers.get(name)?.chosen.kept()?;
+        (other.cluster != own.cluster).then_some(other.cluster)
+    }
+
+    pub fn has_unsaved(&self) -> bool {
+        self.has_unsaved
+    }
+
+    pub fn unsaved(&self) -> &Records {
+        &self.next
+    }
+
+    /// These records are on disk. Returns what the other relays need to know.
+    pub fn saved(&mut self, records: Records) -> Report {
+        let before = std::mem::replace(&mut self.saved, records);
+        let names: BTreeSet<&RoomName> = before.rooms.keys().chain(self.saved.rooms.keys()).collect();
+        let changed = names.into_iter().filter(|name| before.rooms.get(*name) != self.saved.rooms.get(*name));
+        let registers = changed.map(|name| (name.clone(), self.saved.rooms.get(name).copied())).collect();
+        self.status = self.own_status();
+        self.note_changes();
+        Report { status: self.status.clone(), registers }
+    }
+
+    pub fn whole_report(&self) -> Report {
+        let registers = self.saved.rooms.iter().map(|(name, register)| (name.clone(), Some(*register)));
+        Report { status: self.status.clone(), registers: registers.collect() }
+    }
+
+    /// A report if the status has changed since the last one.
+    pub fn status_report(&mut self) -> Option<Report> {
+        let status = Some(self.own_status()).filter(|status| *status != self.status)?;
+        self.status = status.clone();
+        Some(Report { status, registers: Vec::new() })
+    }
+
+    fn own_status(&self) -> Status {
+        let Records { relays, established, round, .. } = &self.saved;
+        Status {
+            relays: relays.clone(),
+            linked: self.peers.keys().copied().collect(),
+            established: *established,
+            has_reached_all: self.unreached.is_empty(),
+            round: *round,
+        }
+    }
+
+    pub fn receive(&mut self, relay: RelayId, Report { status, registers }: Report) {
+        let reported = self.peers.entry(relay).or_default();
+        reported.status = status;
+        for (name, register) in registers {
+            match register {
+                // Relays create rooms at the same time, so together they may exceed the limit a little.
+                Some(register) if reported.registers.len() < 2 * limits::ROOMS_MAX => {
+                    reported.registers.insert(name, register)
+                }
+                _ => reported.registers.remove(&name),
+            };
+        }
+    }
+
+    pub fn unlink(&mut self, relay: RelayId) {
+        self.peers.remove(&relay);
+    }
+
+    /// Takes every step that the reports allow. `is_alive`: whether a majority of the room's voters is connected.
+    pub fn advance(&mut self, now: Time, is_alive: impl Fn(&RoomName) -> bool) {
+        self.update_roster(now);
+        let reported = self.peers.values().flat_map(|peer| peer.registers.keys());
+        let names: BTreeSet<RoomName> = reported.chain(self.proposals.keys()).cloned().collect();
+        for name in &names {
+            self.absorb(name, now, || is_alive(name));
+            self.pursue(name, now);
+            self.learn(name);
+        }
+        self.delete_free_rooms();
+        self.note_changes();
+    }
+
+    fn note_changes(&mut self) {
+        self.has_unsaved = self.next != self.saved;
+    }
+}

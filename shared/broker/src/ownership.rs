@@ -1,0 +1,172 @@
+//! Changes of a room's owner: when to propose one, and what it means for the members once it is saved.
+//!
+//! A cluster that has stored nothing gives way to an existing one whose members ask for the room, and ends when its last member leaves.
+//! Its leader has to reserve the room before it stores anything. So a cluster that has acknowledged a write keeps its room.
+
+use crate::ledger::{Owner, Records, Stage};
+use crate::room::{ARRIVAL_MAX, Location, Room, is_durable};
+use crate::{Broker, Message, Offered};
+use base::ids::{NodeId, RoomName};
+use node::program::Level;
+use node::wire::session::{Class, Refusal, RelayFrame};
+
+/// A room has gone from one cluster to another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replacement {
+    pub room: RoomName,
+    pub former: Owner,
+    pub owner: Owner,
+}
+
+impl Broker {
+    /// The records, if they have changed. The driver writes them to disk, and then calls [`Broker::saved`].
+    pub fn unsaved(&self) -> Option<Records> {
+        self.has_unsaved().then(|| self.ledger.unsaved().clone())
+    }
+
+    pub fn has_unsaved(&self) -> bool {
+        !self.closed && self.ledger.has_unsaved()
+    }
+
+    /// These records are on disk. They take effect, and the other relays learn of them. Returns what operators should know.
+    pub fn saved(&mut self, records: Records) -> Vec<Replacement> {
+        let mut replacements = Vec::new();
+        if self.closed {
+            return replacements;
+        }
+        let report = self.ledger.saved(records);
+        let changed: Vec<RoomName> = report.rooms().cloned().collect();
+        self.send_to_all(&Message::Report(report));
+        for room in changed {
+            let (former, owner) = (self.owner_of(&room), self.ledger.owner(&room));
+            self.apply(&room, owner);
+            if let Some((former, owner)) = former.zip(owner).filter(|(old, new)| old.cluster != new.cluster) {
+                replacements.push(Replacement { room, former, owner });
+            }
+        }
+        self.advance();
+        replacements
+    }
+
+    /// Whether a change of the room's owner is under way.
+    pub fn is_deciding(&self, name: &RoomName) -> bool {
+        self.ledger.is_deciding(name)
+    }
+
+    pub(crate) fn propose(&mut self, name: &RoomName, owner: Option<Owner>) {
+        self.ledger.propose(name, owner, self.now);
+    }
+
+    /// The founder has the new cluster on disk.
+    pub(crate) fn founded(&mut self, name: &RoomName, node: NodeId) {
+        let member = self.rooms.get_mut(name).and_then(|room| room.members.get_mut(&node));
+        if let Some(Location::Here(connection)) = member.map(|member| &mut member.at) {
+            connection.has_founded = true;
+        }
+    }
+
+    /// A leader is about to store something. It asks again if this is too early.
+    pub(crate) fn reserve(&mut self, name: &RoomName) {
+        let Some(room) = self.rooms.get(name) else { return };
+        let is_early = self.now.since(self.started) < self.config.reservation_delay;
+        if let Some(owner) = room.owner.filter(|owner| owner.stage == Stage::Unused)
+            && !is_early
+            && !room.is_claimed(self.now)
+        {
+            self.propose(name, Some(Owner { stage: Stage::stored(is_on_disk(room)), ..owner }));
+        }
+    }
+
+    /// Proposes the owner that the room's members call for, and forgets a room that has neither.
+    pub(crate) fn review(&mut self, name: &RoomName) {
+        let Some(room) = self.rooms.get(name) else { return };
+        let Some(owner) = room.owner else {
+            self.rooms.remove(name);
+            return;
+        };
+        if self.is_over(room) {
+            return self.propose(name, None);
+        }
+        let stage = match owner.stage {
+            Stage::Founding { founder, reserves }
+                if room.connection(founder).is_some_and(|it| it.has_founded) =>
+            {
+                if reserves {
+                    Stage::Unused
+                } else {
+                    Stage::stored(room.profiles().any(is_durable))
+                }
+            }
+            // Earlier programs store data without asking.
+            Stage::Unused if room.profiles().any(|profile| profile.votes && !profile.reserves) => {
+                Stage::stored(is_on_disk(room))
+            }
+            Stage::Reserved if is_on_disk(room) => Stage::Kept,
+            _ => return,
+        };
+        self.propose(name, Some(Owner { stage, ..owner }));
+    }
+
+    /// Whether the cluster has ended: no member that has it is connected or expected back, or it has stored nothing.
+    fn is_over(&self, room: &Room) -> bool {
+        if !room.is_deserted() || self.now < room.first_member_by || self.ledger.misses_a_link() {
+            return false;
+        }
+        let has_sleepers = room.silent.keys().any(|node| room.may_be_suspended(*node, self.now));
+        // Even a cluster without data answers reads, and may do so at a relay that is cut off. Only a founder answers nothing.
+        room.cluster().is_none() || self.knows_all_members(room) && !(room.is_reserved() && has_sleepers)
+    }
+
+    /// Gives the room to the owner that the relays have chosen.
+    fn apply(&mut self, name: &RoomName, owner: Option<Owner>) {
+        if self.owner_of(name) == owner {
+            return;
+        }
+        let room = self.rooms.entry(name.clone()).or_default();
+        match (std::mem::replace(&mut room.owner, owner), owner) {
+            (Some(old), Some(new)) if old.cluster == new.cluster => self.advance_stage(name, old, new),
+            (Some(old), Some(new @ Owner { taken_by: Some(by), .. }))
+                if new.former == Some(old.cluster) && new.stage != Stage::Kept =>
+            {
+                self.follow_takeover(name, new.cluster, by);
+            }
+            (old, new) => {
+                // Members of a cluster that has stored nothing reconnect at once, and join the new one.
+                let refusal = match old.filter(Owner::is_reserved).zip(new) {
+                    Some((old, new)) => Refusal::OtherCluster { node: old.cluster, room: new.cluster },
+                    None => Refusal::Founding,
+                };
+                room.first_member_by = self.now + ARRIVAL_MAX;
+                (room.asking, room.silent, room.level) =
+                    (Default::default(), Default::default(), Level::FIRST);
+                for (node, member) in std::mem::take(&mut room.members) {
+                    self.release(name, node, member, Some(refusal.clone()));
+                }
+            }
+        }
+        self.reconcile_room(name);
+        self.review(name);
+    }
+
+    fn advance_stage(&mut self, name: &RoomName, old: Owner, new: Owner) {
+        let Some(room) = self.rooms.get(name) else { return };
+        let mut slow = Vec::new();
+        if let Stage::Founding { founder, .. } = old.stage
+            && let Some(connection) = room.connection(founder)
+            && connection.link.offer(Class::Control, RelayFrame::Founded) == Offered::TooSlow
+        {
+            slow.push(founder);
+        }
+        let asks = matches!(old.stage, Stage::Unused | Stage::Founding { reserves: true, .. });
+        if asks && new.is_reserved() {
+            slow.extend(room.broadcast(None, &RelayFrame::Reserved));
+        }
+        self.cut_slow(name, slow);
+    }
+}
+
+/// Whether a voter has the room's cluster on disk.
+fn is_on_disk(room: &Room) -> bool {
+    let seats = room.members.values().map(|member| &member.seat);
+    seats.filter(|seat| !seat.follows).any(|seat| seat.profile.votes && is_durable(&seat.profile))
+}

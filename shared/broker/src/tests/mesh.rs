@@ -1,0 +1,270 @@
+//! Tests of several relays.
+
+use super::*;
+use node::wire::session::Attempt;
+
+const ALL: [&str; 3] = ["0", "1", "2"];
+
+/// A relay at the address of its index.
+fn started(id: u8, index: usize, join: &[&str], records: Records) -> Broker {
+    let config = Config { join: join.iter().map(|it| (*it).to_owned()).collect(), ..Config::new(relay(id)) };
+    let mut broker = Broker::new(config, records, START);
+    broker.set_address(Some(index.to_string()), None);
+    broker.reached(&index.to_string(), relay(id));
+    broker
+}
+
+fn three_apart() -> Scene {
+    Scene::of((0..3).map(|index| started(index as u8, index, &ALL, Records::default())).collect())
+}
+
+fn three() -> Scene {
+    let mut scene = three_apart();
+    scene.link(0, 1).link(0, 2).link(1, 2);
+    scene
+}
+
+/// Three relays with the voters `a`, `b` and `c` of cluster 1, which has stored something.
+fn running() -> Scene {
+    let mut scene = three();
+    for (at, who) in "abc".chars().enumerate() {
+        scene.at(at).enter_as(who, member(1), server(who, "abc"));
+    }
+    scene.skip();
+    scene
+}
+
+impl Scene {
+    fn link(&mut self, one: usize, other: usize) -> &mut Scene {
+        let queues = [FakeLink::default(), FakeLink::default()];
+        for (side, (here, there)) in [(one, other), (other, one)].into_iter().enumerate() {
+            let id = self.brokers[there].config.me;
+            let connection = self.brokers[here].link(id, side == 0, queues[side].clone()).unwrap();
+            self.brokers[here].reached(&there.to_string(), id);
+            self.wires.insert((there, here), (queues[1 - side].clone(), connection));
+        }
+        self.read()
+    }
+
+    fn cut(&mut self, one: usize, other: usize) -> &mut Scene {
+        for (here, there) in [(one, other), (other, one)] {
+            let id = self.brokers[there].config.me;
+            self.brokers[here].unlink(id, self.wires.remove(&(there, here)).unwrap().1);
+        }
+        self.read()
+    }
+
+    /// Ends a relay's links, and forgets its members.
+    fn kill(&mut self, index: usize) -> &mut Scene {
+        self.links.retain(|_, (_, _, at)| *at != index);
+        let others: Vec<usize> =
+            self.wires.keys().filter(|(from, _)| *from == index).map(|(_, to)| *to).collect();
+        others.into_iter().fold(self, |scene, other| scene.cut(index, other))
+    }
+
+    fn states(&self, index: usize) -> Vec<RelayState> {
+        self.brokers[index].mesh_status(&self.room).relays.iter().map(|relay| relay.state).collect()
+    }
+}
+
+#[test]
+fn nothing_is_founded_before_all_relays_of_the_first_start_are_linked() {
+    let mut scene = three_apart();
+    scene.link(0, 1).enter_as('a', fresh(1), server('a', "")).expect(&["a refused: Founding"]);
+    assert_eq!(scene.brokers[0].mesh_status(&scene.room).unreached, ["2"]);
+    scene.link(0, 2).link(1, 2).enter_as('a', fresh(1), server('a', ""));
+    scene
+        .at(1)
+        .enter_as('b', fresh(2), server('b', ""))
+        .founded('a')
+        .enter_as('b', fresh(2), server('b', ""))
+        .expect(&[
+            "a < welcome, founder of 1, present []",
+            "b refused: Founding",
+            "a < it is recorded",
+            "a < b joined",
+            "b < welcome, member of 1, present [a]",
+        ]);
+}
+
+#[test]
+fn a_relay_is_not_alone_between_reaching_another_and_its_first_report() {
+    let mut scene = Scene::of(vec![started(0, 0, &["1"], Records::default())]);
+    scene.brokers[0].reached("1", relay(1));
+    scene.enter('a', fresh(1)).expect(&["a refused: Founding"]);
+}
+
+#[test]
+fn of_two_proposals_at_the_same_time_one_wins_everywhere() {
+    let mut scene = three();
+    for (index, broker) in scene.brokers.iter_mut().enumerate() {
+        broker.propose(&RoomName::default(), Some(Owner::new(cluster(index as u8), Stage::Kept)));
+    }
+    let owners: Vec<_> = scene.read().brokers.iter().map(|it| it.cluster_of(&RoomName::default())).collect();
+    assert!(owners[0].is_some() && owners.iter().all(|owner| *owner == owners[0]), "{owners:?}");
+}
+
+#[test]
+fn a_majority_of_the_relays_founds_and_reserves_a_room_and_a_minority_does_not() {
+    let mut scene = three();
+    scene.cut(2, 0).cut(2, 1).at(2).enter_as('c', fresh(3), server('c', "")).expect(&["c refused: Founding"]);
+    scene.at(0).enter_as('a', fresh(1), server('a', "a")).founded('a').cut(0, 1).skip();
+    scene.say('a', ClientFrame::Reserve).expect(&[]);
+    scene.link(0, 2).say('a', ClientFrame::Reserve).expect(&["record 1", "a < Reserved"]);
+}
+
+#[test]
+fn a_relay_with_an_empty_disk_does_not_vote_before_it_has_heard_all_who_may_know_more() {
+    let mut scene = three();
+    scene.cut(2, 0).cut(2, 1).enter('a', member(1)).kill(0).kill(1).skip();
+    scene.brokers[1] = started(7, 1, &["2"], Records::default());
+    for at in [1, 2] {
+        scene.at(at).enter('x', fresh(2)).expect(&["x refused: Founding"]);
+    }
+    scene.link(1, 2);
+    for at in [1, 2] {
+        scene.at(at).enter('x', fresh(2)).expect(&["x refused: Founding"]);
+    }
+    scene
+        .link(0, 1)
+        .link(0, 2)
+        .skip()
+        .enter('x', fresh(2))
+        .expect(&["x < welcome, member of 1, present [a]"]);
+    assert_eq!(
+        scene.states(0),
+        [RelayState::Here, RelayState::Linked, RelayState::Linked],
+        "the lost one is replaced"
+    );
+}
+
+#[test]
+fn frames_cross_one_link_and_no_relay_speaks_for_the_members_of_another() {
+    let mut scene = running();
+    scene.send('a', 'b', Class::Control, 3).read().expect(&["b < 3 bytes from a"]);
+    let carry = |from, to| Message::Carry {
+        room: RoomName::default(),
+        from: node(from),
+        to: node(to),
+        class: Class::Control,
+        frame: Frame::default(),
+    };
+    for forged in [carry('c', 'b'), carry('b', 'b'), carry('x', 'b'), carry('a', 'c')] {
+        scene.wires[&(0, 1)].0.offer(Class::Control, forged);
+    }
+    scene.read().expect(&[]);
+}
+
+#[test]
+fn the_voters_of_a_lost_relay_leave_at_once_and_its_other_members_can_move() {
+    let mut scene = running();
+    scene.attempt = Attempt::of_run(START);
+    scene.at(0).enter('s', member(1)).enter('t', member(1)).leave('c').skip();
+    scene.kill(0).expect(&["b < a left"]);
+    scene.attempt.advance();
+    scene.at(2).enter('s', member(1)).expect(&["s < welcome, member of 1, present [bt]"]);
+    scene.wait(Duration::from_secs(2)).expect(&["b < t left", "s < t left"]);
+}
+
+#[test]
+fn a_later_connection_takes_the_seat_and_another_process_does_not() {
+    let mut scene = three();
+    scene.attempt = Attempt::of_run(START);
+    scene.enter('t', member(1)).skip().attempt.advance();
+    scene
+        .at(1)
+        .enter('t', member(1))
+        .expect(&["t < welcome, member of 1, present []", "α cut: AlreadyConnected"]);
+    scene.attempt = Attempt::of_run(START + TICK);
+    for _ in 0..2 {
+        scene.at(2).enter('t', member(1)).expect(&["t refused: AlreadyConnected"]).wait(limits::SILENCE_MAX);
+    }
+    scene.enter('t', member(1)).expect(&["t refused: InUse { name: \"t\" }"]);
+    // A copy that was admitted during a partition gives way.
+    scene.cut(1, 2).wait(Duration::from_secs(2)).enter('t', member(1)).skip();
+    scene.link(1, 2).expect(&["t cut: AlreadyConnected"]);
+}
+
+#[test]
+fn of_two_links_between_a_pair_the_one_from_the_lower_id_stays() {
+    let mut broker = started(1, 1, &[], Records::default());
+    let dialled_here = FakeLink::default();
+    let first = broker.link(relay(0), true, dialled_here.clone()).unwrap();
+    broker.link(relay(0), false, FakeLink::default()).unwrap();
+    assert_eq!(dialled_here.refusal(), Some(Refusal::AlreadyConnected));
+    broker.unlink(relay(0), first);
+    assert_eq!(broker.link(relay(0), true, FakeLink::default()), Err(Refusal::AlreadyConnected));
+}
+
+#[test]
+fn relays_with_different_clusters_keep_them_apart() {
+    let apart = |index: usize| started(index as u8, index, &[], records(index as u8 + 1, Stage::Kept));
+    let mut scene = Scene::of(vec![apart(0), apart(1)]);
+    scene.enter('a', member(1)).at(1).enter('b', member(2)).skip();
+    scene.link(0, 1).send('a', 'b', Class::Control, 1).read().expect(&[]);
+    assert_eq!(scene.states(0), [RelayState::Here, RelayState::OtherCluster(cluster(2))]);
+}
+
+#[test]
+fn a_new_relay_that_has_founded_alone_gives_way_to_the_cluster_with_data() {
+    let mut scene = running();
+    scene.kill(0).brokers[0] = started(7, 0, &[], Records::default());
+    scene.at(0).enter_as('x', fresh(2), server('x', "")).founded('x').skip();
+    scene.link(0, 1).expect(&["record 1", "x cut: Founding"]);
+    scene.enter_as('x', member(2), server('x', "x"));
+    assert!(scene.log.contains("x < welcome, follows b into 1"), "{}", scene.log);
+}
+
+#[test]
+fn a_returning_relay_adopts_a_recovered_cluster_unless_it_has_a_majority_of_the_former() {
+    let mut scene = running();
+    let mut recovered = scene.kill(0).brokers[0].ledger.unsaved().clone();
+    recovered.recover(&RoomName::default(), cluster(9), cluster(1));
+    scene.brokers[0] = started(0, 0, &ALL, recovered);
+    scene.skip().link(0, 1).expect(&[]);
+    assert_eq!(scene.states(1)[0], RelayState::OtherCluster(cluster(9)));
+    let refusal = Refusal::OtherCluster { node: cluster(1), room: cluster(9) };
+    scene.at(1).kill(2).expect(&["record 9", "b < c left", &format!("b cut: {refusal:?}")]);
+}
+
+#[test]
+fn a_cluster_in_memory_outlives_its_relay_and_a_free_room_leaves_no_record() {
+    let mut scene = three();
+    scene.enter('A', fresh(1)).founded('A').kill(0).wait(Duration::from_secs(60)).skip();
+    scene.at(1).enter('B', fresh(2)).expect(&["B refused: Deserted"]);
+    scene.enter('A', member(1)).expect(&["A < welcome, member of 1, present []"]);
+    scene.brokers[0] = started(0, 0, &ALL, scene.brokers[0].ledger.unsaved().clone());
+    scene.link(0, 1).link(0, 2).leave('A');
+    for broker in &scene.brokers {
+        assert!(broker.rooms.is_empty() && !format!("{:?}", broker.ledger.unsaved()).contains("lobby"));
+    }
+}
+
+#[test]
+fn a_relay_that_misses_a_link_does_not_free_a_room_whose_members_it_cannot_see() {
+    let mut scene = three();
+    scene.enter_as('a', fresh(1), server('a', "a")).founded('a').skip();
+    scene.cut(0, 1).wait(Duration::from_secs(600)).expect(&[]);
+}
+
+#[test]
+fn a_member_that_is_blocked_at_one_relay_is_blocked_at_all() {
+    let mut scene = running();
+    scene.cut(0, 2).skip().say('a', ClientFrame::Block([node('c')].into()));
+    scene.expect(&["b < c left", "c cut: Blocked"]);
+}
+
+#[test]
+fn a_relay_is_removed_on_request_or_after_a_week_and_can_return() {
+    let mut scene = running();
+    assert!(!scene.brokers[0].remove_relay(relay(2)), "it is running");
+    assert!(scene.kill(2).brokers[0].remove_relay(relay(2)));
+    assert_eq!(scene.read().brokers[1].addresses(), ["0", "1"]);
+    assert_eq!(scene.link(2, 0).link(2, 1).brokers[1].addresses(), ALL);
+    scene.kill(2);
+    for _ in 0..7 {
+        assert_eq!(scene.brokers[1].addresses(), ALL);
+        scene.wait(Duration::from_secs(24 * 60 * 60 + 1));
+    }
+    assert_eq!(scene.brokers[1].addresses(), ["0", "1"]);
+}
