@@ -32,7 +32,12 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         }
         Some("cluster") => check(clusters(workspace)?.args(arguments))?,
         Some("questions") => questions(workspace, arguments)?,
-        Some("failover" | "growth" | "writes") => servers(workspace, arguments)?,
+        Some("failover") => {
+            test_tools::network_tools(workspace)?;
+            test_tools::chromium(workspace)?;
+            servers(workspace, arguments)?;
+        }
+        Some("growth" | "writes") => servers(workspace, arguments)?,
         Some("words") if arguments.get(1).is_some_and(|option| option == "--equal") => {
             let (mut words, directory) = texts(workspace)?;
             check(words.arg("equal").arg(directory))?;

@@ -18,11 +18,12 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
     };
     let released = program(workspace, LATEST)?;
     let chromium = test_tools::chromium(workspace)?;
-    let test = ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser"];
+    let test =
+        ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser", "--test", "servers"];
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
     let step = Step::begin("Upgrades", "a rolling upgrade from the latest release, under load");
     command
-        .args(["--", "--ignored", "--nocapture", "upgrade::"])
+        .args(["--", "--include-ignored", "--nocapture", "upgrade::", "is_upgraded_to_three"])
         .env("RELEASED", released)
         .env("ROUNDS", rounds);
     check(command.env("CHROMIUM", chromium.browser).env("CHROMEDRIVER", chromium.driver))?;

@@ -5,9 +5,11 @@ use crate::client::grpc::Grpc;
 use crate::servers::MEMBERS;
 use crate::wordraft::peak_bytes;
 use anyhow::{Context as _, ensure};
+use std::net::Ipv4Addr;
 use std::process::Command;
 use tempfile::TempDir;
 use testkit::cluster::PATIENCE;
+use testkit::network::Host;
 use testkit::{Process, until};
 
 pub struct Etcd {
@@ -21,22 +23,28 @@ struct Member {
     /// For clients, and for the other members.
     addresses: [String; 2],
     data: TempDir,
+    host: Option<Host>,
 }
 
 impl Etcd {
-    pub async fn start() -> Etcd {
-        let addresses = free_addresses();
+    /// On loopback, or on hosts of a test network.
+    pub fn start(hosts: [Option<Host>; MEMBERS]) -> Etcd {
+        let addresses = hosts.each_ref().map(|host| {
+            let ip = host.as_ref().map_or(Ipv4Addr::LOCALHOST, |host| host.address);
+            // Members have to know each other's addresses before any of them listens.
+            [(); 2].map(|()| format!("{ip}:{}", testkit::reserve_port()))
+        });
         let names = ["e0", "e1", "e2"];
         let cluster: Vec<String> = (names.iter().zip(&addresses))
             .map(|(name, [_, peers])| format!("{name}=http://{peers}"))
             .collect();
         let cluster = cluster.join(",");
-        let start = |(name, addresses): (&str, [String; 2])| {
+        let start = |((name, addresses), host): ((&str, [String; 2]), Option<Host>)| {
             let data = tempfile::tempdir().expect("a directory for a benchmark can be made");
-            let process = launch(name, &addresses, &data, &cluster);
-            Member { process, name: name.to_owned(), addresses, data }
+            let process = launch(host.as_ref(), name, &addresses, &data, &cluster);
+            Member { process, name: name.to_owned(), addresses, data, host }
         };
-        Etcd { members: names.into_iter().zip(addresses).map(start).collect(), cluster }
+        Etcd { members: names.into_iter().zip(addresses).zip(hosts).map(start).collect(), cluster }
     }
 
     pub fn client(&self, member: usize) -> Client {
@@ -67,24 +75,26 @@ impl Etcd {
         self.members.iter().map(|member| peak_bytes(&member.process)).collect()
     }
 
-    pub fn kill(&mut self, member: usize) {
-        self.members[member].process.kill();
+    pub fn process(&mut self, member: usize) -> &mut Process {
+        &mut self.members[member].process
     }
 
     pub fn restart(&mut self, member: usize) {
         let member = &mut self.members[member];
-        member.process = launch(&member.name, &member.addresses, &member.data, &self.cluster);
+        member.process =
+            launch(member.host.as_ref(), &member.name, &member.addresses, &member.data, &self.cluster);
     }
 }
 
-/// Members have to know each other's addresses before any of them listens.
-fn free_addresses() -> [[String; 2]; MEMBERS] {
-    std::array::from_fn(|_| std::array::from_fn(|_| format!("127.0.0.1:{}", testkit::reserve_port())))
-}
-
-fn launch(name: &str, [clients, peers]: &[String; 2], data: &TempDir, cluster: &str) -> Process {
+fn launch(
+    host: Option<&Host>,
+    name: &str,
+    [clients, peers]: &[String; 2],
+    data: &TempDir,
+    cluster: &str,
+) -> Process {
     let [clients, peers] = [clients, peers].map(|address| format!("http://{address}"));
-    let mut command = Command::new("etcd");
+    let mut command = host.map_or_else(|| Command::new("etcd"), |host| host.command("etcd"));
     command.args(["--name", name, "--initial-cluster", cluster, "--data-dir"]).arg(data.path());
     command.args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients]);
     command.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);

@@ -13,7 +13,8 @@ mod tabs;
 mod wordraft;
 mod writes;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
+use testkit::network;
 
 /// One thread: the client shall take as little as possible of the machine that the servers share with it.
 #[tokio::main(flavor = "current_thread")]
@@ -30,9 +31,16 @@ async fn main() -> anyhow::Result<()> {
             let rounds = rounds.max(1);
             counting::report(&counting::Options { rounds, stored, uploaded, streamed }).await
         }
+        "failover" if !network::is_inside() => {
+            ensure!(
+                network::this_program_inside().args(&arguments).status()?.success(),
+                "the benchmark failed"
+            );
+            Ok(())
+        }
         "failover" => {
-            let [rounds] = numbers(options, 1, [("--rounds", 20)])?;
-            failover::report(rounds).await
+            let [rounds, other_rounds] = numbers(options, 1, [("--rounds", 20), ("--other-rounds", 5)])?;
+            failover::report(rounds, other_rounds).await
         }
         "growth" => {
             let sizes =

@@ -53,7 +53,7 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
             let (calm, answer) = ask(&cluster, asked, question).await?;
             seconds[at].push(calm);
             let lost = (asked + 1) % MEMBERS;
-            cluster.kill(lost);
+            cluster.node(lost).kill();
             let (while_lost, again) = ask(&cluster, asked, question).await?;
             ensure!(
                 answer == again,

@@ -74,7 +74,7 @@ impl Wordraft {
     pub fn name(&self) -> &'static str {
         match &self.members[0] {
             Member { door: Some(_), .. } => "the same, as memcached",
-            Member { process: None, .. } => "wordraft",
+            Member { process: None, .. } => "wordraft, one relay",
             Member { process: Some(_), .. } => "wordraft, relay apart",
         }
     }
@@ -82,7 +82,7 @@ impl Wordraft {
     pub fn client(&self, member: usize) -> Client {
         match &self.members[member] {
             Member { door: Some(door), .. } => Client::memcached(door),
-            Member { cluster, .. } => Client::wordraft(&cluster.room().url("kv")),
+            Member { cluster, .. } => Client::wordraft(&cluster.room().url("kv"), None),
         }
     }
 
@@ -136,20 +136,16 @@ impl Wordraft {
         leader.expect("a healthy quorum has a leader")
     }
 
-    pub fn kill(&mut self, member: usize) {
-        self.process(member).kill();
-    }
-
     pub async fn restart(&mut self, member: usize) {
-        self.process(member).restart();
-        let cluster = self.process(member).cluster().await;
+        self.node(member).restart();
+        let cluster = self.node(member).cluster().await;
         self.members[member].cluster = cluster;
     }
 
     /// Kills a member for good, and starts a new one with an empty disk in its place.
     pub async fn replace(&mut self, member: usize) -> anyhow::Result<()> {
         let id = self.member(member).see("its id", |_| true).await["node"].clone();
-        self.kill(member);
+        self.node(member).kill();
         let mut process = TestNode::start_with(&self.relay.link(), NAMES[member], &["--http", "127.0.0.1:0"]);
         self.members[member] =
             Member { cluster: process.cluster().await, process: Some(process), door: None };
@@ -170,7 +166,7 @@ impl Wordraft {
         self.member(0).see("the term", |_| true).await["term"].as_u64().context("a view has a term")
     }
 
-    fn process(&mut self, member: usize) -> &mut TestNode {
+    pub fn node(&mut self, member: usize) -> &mut TestNode {
         self.members[member].process.as_mut().expect("a process of its own")
     }
 }

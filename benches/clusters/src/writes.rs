@@ -10,6 +10,7 @@ use futures_util::future::try_join_all;
 use rustix::time::{ClockId, clock_gettime};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use testkit::Machine;
 
 const CLIENTS: [usize; 3] = [1, 8, 64];
 /// Keys of one client, written in turn.
@@ -40,10 +41,10 @@ struct Sample {
 
 pub async fn report(options: &Options) -> anyhow::Result<()> {
     let clusters = [
-        Servers::wordraft(Layout::Within).await,
+        Servers::mesh([(); MEMBERS].map(|()| Machine::local())).await,
         Servers::wordraft(Layout::Apart).await,
         Servers::memcached().await,
-        Servers::etcd().await,
+        Servers::etcd(),
     ];
     let mut leaders = Vec::new();
     for servers in &clusters {

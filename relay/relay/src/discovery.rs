@@ -91,9 +91,11 @@ pub fn announce(
 }
 
 impl FoundRelay {
-    /// Whether both are known to serve the same cluster.
+    /// Whether both are known to serve the same cluster. Anybody can announce its id, so they must also need the same certificate.
     pub fn has_cluster_of(&self, other: &FoundRelay) -> bool {
-        self.cluster.is_some() && (self.cluster, &self.room) == (other.cluster, &other.room)
+        self.cluster.is_some()
+            && (self.cluster, &self.room, &self.certificate)
+                == (other.cluster, &other.room, &other.certificate)
     }
 }
 

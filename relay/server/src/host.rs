@@ -187,9 +187,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         .unzip();
     let version = env!("CARGO_PKG_VERSION");
     tracing::info!(target: LOG, %addr, nodes = nodes.len(), %room, version, folder, "the relay is up");
-    if let Some(memcached) = memcached {
-        tracing::info!(target: LOG, %memcached, "serving memcached clients");
-    }
+    memcached.inspect(|memcached| tracing::info!(target: LOG, %memcached, "serving memcached clients"));
     Ok(RunningRelay {
         addr,
         link,

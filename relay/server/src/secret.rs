@@ -1,5 +1,6 @@
 //! Reads or generates the room's secret. A room needs one if other machines can connect, even through a proxy.
 
+use base::ids::Hash;
 use data_encoding::BASE32_NOPAD;
 use node::wire::invitation::Invitation;
 use relay::os::random_bytes;
@@ -15,6 +16,9 @@ const FILE_NAME: &str = "secret";
 
 /// The secret before the current one.
 const FORMER_FILE_NAME: &str = "former-secret";
+
+/// The hashes of the secrets that `--new-secret` has replaced, one on each line.
+const REVOKED_FILE_NAME: &str = "revoked-secrets";
 
 /// How long relays that were linked under the former secret can still link with it, so that they can be restarted one by one.
 const FORMER_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
@@ -101,29 +105,41 @@ fn read(path: &Path) -> Result<String, SecretError> {
 /// Generates and saves a new secret, which invalidates all existing links.
 pub(super) fn make(directory: &Path) -> Result<String, SecretError> {
     let secret = BASE32_NOPAD.encode(&random_bytes::<SECRET_BYTES>()).to_ascii_lowercase();
+    if let Ok(old) = fs::read_to_string(file_in(directory)) {
+        write(directory, REVOKED_FILE_NAME, &(revoked(directory) + &hash(&old) + "\n"))?;
+    }
     replace(directory, &secret).map(|()| secret)
+}
+
+fn revoked(directory: &Path) -> String {
+    fs::read_to_string(directory.join(REVOKED_FILE_NAME)).unwrap_or_default()
+}
+
+fn hash(secret: &str) -> String {
+    Hash::of(secret.trim().as_bytes()).to_string()
 }
 
 /// Saves the secret of the link in `--join`, unless that link is from before `--new-secret`.
 pub(super) fn adopt(directory: &Path, secret: &str) -> Result<(), SecretError> {
-    if former(directory).is_some_and(|(former, _)| former == secret) {
-        tracing::warn!(target: LOG, "the link in --join has this relay's previous secret, which is ignored: use the new link");
+    if revoked(directory).contains(&hash(secret)) {
+        tracing::warn!(target: LOG, "the link in --join has a revoked secret, which is ignored: use the new link");
         return Ok(());
     }
     replace(directory, secret)
 }
 
 fn replace(directory: &Path, secret: &str) -> Result<(), SecretError> {
-    let write = |name: &str, text: &str| {
-        replace_file(directory, name, text.as_bytes())
-            .map_err(|source| SecretError::Unwritable { path: directory.join(name), source })
-    };
     match fs::read_to_string(file_in(directory)) {
         Ok(old) if old.trim() == secret => return Ok(()),
-        Ok(old) => write(FORMER_FILE_NAME, &old)?,
+        Ok(old) => write(directory, FORMER_FILE_NAME, &old)?,
         Err(_) => {}
     }
-    write(FILE_NAME, secret)
+    write(directory, FILE_NAME, secret)
+}
+
+fn write(directory: &Path, name: &str, text: &str) -> Result<(), SecretError> {
+    replace_file(directory, name, text.as_bytes())
+        .map_err(|source| SecretError::Unwritable { path: directory.join(name), source })
 }
 
 #[cfg(test)]
@@ -143,6 +159,21 @@ mod tests {
         let other = Some(make(directory.path()).unwrap());
         assert_ne!(other, made);
         assert_eq!(of_room(false, None, directory.path()).unwrap(), other);
+    }
+
+    #[test]
+    fn a_link_corrects_a_mistyped_secret_but_does_not_bring_back_a_revoked_one() {
+        let directory = tempfile::tempdir().unwrap();
+        let after_link = |secret| {
+            adopt(directory.path(), secret).unwrap();
+            of_room(false, None, directory.path()).unwrap().unwrap()
+        };
+        for secret in ["open-sesame", "open-sesam", "open-sesame"] {
+            assert_eq!(after_link(secret), secret);
+        }
+        make(directory.path()).unwrap();
+        let newest = make(directory.path()).unwrap();
+        assert_eq!(after_link("open-sesame"), newest);
     }
 
     #[test]

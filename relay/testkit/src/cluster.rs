@@ -1,6 +1,6 @@
 //! Observes and controls a cluster through its HTTP API.
 
-use crate::http::Http;
+use crate::http::{Answer, Http};
 use crate::text::Text;
 use crate::wait::until;
 use serde_json::{Value, json};
@@ -60,6 +60,35 @@ impl Cluster {
         })
         .await;
         self.see("the new leader", |view| view["leader"] == node).await;
+    }
+
+    /// Sets a key, retrying until that is acknowledged.
+    pub async fn put(&self, key: &str, value: &str) {
+        self.succeed(&format!("a write of {key}"), async || {
+            self.room.put(&format!("kv/{key}"), value.to_owned()).await
+        })
+        .await;
+    }
+
+    /// The value of a key that must exist, once this server can tell.
+    pub async fn get(&self, key: &str) -> String {
+        self.succeed(&format!("the key {key}"), async || self.room.get(&format!("kv/{key}")).await)
+            .await
+            .text()
+    }
+
+    async fn succeed(&self, what: &str, request: impl AsyncFn() -> Result<Answer, reqwest::Error>) -> Answer {
+        let answer = until(what, PATIENCE, async || match request().await {
+            Ok(answer) if answer.status < 500 => Ok(answer),
+            other => Err(format!("{other:?}")),
+        });
+        answer.await.ok()
+    }
+
+    /// Waits until the cluster view lists a problem with this code.
+    pub async fn see_problem(&self, code: &str) {
+        let has_it = |problems: &Vec<Value>| problems.iter().any(|problem| problem["code"] == code);
+        self.see(code, |view| view["problems"].as_array().is_some_and(has_it)).await;
     }
 
     /// The job's state and figures.

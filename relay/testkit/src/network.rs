@@ -24,22 +24,27 @@ pub fn is_inside() -> bool {
 pub fn run_inside<Test: Fn()>(_: Test) {
     // The runner knows it by its path without the crate.
     let (_, test) = type_name::<Test>().split_once("::").expect("a test lies in a crate");
-    let test_binary = std::env::current_exe().expect("a running test has a path");
+    let status = this_program_inside().args(["--exact", test, "--nocapture", "--test-threads=1"]).status();
+    let status = status.expect("unshare (util-linux) starts");
+    assert!(status.success(), "{test} inside its own network: {status}");
+}
+
+/// A command that runs this program in a network of its own.
+pub fn this_program_inside() -> Command {
     let mut command = Command::new("unshare");
     command
         .args(["--user", "--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child"])
         .arg("--mount-proc")
-        .arg(test_binary)
-        .args(["--exact", test, "--nocapture", "--test-threads=1"])
+        .arg(std::env::current_exe().expect("a running program has a path"))
         .env(INSIDE, "yes");
-    let status = command.status().expect("unshare (util-linux) starts");
-    assert!(status.success(), "{test} inside its own network: {status}");
+    command
 }
 
 /// The one network of this process.
 pub struct Network(());
 
 /// A host with its own network namespace.
+#[derive(Clone)]
 pub struct Host {
     pub address: Ipv4Addr,
     namespace: PathBuf,
@@ -71,6 +76,7 @@ impl Network {
         run("ip", ["address", "add", &format!("{CENTRE}/24"), "dev", "centre"]);
         run("ip", ["link", "set", "centre", "up"]);
         feed_nft(
+            Command::new("nft"),
             "add table inet faults\n\
              add chain inet faults to_centre { type filter hook input priority 0; }\n\
              add chain inet faults from_centre { type filter hook output priority 0; }\n",
@@ -129,7 +135,7 @@ impl Network {
             let packets = format!("ip {address} {host} tcp {side} {port}");
             let _ = writeln!(rules, "add rule inet faults {chain} {packets} {chance} drop");
         }
-        feed_nft(&rules);
+        feed_nft(Command::new("nft"), &rules);
     }
 }
 
@@ -146,6 +152,18 @@ impl Host {
         command.arg(format!("--net={}", self.namespace.display())).arg("--").arg(program);
         command
     }
+
+    /// Drops all packets to and from these addresses, and no others. Neither side is told, as when a cable is cut.
+    pub fn cut_from(&self, others: &[Ipv4Addr]) {
+        let mut rules = "flush ruleset\nadd table inet faults\n".to_owned();
+        for (hook, side) in [("input", "saddr"), ("postrouting", "daddr")] {
+            let _ = writeln!(rules, "add chain inet faults {hook} {{ type filter hook {hook} priority 0; }}");
+            for other in others {
+                let _ = writeln!(rules, "add rule inet faults {hook} ip {side} {other} drop");
+            }
+        }
+        feed_nft(self.command("nft"), &rules);
+    }
 }
 
 fn run<const N: usize>(program: &str, arguments: [&str; N]) {
@@ -158,8 +176,8 @@ fn succeed(command: &mut Command) {
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-fn feed_nft(rules: &str) {
+fn feed_nft(mut nft: Command, rules: &str) {
     let file = tempfile::NamedTempFile::new_in("/run").expect("a file for rules");
     std::fs::write(file.path(), rules).expect("rules are written");
-    succeed(Command::new("nft").arg("-f").arg(file.path()));
+    succeed(nft.arg("-f").arg(file.path()));
 }

@@ -80,8 +80,13 @@ impl Process {
 
     /// Sends SIGTERM and waits for the exit.
     pub async fn terminate(&mut self) -> ExitStatus {
-        self.signal(Signal::TERM);
+        self.ask_to_terminate();
         self.end().await
+    }
+
+    /// Sends SIGTERM.
+    pub fn ask_to_terminate(&self) {
+        self.signal(Signal::TERM);
     }
 
     /// Sends SIGSTOP. Connections stay open, as on a suspended machine.

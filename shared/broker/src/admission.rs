@@ -79,9 +79,7 @@ impl Broker {
         for frame in [RelayFrame::Welcome(welcome)].into_iter().chain(succeeded) {
             link.offer(Class::Control, frame);
         }
-        if !self.addresses.is_empty() {
-            link.offer(Class::Control, RelayFrame::Relays(self.addresses.clone()));
-        }
+        self.offer_addresses(&profile, &link);
         let follows = matches!(verdict, Verdict::Follows { .. });
         let seat = Seat { cluster: owner.cluster, attempt, profile, frozen: false, follows, evidence };
         let at = Location::Here(Connection { id, link: Box::new(link), has_founded: false });

@@ -5,7 +5,7 @@ use crate::{Broker, ConnectionId, Link, Message, Mutation, Offered, Seat, protoc
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Duration;
-use node::wire::session::{Class, Refusal, RelayFrame};
+use node::wire::session::{Class, Profile, Refusal, RelayFrame};
 use std::collections::BTreeMap;
 
 /// A linked relay.
@@ -225,11 +225,19 @@ impl Broker {
         }
         let addresses = self.ledger.addresses();
         if addresses != self.addresses {
-            let frame = RelayFrame::Relays(addresses.clone());
             self.addresses = addresses;
-            let slow: Vec<_> =
-                self.rooms.iter().map(|(name, room)| (name.clone(), room.broadcast(None, &frame))).collect();
-            slow.into_iter().for_each(|(name, nodes)| self.cut_slow(&name, nodes));
+            for room in self.rooms.values() {
+                for (node, connection) in room.connections() {
+                    self.offer_addresses(&room.members[&node].seat.profile, &*connection.link);
+                }
+            }
+        }
+    }
+
+    /// Earlier programs use one relay, and would take this frame for [`RelayFrame::Founded`].
+    pub(crate) fn offer_addresses(&self, profile: &Profile, link: &dyn Link<RelayFrame>) {
+        if profile.reserves && !self.addresses.is_empty() {
+            link.offer(Class::Control, RelayFrame::Relays(self.addresses.clone()));
         }
     }
 
@@ -265,7 +273,7 @@ impl Broker {
         self.now.since(self.unlinked_at.get(&relay).copied().unwrap_or(self.started))
     }
 
-    /// Where members can connect: the addresses of all known relays. Empty while this is the only one.
+    /// Where members can connect: the addresses of all known relays. Empty if this one has always been alone.
     pub fn addresses(&self) -> &[String] {
         &self.addresses
     }

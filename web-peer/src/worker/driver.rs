@@ -276,7 +276,9 @@ impl Driver {
             }
             LinkOutcome::Frame(RelayFrame::Reserved) => self.feed(Input::Reserved),
             // The link has dealt with these.
-            LinkOutcome::Frame(RelayFrame::Challenge { .. } | RelayFrame::Refused(_)) => Ok(()),
+            LinkOutcome::Frame(
+                RelayFrame::Challenge { .. } | RelayFrame::Refused(_) | RelayFrame::Relays(_),
+            ) => Ok(()),
         }
     }
 

@@ -2,8 +2,8 @@
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
-use http::header::HOST;
-use http::{Method, Request, StatusCode, Uri};
+use http::header::{AUTHORIZATION, HOST};
+use http::{HeaderValue, Method, Request, StatusCode, Uri};
 use http_body_util::{BodyExt as _, Full};
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
@@ -12,6 +12,7 @@ use tokio::net::TcpStream;
 pub struct Http {
     authority: String,
     path: String,
+    authorization: Option<HeaderValue>,
     /// None until the first request, and after one that failed or was given up.
     connection: Option<SendRequest<Full<Bytes>>>,
 }
@@ -19,15 +20,23 @@ pub struct Http {
 /// Another client of the same server, with a connection of its own.
 impl Clone for Http {
     fn clone(&self) -> Http {
-        Http { authority: self.authority.clone(), path: self.path.clone(), connection: None }
+        let Http { authority, path, authorization, .. } = self;
+        Http {
+            authority: authority.clone(),
+            path: path.clone(),
+            authorization: authorization.clone(),
+            connection: None,
+        }
     }
 }
 
 impl Http {
-    pub fn new(keys: &str) -> Http {
+    pub fn new(keys: &str, token: Option<&str>) -> Http {
         let keys: Uri = keys.parse().expect("the URL of a server that was started here");
         let authority = keys.authority().expect("an address").to_string();
-        Http { authority, path: keys.path().to_owned(), connection: None }
+        let authorization =
+            token.map(|token| format!("Bearer {token}").parse().expect("a token is plain text"));
+        Http { authority, path: keys.path().to_owned(), authorization, connection: None }
     }
 
     pub async fn put(&mut self, key: &str, value: Bytes) -> Result<()> {
@@ -52,7 +61,8 @@ impl Http {
             _ => self.connect().await?,
         };
         let request = Request::builder().method(method).uri(format!("{}/{key}", self.path));
-        let request = request.header(HOST, &self.authority).body(Full::new(body))?;
+        let mut request = request.header(HOST, &self.authority).body(Full::new(body))?;
+        request.headers_mut().extend(self.authorization.clone().map(|value| (AUTHORIZATION, value)));
         let (head, body) = connection.send_request(request).await?.into_parts();
         let body = body.collect().await?.to_bytes();
         self.connection = Some(connection);

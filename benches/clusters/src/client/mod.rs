@@ -20,8 +20,8 @@ pub enum Client {
 
 impl Client {
     /// `keys`: the URL that keys are below.
-    pub fn wordraft(keys: &str) -> Client {
-        Client::Wordraft(Http::new(keys))
+    pub fn wordraft(keys: &str, token: Option<&str>) -> Client {
+        Client::Wordraft(Http::new(keys, token))
     }
 
     pub fn memcached(address: &str) -> Client {

@@ -24,7 +24,7 @@ pub async fn report(sizes: &[usize]) -> anyhow::Result<()> {
     if !sizes.is_empty() {
         let wordraft = || Servers::wordraft(Layout::Apart);
         grow(wordraft().await, &wordraft().await, sizes).await?;
-        grow(Servers::etcd().await, &Servers::etcd().await, sizes).await?;
+        grow(Servers::etcd(), &Servers::etcd(), sizes).await?;
     }
     Ok(())
 }
@@ -43,7 +43,7 @@ async fn grow(mut servers: Servers, empty: &Servers, sizes: &[usize]) -> anyhow:
         let changes = format!("{ratio:.2} | {:.0} | {:.0}", milliseconds(longest), milliseconds(usual));
 
         let follower = (servers.leader().await + 1) % MEMBERS;
-        servers.kill(follower);
+        servers.process(follower).kill();
         let begun = Instant::now();
         servers.restart(follower).await;
         let restart = until_read(&servers, follower, size - 1, begun).await;

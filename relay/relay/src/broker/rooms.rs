@@ -30,10 +30,18 @@ pub struct RoomRecords {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[error("{} cannot be read ({source}): repair it, or delete it so that the relay rebuilds it from its nodes", path.display())]
+#[error("{} cannot be read ({source}): repair it, or {}", path.display(), remedy(path))]
 pub struct RoomRecordsError {
     path: PathBuf,
     source: io::Error,
+}
+
+fn remedy(path: &Path) -> &'static str {
+    // Without its votes, the relay must not return under the same key.
+    match path.ends_with(MESH_FILE) {
+        true => "delete the folder that it is in, and start with --join and the whole link of another relay",
+        false => "delete it so that the relay rebuilds it from its nodes",
+    }
 }
 
 impl RoomRecords {

@@ -137,7 +137,7 @@ impl Issued {
         let client = reqwest::Client::builder().no_proxy().timeout(ANSWER_TIME_MAX);
         let client = client.local_address(Some(*from).filter(|from| !from.is_unspecified()));
         let client = client.tls_backend_preconfigured(trust::client_config(self.authority)).build()?;
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let request = client.post(format!("{origin}{CERTIFICATE_PATH}")).body(key.public_key_raw().to_vec());
         let answer =
             request.bearer_auth(token.as_ref().map(RoomToken::to_text).unwrap_or_default()).send().await?;

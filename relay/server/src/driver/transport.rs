@@ -140,6 +140,12 @@ impl Way {
 }
 
 impl RelayAddress {
+    /// The addresses that may get the token. A link with TLS promises that it is never sent in the clear.
+    fn safe(&self, mut addresses: Vec<String>) -> Vec<String> {
+        addresses.retain(|other| other.starts_with("https:") || self.origin.starts_with("http:"));
+        addresses
+    }
+
     /// A directory name for this relay and room.
     pub(super) fn directory_name(&self) -> String {
         let host = self.origin.split_once("://").map_or(self.origin.as_str(), |(_, host)| host);
@@ -279,7 +285,7 @@ impl Connector {
     async fn stay_connected(&mut self, address: &RelayAddress) -> Option<Refusal> {
         let mut relays =
             RelayList::new(address.origin.clone(), address.others.clone(), Rng::new(random_bytes()));
-        known::read(&self.folder).into_iter().for_each(|addresses| relays.learn(addresses));
+        known::read(&self.folder).into_iter().for_each(|addresses| relays.learn(address.safe(addresses)));
         let mut last_refusal = None;
         loop {
             let trouble = self.run_remote(address, &mut relays).await.err()?;
@@ -366,9 +372,7 @@ impl Connector {
             return Ok(());
         }
         let learn = |addresses: Vec<String>| {
-            // A link with TLS promises that the token is never sent in the clear.
-            let is_safe = |other: &String| other.starts_with("https:") || address.origin.starts_with("http:");
-            let addresses: Vec<String> = addresses.into_iter().filter(is_safe).collect();
+            let addresses = address.safe(addresses);
             known::write(&self.folder, &addresses);
             relays.learn(addresses);
         };

@@ -12,13 +12,13 @@ use relay::broker::{MeshStatus, RelayState, RelayStatus};
 
 /// Remove a relay that will not return
 ///
-/// The others do this themselves after seven days, or when a new relay has its address.
+/// Only in the relays' main room. The others do this themselves after seven days, or when a new relay has its address.
 #[utoipa::path(
     delete, path = "/cluster/relays/{relay}", tag = "cluster", operation_id = "remove_relay",
     params(("relay" = RelayId, Path)),
     responses(
         (status = 204, description = "The relay was removed"),
-        (status = 409, description = "`conflict`: it is running"),
+        (status = 409, description = "`conflict`: it is running, or most relays are away"),
     ),
 )]
 pub async fn remove(
@@ -27,13 +27,28 @@ pub async fn remove(
     _: NoParameters,
     State(state): State<Shared>,
 ) -> ApiResult<StatusCode> {
+    // An invitation is for one room, and relays serve all.
+    if room != state.room {
+        let message = format!("relays are managed in the main room, {}", state.room);
+        return Err(ApiError::new(StatusCode::FORBIDDEN, "not_permitted", message));
+    }
     let hub =
         state.hub.as_ref().filter(|hub| hub.mesh_status(&room).relays.iter().any(|it| it.relay == relay));
     let hub = hub.ok_or_else(|| ApiError::not_found(format!("this server knows no relay {relay}")))?;
+    let relays = hub.mesh_status(&room).relays;
+    if relays.iter().filter(is_away).count() > relays.len() / 2 {
+        let message = "most relays are away, and may be deciding without this one";
+        return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message)
+            .hint("ask another relay, or use `wordraft recover` if they are lost for good"));
+    }
     if hub.remove_relay(relay) {
         return Ok(StatusCode::NO_CONTENT);
     }
     Err(ApiError::new(StatusCode::CONFLICT, "conflict", "that relay is running").hint("stop it first"))
+}
+
+fn is_away(relay: &&RelayStatus) -> bool {
+    matches!(relay.state, RelayState::Away(_))
 }
 
 /// `is_founded`: the room has a cluster.
@@ -53,7 +68,6 @@ pub fn problems(status: &MeshStatus, is_founded: bool) -> Vec<Problem> {
             problems.push(problem(ProblemCode::TwoClusters, message, remedy));
         }
     }
-    let is_away = |relay: &&RelayStatus| matches!(relay.state, RelayState::Away(_));
     let away: Vec<String> = status.relays.iter().filter(is_away).map(name).collect();
     if !status.can_decide {
         let mut missing: Vec<String> = away.iter().chain(&status.unreached).cloned().collect();

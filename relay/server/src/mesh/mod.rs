@@ -34,6 +34,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
+use url::Url;
 
 const LOG: &str = "relay::server::mesh";
 
@@ -165,6 +166,14 @@ impl Mesh {
         }
     }
 
+    /// Whether `--join` has only this address, and a load balancer or several DNS records may be behind it. A new relay that reaches itself
+    /// there must not conclude that it is the first.
+    fn may_be_shared(&self, address: &str) -> bool {
+        let is_name =
+            address.parse::<Url>().is_ok_and(|url| url.domain().is_some_and(|name| !is_loopback(name)));
+        self.options.join == [address] && (is_name || self.options.public.as_deref() == Some(address))
+    }
+
     /// Returns the relay at this address, and a new link to it, unless it is this relay or has a link already.
     async fn dial(&self, address: &str) -> Result<(RelayId, Option<(Socket, PeerLink)>), MeshError> {
         let raw = dial(address, &format!("/relays?version={MESH_VERSION}"), self.options.authority).await;
@@ -172,6 +181,10 @@ impl Mesh {
         let local = raw.get_ref().get_ref().local_addr();
         let mut socket = Socket::dialled(raw);
         let (relay, is_linked) = match self.greet(&mut socket, address).await? {
+            Answered::Myself if self.may_be_shared(address) => {
+                let reason = "it leads to this relay, and may lead to others too: name another relay's own address in --join, or leave --join out on the first machine";
+                return Err(MeshError::Refused(reason.to_owned()));
+            }
             Answered::Myself => {
                 self.found_address(Source::Join, address.to_owned());
                 return Ok((self.hub.gate().relay, None));

@@ -67,27 +67,34 @@ pub struct ConsoleMessage {
 
 impl Browser {
     pub async fn start() -> Browser {
-        Browser::launch(&[], json!({})).await
+        Browser::launch(&[], json!({}), None).await
+    }
+
+    /// Trusts the certificate authority whose public key (SubjectPublicKeyInfo) has this SHA-256 hash.
+    pub async fn start_trusting(authority: &[u8]) -> Browser {
+        let trust =
+            format!("--ignore-certificate-errors-spki-list={}", data_encoding::BASE64.encode(authority));
+        Browser::launch(&[], json!({}), Some(trust)).await
     }
 
     /// With the throttling of hidden tabs that chromedriver switches off otherwise.
     pub async fn start_throttled() -> Browser {
-        Browser::launch(&THROTTLING_SWITCHES, json!({})).await
+        Browser::launch(&THROTTLING_SWITCHES, json!({}), None).await
     }
 
     /// With site data blocked, so that tabs keep everything in memory.
     pub async fn start_without_disk() -> Browser {
-        Browser::launch(&[], json!({ "profile.default_content_setting_values.cookies": 2 })).await
+        Browser::launch(&[], json!({ "profile.default_content_setting_values.cookies": 2 }), None).await
     }
 
-    async fn launch(excluded_switches: &[&str], preferences: Value) -> Browser {
+    async fn launch(excluded_switches: &[&str], preferences: Value, switch: Option<String>) -> Browser {
         let profile = tempfile::tempdir().expect("a directory for a test can be made");
         let mut command = Command::new(program("CHROMEDRIVER", &["chromedriver"]));
         // Given port 0, it picks one for IPv6, and exits if that is taken for IPv4.
         command.arg(format!("--port={}", crate::reserve_port()));
         let mut driver = Process::start("chromedriver", command);
         let port = driver.logged("a port", driver_port).await;
-        let capabilities = capabilities(profile.path(), excluded_switches, &preferences);
+        let capabilities = capabilities(profile.path(), excluded_switches, &preferences, switch);
         let client = ClientBuilder::new(HttpConnector::new())
             .capabilities(capabilities)
             .connect(&format!("http://127.0.0.1:{port}"))
@@ -166,9 +173,15 @@ impl ConsoleMessage {
     }
 }
 
-fn capabilities(profile: &Path, excluded_switches: &[&str], preferences: &Value) -> Capabilities {
+fn capabilities(
+    profile: &Path,
+    excluded_switches: &[&str],
+    preferences: &Value,
+    switch: Option<String>,
+) -> Capabilities {
     let mut arguments: Vec<String> = ARGUMENTS.iter().map(|argument| (*argument).to_owned()).collect();
     arguments.push(format!("--user-data-dir={}", profile.display()));
+    arguments.extend(switch);
     let browser = program("CHROMIUM", &["chromium", "chromium-browser", "google-chrome"]);
     let capabilities = json!({
         "goog:chromeOptions": {

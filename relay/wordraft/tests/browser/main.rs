@@ -28,6 +28,7 @@ mod links;
 mod outdated;
 mod questions;
 mod recording;
+mod relays;
 mod restored;
 mod size;
 mod stores;

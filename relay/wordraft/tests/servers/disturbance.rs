@@ -30,7 +30,8 @@ pub fn rounds() -> usize {
     number("ROUNDS").unwrap_or(3) as usize
 }
 
-fn number(variable: &str) -> Option<u64> {
+/// The number in an environment variable.
+pub fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 

@@ -117,6 +117,26 @@ fn nodes_use_the_tls_of_the_relay_that_they_find() {
 }
 
 #[test]
+fn the_relays_of_one_cluster_are_no_choice() {
+    if !is_inside() {
+        return run_inside(the_relays_of_one_cluster_are_no_choice);
+    }
+    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    runtime.block_on(async {
+        let (network, disk) = (Network::new(), Disk::new());
+        let [one, two, three] = [2, 3, 4].map(|number| network.host(number));
+        let join = ["--listen", "0.0.0.0:3000", "--join", "http://10.77.0.2:3000,10.77.0.3:3000/r/lobby"];
+        let (mut first, _second) =
+            (disk.relay(&one, "one", &join).await, disk.relay(&two, "two", &join).await);
+        disk.see_voters(&three, 1).await;
+        let _node = disk.node(&three, "three");
+        disk.see_voters(&three, 3).await;
+        first.kill();
+        disk.see_voters(&three, 3).await;
+    });
+}
+
+#[test]
 fn of_several_relays_one_is_chosen() {
     if !is_inside() {
         return run_inside(of_several_relays_one_is_chosen);

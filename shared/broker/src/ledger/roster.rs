@@ -33,9 +33,9 @@ impl Ledger {
         self.relays().map(|(relay, _)| relay).filter(|relay| *relay != self.config.me)
     }
 
-    /// Where members can connect. Empty for a single relay: its members know where it is.
+    /// Where members can connect. Empty for a relay that has always been alone: its members know where it is.
     pub fn addresses(&self) -> Vec<String> {
-        let relays = self.relays().filter(|_| self.others().next().is_some());
+        let relays = self.relays().filter(|_| self.next.is_of_mesh());
         let addresses =
             relays.filter_map(|(_, record)| record.public.clone().or_else(|| record.address.clone()));
         addresses.collect::<BTreeSet<String>>().into_iter().collect()
@@ -131,9 +131,12 @@ impl Ledger {
 
     /// Removes relays whose address another has taken, as after the loss of a disk, and those that have been away for long.
     fn remove_lost(&mut self, now: Time) {
+        // Running relays may share an address too, behind one name or in containers. These must not remove each other in a partition.
         let has_successor = |relay: RelayId, record: &RelayRecord| {
-            let is_there = |other: &RelayRecord| other.address == record.address && other.address.is_some();
-            self.relays().any(|(id, other)| id != relay && is_there(other) && self.is_running(id))
+            let shares =
+                |(id, other): &(RelayId, &RelayRecord)| *id != relay && other.address == record.address;
+            let sharing: Vec<RelayId> = self.relays().filter(shares).map(|(id, _)| id).collect();
+            record.address.is_some() && matches!(sharing[..], [only] if self.peers.contains_key(&only))
         };
         // Without a majority, it is this relay that has been away.
         let is_overdue = |record: &RelayRecord| now.since(record.seen) >= AWAY_MAX && self.can_decide();

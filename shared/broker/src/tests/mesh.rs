@@ -268,3 +268,32 @@ fn a_relay_is_removed_on_request_or_after_a_week_and_can_return() {
     }
     assert_eq!(scene.brokers[1].addresses(), ["0", "1"]);
 }
+
+#[test]
+fn relays_that_share_an_address_do_not_remove_each_other_in_a_partition() {
+    let mut scene = three();
+    scene.brokers.iter_mut().for_each(|broker| broker.set_address(Some("shared".to_owned()), None));
+    scene.read().cut(0, 1).cut(0, 2).cut(1, 2);
+    for broker in &scene.brokers {
+        let status = broker.mesh_status(&RoomName::default());
+        assert_eq!((status.relays.len(), status.can_decide), (3, false));
+    }
+}
+
+#[test]
+fn an_earlier_program_gets_no_addresses() {
+    let has_addresses = |reserves| {
+        let mut scene = running();
+        let (link, profile) = (FakeLink::default(), Profile { reserves, ..server('x', "") });
+        let admitted = Admitted {
+            node: node('x'),
+            claim: member(1),
+            profile,
+            attempt: Attempt::default(),
+            evidence: None,
+        };
+        scene.brokers[0].admit(&RoomName::default(), admitted, link.clone()).unwrap();
+        format!("{link:?}").contains("Relays")
+    };
+    assert_eq!([true, false].map(has_addresses), [true, false]);
+}

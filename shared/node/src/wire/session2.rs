@@ -200,7 +200,7 @@ impl From<session::RelayFrame> for RelayFrame {
             session::RelayFrame::Succeeded { cluster, .. } => {
                 RelayFrame::Refused(Refusal::OtherCluster { node: cluster, room: cluster })
             }
-            // Harmless: old members know that the room is founded, never request a reservation, and use one relay.
+            // Old members never request a reservation, and know by then that the room is founded. The broker sends them no `Relays`.
             session::RelayFrame::Reserved | session::RelayFrame::Relays(_) => RelayFrame::Founded,
         }
     }

@@ -202,7 +202,7 @@ impl From<session::RelayFrame> for RelayFrame {
                 session::Presence::Left(node) => Presence::Left(node),
             }),
             session::RelayFrame::Succeeded { cluster, by } => RelayFrame::Succeeded { cluster, by },
-            // Harmless: old members know that the room is founded, never request a reservation, and use one relay.
+            // Old members never request a reservation, and know by then that the room is founded. The broker sends them no `Relays`.
             session::RelayFrame::Reserved | session::RelayFrame::Relays(_) => RelayFrame::Founded,
         }
     }

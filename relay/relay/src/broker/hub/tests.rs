@@ -1,7 +1,8 @@
 //! Tests of what the hub persists, and when.
 
 use super::*;
-use crate::broker::Stage;
+use crate::broker::{Evidence, Message, Seat, Stage};
+use node::wire::identity::Identity;
 use node::wire::session::{Attempt, Claim, Kind, Profile};
 
 fn admitted(number: u8, claim: Claim) -> Admitted {
@@ -169,4 +170,24 @@ async fn the_room_is_recorded_before_anything_is_stored_there() {
         matches!(said[..], [RelayFrame::Welcome(_), RelayFrame::Founded, RelayFrame::Reserved]),
         "{said:?}"
     );
+}
+
+#[tokio::test]
+async fn a_relay_cannot_claim_a_member_that_has_connected_to_another() {
+    let directory = tempfile::tempdir().unwrap();
+    let hub = hub_in(directory.path(), false);
+    let [honest, rogue] = [1, 2].map(|number| RelayId::from_bytes([number; 10]));
+    let (member, room, salt) = (Identity::from_seed([3; 32]), RoomName::default(), [4; 32]);
+    let proof = member.prove(&room, &Evidence::challenge(honest, &salt));
+    let here = |evidence| {
+        let (cluster, profile) = (ClusterId::from_bytes([5; 10]), Profile::new("Ash", Kind::Server));
+        let seat =
+            Seat { cluster, attempt: Attempt::default(), profile, frozen: false, follows: false, evidence };
+        Message::Here { room: room.clone(), node: member.id(), seat: seat.into() }
+    };
+    let evidence = Some(Evidence { public_key: member.public_key(), salt, proof });
+    assert_eq!(hub.link(honest, true).unwrap().handle(here(evidence.clone())), Ok(()));
+    for evidence in [evidence, None] {
+        assert!(hub.link(rogue, true).unwrap().handle(here(evidence)).is_err());
+    }
 }

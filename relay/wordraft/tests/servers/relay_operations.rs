@@ -1,0 +1,162 @@
+//! What operators do with several relays, as `docs/relays.md` describes it.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use testkit::cluster::PATIENCE;
+use testkit::machine::{self, Machine, SECRET, leader, start_all};
+use testkit::{Cluster, Http, TestNode, TestRelay, until, wordraft, wordraft_binary};
+
+fn text(path: &Path) -> &str {
+    path.to_str().expect("a path of ASCII")
+}
+
+async fn three() -> [Machine; 3] {
+    start_all([(); 3].map(|()| Machine::local())).await
+}
+
+/// Waits until `status` with this link contains all of the phrases.
+async fn see_status(link: &str, phrases: &[&str]) {
+    until("the status", PATIENCE, async || {
+        let status = wordraft(&["status", "--relay", link], b"").await;
+        let status = String::from_utf8_lossy(&status.stdout).into_owned() + &status.stderr;
+        if phrases.iter().all(|phrase| status.contains(phrase)) { Ok(status) } else { Err(status) }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_relay_that_is_away_is_shown_until_it_is_removed() {
+    let [first, second, mut third] = three().await;
+    see_status(&first.link(), &["1 of 3 machines", "linked"]).await;
+    let remove = async |relay: &Machine| {
+        wordraft(&["relays", "remove", &relay.address.to_string(), "--relay", &first.link()], b"").await
+    };
+    assert_eq!(remove(&third).await.code, Some(5), "it is running");
+    third.process().kill();
+    see_status(&first.link(), &["away for", "wordraft relays remove"]).await;
+    let server = Http::with_token(&format!("http://{}", first.address), &machine::token(SECRET));
+    let metrics = server.get("metrics").await.unwrap().ok().text();
+    assert!(metrics.contains("relays_known 3\n") && metrics.contains("relays_linked 2\n"), "{metrics}");
+    until("the removal", PATIENCE, async || {
+        Some(remove(&third).await).filter(|it| it.code != Some(0)).map_or(Ok(()), Err)
+    })
+    .await;
+    second.cluster().see("two relays", |view| view["relays"].as_array().unwrap().len() == 2).await;
+}
+
+#[tokio::test]
+async fn the_secret_is_replaced_machine_by_machine() {
+    let mut machines = three().await;
+    machines[0].process().stop().await;
+    let old = machine::link(&machines);
+    machines[0].start(&["--join", &old, "--new-secret", "--json"]);
+    let link = machines[0].printed_link().await;
+    assert!(!link.contains(SECRET), "{link}");
+    for machine in &mut machines[1..] {
+        see_status(&link, &["3 online"]).await;
+        machine.process().stop().await;
+        machine.join(&link);
+        wordraft(&["kv", "put", "k", "v", "--relay", &link], b"").await.output();
+    }
+    see_status(&link, &["3 online"]).await;
+    for machine in &machines {
+        assert_eq!(machine.room().get("kv/k").await.unwrap().status, 403, "the old secret is revoked");
+    }
+}
+
+#[tokio::test]
+async fn one_authority_certifies_all_relays() {
+    let [mut first, mut second, mut third] = [(); 3].map(|()| Machine::local());
+    let link = first.start_with_tls().await;
+    second.join(&link);
+    third.join(&link);
+    let link = link.replace(&first.address.port().to_string(), &second.address.port().to_string());
+    see_status(&link, &["3 online", &format!("https://{}", third.address)]).await;
+
+    // The others keep their certificates, and restart without the authority's machine.
+    first.process().kill();
+    second.process().kill();
+    second.restart();
+    see_status(&link, &["2 online", "leader"]).await;
+    wordraft(&["kv", "put", "k", "v", "--relay", &link], b"").await.output();
+}
+
+#[tokio::test]
+async fn the_last_machine_recovers_the_cluster_and_new_ones_join_it() {
+    let mut machines = three().await;
+    let link = machine::link(&machines);
+    machines[1..].iter_mut().for_each(Machine::lose_disk);
+    machines[0].process().stop().await;
+    wordraft(&["recover", "--yes", "--data", text(machines[0].data()), "--relay", &link], b"").await.output();
+    machines[0].restart();
+    machines[0].cluster().put("recovered", "yes").await;
+    machines[1..].iter_mut().for_each(Machine::restart);
+    leader(&machines).await;
+    assert_eq!(machines[2].cluster().get("started").await, "yes");
+}
+
+#[tokio::test]
+async fn a_backup_from_any_relay_is_restored_on_three_new_machines() {
+    let [old, _second, _third] = three().await;
+    let backup = old.data().join("all.backup");
+    wordraft(&["backup", text(&backup), "--relay", &old.link()], b"").await.output();
+    let mut machines = [(); 3].map(|()| Machine::local());
+    wordraft(&["restore", text(&backup), "--data", text(machines[0].data())], b"").await.output();
+    let link = machines[0].link();
+    machines.iter_mut().for_each(|machine| machine.join(&link));
+    leader(&machines).await;
+    assert_eq!(machines[2].cluster().get("started").await, "yes");
+}
+
+/// One relay and two `wordraft node` become three relays, while a client writes. `cargo xtask upgrade-test` sets `RELEASED`, the program
+/// that they start with.
+#[tokio::test]
+async fn a_cluster_with_one_relay_is_upgraded_to_three() {
+    let old = std::env::var_os("RELEASED").map_or_else(wordraft_binary, PathBuf::from);
+    let mut relay = TestRelay::start_program(&old, 1, &[]).await;
+    let (link, cluster) = (relay.link(), relay.cluster());
+    let mut nodes = ["Ash", "Birch"].map(|name| TestNode::start_program(&old, &link, name, &[]));
+    let before = cluster.see_voters(3).await;
+    let is_done = AtomicBool::new(false);
+    let upgrade = async {
+        relay.replace(&wordraft_binary()).await;
+        let mut machines = Vec::new();
+        for node in &mut nodes {
+            cluster.see("three voters online", |view| view["quorum"]["online"] == 3).await;
+            node.stop().await;
+            cluster.see("that it has left", |view| view["quorum"]["online"] == 2).await;
+            let mut machine = Machine::local_in(node.data());
+            machine.join(&link);
+            machines.push(machine);
+        }
+        let has_all =
+            |view: &serde_json::Value| view["quorum"]["online"] == 3 && view["relays"][2].is_object();
+        machines[1].cluster().see("three relays", has_all).await;
+        is_done.store(true, Ordering::Relaxed);
+        machines
+    };
+    let (machines, (written, longest)) = tokio::join!(upgrade, write_until(&cluster, &is_done));
+    println!("{written} writes, the longest took {longest:.2?}");
+    relay.kill();
+    let cluster = machines[0].cluster();
+    for number in 0..written {
+        assert_eq!(cluster.get(&format!("key{number}")).await, "x");
+    }
+    let ids = |view: &serde_json::Value| {
+        let ids = testkit::cluster::members(view).iter().map(|member| member["node"].to_string());
+        ids.collect::<std::collections::BTreeSet<_>>()
+    };
+    assert_eq!(ids(&cluster.see("the members", |_| true).await), ids(&before), "they keep their ids");
+}
+
+/// Returns the number of acknowledged writes, and the longest time that one took.
+async fn write_until(cluster: &Cluster, is_done: &AtomicBool) -> (usize, Duration) {
+    let (mut written, mut longest) = (0, Duration::ZERO);
+    while !is_done.load(Ordering::Relaxed) {
+        let began = Instant::now();
+        cluster.put(&format!("key{written}"), "x").await;
+        (written, longest) = (written + 1, longest.max(began.elapsed()));
+    }
+    (written, longest)
+}
