@@ -50,6 +50,14 @@ groups:
         annotations:
           summary: "Servers that have lost their vote and are offline: {{ $value }}. `wordraft status` names them: start them again, or remove them."
 
+      - alert: WordraftRelayAway
+        expr: wordraft_relays_linked < wordraft_relays_known
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not linked to all other relays. `wordraft status` names them: start them, check the network, or remove them."
+
       - alert: WordraftManyLeaderChanges
         expr: increase(wordraft_raft_leader_changes_total[15m]) >= 4
         for: 5m

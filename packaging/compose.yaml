@@ -8,6 +8,8 @@ services:
     build: .
     image: wordraft
     command: relay --listen 0.0.0.0:3000 --nodes 1 --data /data/relay --secret-file /run/secrets/room
+    # With a relay on each of several machines: http://HOST:3000,HOST:3000,HOST:3000/r/lobby
+    environment: [WORDRAFT_JOIN]
     ports: ["3000:3000"]
     secrets: [room]
     volumes: ["data:/data"]

@@ -139,6 +139,21 @@ async fn a_majority_is_gone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_relay_is_away() {
+    let relay = TestRelay::start(3).await;
+    let other =
+        TestRelay::start_with(0, |options, _| options.join.origins = vec![relay.address().origin]).await;
+    let (server, linked) = (http(&relay), |look: &Look| look.sum("wordraft_relays_linked"));
+    let before = see(&server, "two relays", |look| is_well(look) && linked(look) == 2.0).await;
+    other.relay.shutdown().await;
+    assert_alerts(
+        &before,
+        &see(&server, "one relay", |look| linked(look) == 1.0).await,
+        &["WordraftRelayAway"],
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaders_come_and_go() {
     let relay = TestRelay::start(3).await;
     let server = http(&relay);

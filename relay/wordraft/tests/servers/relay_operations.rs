@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use testkit::cluster::PATIENCE;
 use testkit::machine::{self, Machine, SECRET, leader, start_all};
-use testkit::{Cluster, Http, TestNode, TestRelay, until, wordraft, wordraft_binary};
+use testkit::{Cluster, TestNode, TestRelay, until, wordraft, wordraft_binary};
 
 fn text(path: &Path) -> &str {
     path.to_str().expect("a path of ASCII")
@@ -35,9 +35,6 @@ async fn a_relay_that_is_away_is_shown_until_it_is_removed() {
     assert_eq!(remove(&third).await.code, Some(5), "it is running");
     third.process().kill();
     see_status(&first.link(), &["away for", "wordraft relays remove"]).await;
-    let server = Http::with_token(&format!("http://{}", first.address), &machine::token(SECRET));
-    let metrics = server.get("metrics").await.unwrap().ok().text();
-    assert!(metrics.contains("relays_known 3\n") && metrics.contains("relays_linked 2\n"), "{metrics}");
     until("the removal", PATIENCE, async || {
         Some(remove(&third).await).filter(|it| it.code != Some(0)).map_or(Ok(()), Err)
     })
