@@ -4,7 +4,7 @@ use crate::client::Client;
 use crate::figures::{median, milliseconds, percentile};
 use crate::servers::{MEMBERS, Servers};
 use crate::wordraft::Layout;
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 use rustix::time::{ClockId, clock_gettime};
@@ -37,6 +37,9 @@ struct Sample {
     p99: f64,
     /// Microseconds of processor time that the client's side took for each write.
     client_cost: f64,
+    /// The percentages of the machine's time that were spent in programs, and in the kernel.
+    user: f64,
+    kernel: f64,
 }
 
 pub async fn report(options: &Options) -> anyhow::Result<()> {
@@ -51,7 +54,7 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
         leaders.push(servers.leader().await);
     }
     println!(
-        "| clients | | writes/s | lowest | highest | p50 ms | p99 ms | client µs/write |\n|--:|---|--:|--:|--:|--:|--:|--:|"
+        "| clients | | writes/s | lowest | highest | p50 ms | p99 ms | client µs/write | % user | % kernel |\n|--:|---|--:|--:|--:|--:|--:|--:|--:|--:|"
     );
     let mut read_back = 0;
     for clients in CLIENTS {
@@ -72,7 +75,7 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
             let ratios = ours.iter().zip(theirs).map(|(ours, theirs)| ours.per_second / theirs.per_second);
             let ratios: Vec<f64> = ratios.collect();
             println!(
-                "| {clients} | {} / etcd | {:.2} | {:.2} | {:.2} | | | |",
+                "| {clients} | {} / etcd | {:.2} | {:.2} | {:.2} | | | | | |",
                 servers.name(),
                 median(&ratios),
                 percentile(&ratios, 1),
@@ -130,15 +133,19 @@ async fn round(writers: &mut [Writer], options: &Options) -> anyhow::Result<Samp
     // The first write of each opens its connection, which is not what is measured.
     let mut took = Vec::new();
     all(writers, Instant::now() + Duration::from_millis(100), options).await?;
-    let (begun, cost) = (Instant::now(), processor_time());
+    let (before, begun, cost) = (machine_ticks()?, Instant::now(), processor_time());
     took.extend(all(writers, begun + Duration::from_secs(options.seconds), options).await?);
     let (elapsed, cost) = (begun.elapsed(), processor_time() - cost);
+    let after = machine_ticks()?;
+    let [user, kernel, all] = [0, 1, 2].map(|kind| after[kind] - before[kind]);
     let took: Vec<f64> = took.into_iter().map(milliseconds).collect();
     Ok(Sample {
         per_second: took.len() as f64 / elapsed.as_secs_f64(),
         p50: percentile(&took, 50),
         p99: percentile(&took, 99),
         client_cost: cost.as_secs_f64() * 1e6 / took.len() as f64,
+        user: 100.0 * user / all,
+        kernel: 100.0 * kernel / all,
     })
 }
 
@@ -153,16 +160,29 @@ fn processor_time() -> Duration {
     Duration::try_from(time).expect("a process has run for some time")
 }
 
+/// The time of all processors: in programs, in the kernel, and in total.
+fn machine_ticks() -> anyhow::Result<[f64; 3]> {
+    let stat = std::fs::read_to_string("/proc/stat")?;
+    let ticks: Vec<f64> =
+        stat.split_whitespace().skip(1).take(8).map(str::parse).collect::<Result<_, _>>()?;
+    let [user, nice, system, _idle, _waiting, interrupts, soft_interrupts, _stolen] = ticks[..] else {
+        bail!("/proc/stat is too short")
+    };
+    Ok([user + nice, system + interrupts + soft_interrupts, ticks.iter().sum()])
+}
+
 fn print(clients: usize, name: &str, samples: &[Sample]) {
     let figure = |figure: fn(&Sample) -> f64| samples.iter().map(figure).collect::<Vec<f64>>();
     let rates = figure(|sample| sample.per_second);
     println!(
-        "| {clients} | {name} | {:.0} | {:.0} | {:.0} | {:.2} | {:.2} | {:.0} |",
+        "| {clients} | {name} | {:.0} | {:.0} | {:.0} | {:.2} | {:.2} | {:.0} | {:.0} | {:.0} |",
         median(&rates),
         percentile(&rates, 1),
         percentile(&rates, 100),
         median(&figure(|sample| sample.p50)),
         median(&figure(|sample| sample.p99)),
         median(&figure(|sample| sample.client_cost)),
+        median(&figure(|sample| sample.user)),
+        median(&figure(|sample| sample.kernel)),
     );
 }

@@ -7,7 +7,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 const SEED: u64 = 5;
 
 /// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "9bcbac9ca50effd1d45bd47aa05baffd7a2d225baf44c1721f60ccefee6d7406";
+pub const DIGEST: &str = "b16508d8bc4024aaa15daba6ef2e70aa4f0f02d2154c01b7fd821c48054ebd73";
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -1,7 +1,7 @@
 //! Decides whether a node may join a room, and as a member of which cluster. See `docs/decisions/0001-founding-a-room.md`.
 
 use crate::ledger::{Owner, Stage};
-use crate::room::{Connection, Location, Member, Room, is_durable};
+use crate::room::{Connection, Location, Member, Room, has_no_log, is_durable};
 use crate::{Broker, ConnectionId, Evidence, Link, Message, Seat, protocol};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
@@ -151,7 +151,12 @@ impl Broker {
         let stage = if is_unused { Stage::Unused } else { Stage::stored(is_durable(profile)) };
         let claimant = Owner { former, ..Owner::new(own, stage) };
         let Some((room, owner)) = self.rooms.get(name).and_then(|room| Some((room, room.owner?))) else {
-            return Ok(Verdict::Joins(claimant));
+            // Without a log, it could never lead. It waits for a founder, or for a member that has one.
+            return if is_unused && has_no_log(profile) {
+                Err(Refusal::Founding)
+            } else {
+                Ok(Verdict::Joins(claimant))
+            };
         };
         if let Stage::Founding { founder, .. } = owner.stage {
             // The founder has reconnected, with the cluster on its disk.

@@ -4,7 +4,7 @@
 //! Its leader has to reserve the room before it stores anything. So a cluster that has acknowledged a write keeps its room.
 
 use crate::ledger::{Owner, Records, Stage};
-use crate::room::{ARRIVAL_MAX, Location, Room, is_durable};
+use crate::room::{ARRIVAL_MAX, Location, Room, has_no_log, is_durable};
 use crate::{Broker, Message, Offered};
 use base::ids::{NodeId, RoomName};
 use node::program::Level;
@@ -62,6 +62,8 @@ impl Broker {
         let member = self.rooms.get_mut(name).and_then(|room| room.members.get_mut(&node));
         if let Some(Location::Here(connection)) = member.map(|member| &mut member.at) {
             connection.has_founded = true;
+            // It has a log now, even if its profile has yet to say so.
+            self.change(name, node, |seat| seat.profile.voters.extend([node]));
         }
     }
 
@@ -109,7 +111,13 @@ impl Broker {
 
     /// Whether the cluster has ended: no member that has it is connected or expected back, or it has stored nothing.
     fn is_over(&self, room: &Room) -> bool {
-        if !room.is_deserted() || self.now < room.first_member_by || self.ledger.misses_a_link() {
+        // A founder without a disk may leave before it has sent anything to the members that have joined.
+        let has_no_copy = room.owner.is_some_and(|owner| owner.stage == Stage::Unused)
+            && room.profiles().all(|profile| profile.observer || has_no_log(profile));
+        if !(room.is_deserted() || has_no_copy)
+            || self.now < room.first_member_by
+            || self.ledger.misses_a_link()
+        {
             return false;
         }
         let has_sleepers = room.silent.keys().any(|node| room.may_be_suspended(*node, self.now));

@@ -174,6 +174,11 @@ impl Room {
     }
 }
 
+/// Whether the member has yet to receive its first entry. Earlier programs do not say.
+pub(crate) fn has_no_log(profile: &Profile) -> bool {
+    profile.reserves && !profile.votes && profile.voters.is_empty()
+}
+
 /// Whether this member stores the cluster on disk.
 pub(crate) fn is_durable(profile: &Profile) -> bool {
     profile.durable && !profile.observer

@@ -67,6 +67,7 @@ impl Node {
         self.connected = true;
         self.env.reservation.welcome(welcome.reserved);
         self.blocking.resend();
+        self.proposals.connected(&self.env);
         self.refused = None;
         let before = self.peers_before_disconnect.take();
         // Peers found on the first connection are not reported as having joined.

@@ -24,6 +24,7 @@ impl World {
         let voters = &raft.membership.voters;
         if voters.iter().filter(survives).count() <= voters.len() / 2
             || self.disk_latency_max > DISK_LATENCY_MAX
+            || self.relays.stalled.values().any(|until| *until > self.now)
             // A lease has to run out first.
             || self.config.raft.lease_reads
         {

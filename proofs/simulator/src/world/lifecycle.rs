@@ -179,5 +179,9 @@ impl World {
         if self.boot_of(node) == boot {
             self.crash(node, down);
         }
+        // A tab that others depend on is not closed after all.
+        if self.boot_of(node) == boot && self.members.get(&node).is_some_and(Member::is_up) {
+            self.call(Call { node, input: Input::Leaving(false) });
+        }
     }
 }

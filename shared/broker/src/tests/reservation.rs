@@ -24,6 +24,15 @@ fn one_who_tried_a_room_alone_does_not_lock_it_and_follows_the_next() {
 }
 
 #[test]
+fn members_that_never_got_an_entry_do_not_keep_the_room_when_its_founder_leaves() {
+    let mut scene = unused();
+    scene.enter_as('y', fresh(2), server('y', "")).skip();
+    scene.leave('x').expect(&["y < x left", "y cut: Founding"]);
+    scene.enter_as('y', member(1), server('y', "")).expect(&["y refused: Founding"]);
+    scene.enter_as('z', fresh(3), server('z', "")).expect(&["z < welcome, founder of 3, present []"]);
+}
+
+#[test]
 fn what_a_cluster_may_have_stored_keeps_its_room() {
     let mut scene = unused();
     scene.say('x', ClientFrame::Reserve).expect(&["record 1", "x < Reserved"]);

@@ -147,6 +147,11 @@ impl Proposals {
         self.ask_again_unless(env.now, |leader| leader == env.me);
     }
 
+    /// Resends what was sent without a connection, and so was lost.
+    pub fn connected(&mut self, env: &Env) {
+        self.ask_again_unless(env.now, |leader| leader == env.me);
+    }
+
     fn ask_again_unless(&mut self, now: Time, still_good: impl Fn(NodeId) -> bool) {
         for (ticket, operation) in &mut self.open {
             if matches!(operation.stage, Stage::Asked { leader, .. } if !still_good(leader)) {

@@ -236,6 +236,18 @@ fn many_changes_share_a_session_and_none_is_lost() {
 }
 
 #[test]
+fn a_change_that_was_asked_for_without_a_connection_is_sent_as_soon_as_there_is_one() {
+    let (mut cluster, _) = Cluster::of_servers(75, 3);
+    let client = cluster.follower();
+    cluster.ask(client, put("first", "v", Condition::Any)).unwrap();
+    cluster.disconnect(client);
+    let request = cluster.request(client, put("second", "v", Condition::Any));
+    cluster.connect(client);
+    cluster.run_for(Duration::from_millis(200));
+    assert_eq!(cluster.reply(request), Some(stored(2, true)));
+}
+
+#[test]
 fn a_key_goes_when_its_time_is_over() {
     let (mut cluster, nodes) = Cluster::of_servers(74, 3);
     assert_eq!(cluster.ask(nodes[0], put_for(5, "n")), stored(1, true));
