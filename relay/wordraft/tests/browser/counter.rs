@@ -19,7 +19,7 @@ use testkit::{Browser, Tab, TestRelay};
 use words::sample::{Sample, SampleOptions};
 use words::{Chunker, Mode};
 
-const BRIDGE_VERSION: u8 = 1;
+const BRIDGE_VERSION: u8 = 2;
 
 /// As `web-peer/src/counter.rs` has it.
 #[derive(Serialize)]
