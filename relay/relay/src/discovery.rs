@@ -91,7 +91,7 @@ pub fn announce(
 }
 
 impl FoundRelay {
-    /// Whether both are known to serve the same cluster. Anybody can announce its id, so they must also need the same certificate.
+    /// Whether both are known to serve the same cluster. Any host can announce its id, so they must also need the same certificate.
     pub fn has_cluster_of(&self, other: &FoundRelay) -> bool {
         self.cluster.is_some()
             && (self.cluster, &self.room, &self.certificate)

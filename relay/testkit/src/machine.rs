@@ -26,7 +26,7 @@ pub struct Machine {
     host: Option<Host>,
     arguments: Vec<String>,
     data: PathBuf,
-    /// `None` if the data belongs to somebody else.
+    /// `None` if the caller owns the folder.
     _folder: Option<TempDir>,
 }
 

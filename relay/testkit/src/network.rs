@@ -29,7 +29,7 @@ pub fn run_inside<Test: Fn()>(_: Test) {
     assert!(status.success(), "{test} inside its own network: {status}");
 }
 
-/// A command that runs this program in a network of its own.
+/// A command that runs this program in a separate network.
 pub fn this_program_inside() -> Command {
     let mut command = Command::new("unshare");
     command
@@ -153,7 +153,7 @@ impl Host {
         command
     }
 
-    /// Drops all packets to and from these addresses, and no others. Neither side is told, as when a cable is cut.
+    /// Drops all packets to and from these addresses, and no others. Neither side is notified, as when a cable is cut.
     pub fn cut_from(&self, others: &[Ipv4Addr]) {
         let mut rules = "flush ruleset\nadd table inet faults\n".to_owned();
         for (hook, side) in [("input", "saddr"), ("postrouting", "daddr")] {

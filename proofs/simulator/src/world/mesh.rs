@@ -36,12 +36,12 @@ pub(super) enum RelayEvent {
         peer: usize,
         link: u64,
     },
-    /// A member notices that its relay is gone.
+    /// A member notices that its connection has ended.
     Lost {
         node: NodeId,
         seated: Seated,
     },
-    /// A relay notices that a member is gone.
+    /// A relay notices that a member's connection has timed out.
     TimedOut(Seated),
 }
 

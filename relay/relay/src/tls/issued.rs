@@ -61,7 +61,7 @@ pub struct Issued {
     pub(super) authority: Fingerprint,
 }
 
-/// Where a relay gets its certificate. If it has none of its own, and joins or has joined by a link with another relay's authority, this
+/// Where a relay gets its certificate. If none was given, and it joins or has joined by a link with another relay's authority, this
 /// waits until that one has issued it.
 pub async fn source_for(chosen: Option<Source>, issuers: Issuers, directory: &Path) -> Option<Source> {
     let saved = std::fs::read(directory.join(AUTHORITY_FILE_NAME)).ok().map(|der| fingerprint_of(&der));

@@ -103,7 +103,7 @@ async fn nodes_and_commands_use_the_relays_that_are_left() {
 
     // Its link names only the dead relay, but it has saved the others' addresses.
     node.kill();
-    machines[1].cluster().see("that it is gone", |view| !has_moved(view)).await;
+    machines[1].cluster().see("that it has left", |view| !has_moved(view)).await;
     node.restart();
     machines[1].cluster().see("the node again", has_moved).await;
 

@@ -1,4 +1,4 @@
-//! What operators do with several relays, as `docs/relays.md` describes it.
+//! The maintenance of several relays, as `docs/relays.md` describes it.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -21,9 +21,9 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug)]
 pub(crate) struct Ledger {
     config: Config,
-    /// What is on disk. Only this is reported, and has effect.
+    /// The records on disk. Only these are reported, and have effect.
     saved: Records,
-    /// What is to be saved next.
+    /// The records to save next.
     next: Records,
     has_unsaved: bool,
     /// What each linked relay has reported.

@@ -6,7 +6,7 @@ use crate::Mutation;
 use base::ids::RoomName;
 use base::time::{Duration, Time};
 
-/// A proposal that takes longer is given up. Whatever called for it makes a new one.
+/// A proposal that takes longer is given up. The broker makes a new one if it is still needed.
 const PROPOSAL_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// How long a relay leaves a room to another's unfinished proposal, so that two do not keep displacing each other.

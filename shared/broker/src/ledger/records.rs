@@ -31,7 +31,7 @@ pub struct RelayRecord {
     pub removed: bool,
     /// Where other relays reach it.
     pub address: Option<String>,
-    /// Where members reach it, if not at `address`.
+    /// Its address for members, if that differs from `address`.
     pub public: Option<String>,
 }
 

@@ -33,7 +33,7 @@ impl Ledger {
         self.relays().map(|(relay, _)| relay).filter(|relay| *relay != self.config.me)
     }
 
-    /// Where members can connect. Empty for a relay that has always been alone: its members know where it is.
+    /// The relays' addresses for members. Empty for a relay that has always been alone: its members know where it is.
     pub fn addresses(&self) -> Vec<String> {
         let relays = self.relays().filter(|_| self.next.is_of_mesh());
         let addresses =
