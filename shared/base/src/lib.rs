@@ -9,3 +9,8 @@ pub mod limits;
 pub mod relay_list;
 pub mod rng;
 pub mod time;
+
+/// Separates the records of an extracted text, such as cells, messages and speakers' turns. No phrase, window or hit crosses it.
+///
+/// It is the vertical tab, which is whitespace in every mode, so it never changes a word count.
+pub const RECORD_BOUNDARY: u8 = 0x0B;

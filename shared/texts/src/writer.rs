@@ -16,17 +16,20 @@ pub struct TextWriter<'a> {
     is_open: bool,
     /// Whether line breaks are suppressed until more text arrives.
     is_joining: bool,
+    /// Whether there is text since the last record boundary.
+    has_record: bool,
 }
 
 impl<'a> TextWriter<'a> {
     pub fn new(texts: &'a mut dyn TextSink) -> TextWriter<'a> {
-        TextWriter { texts, piece: String::new(), is_open: false, is_joining: false }
+        TextWriter { texts, piece: String::new(), is_open: false, is_joining: false, has_record: false }
     }
 
     /// Appends text without a separator, so it may continue the previous word.
     pub fn push(&mut self, text: &str) -> io::Result<()> {
         if !text.is_empty() {
             self.is_open = true;
+            self.has_record = true;
             self.is_joining = false;
         }
         self.piece.push_str(text);
@@ -53,6 +56,14 @@ impl<'a> TextWriter<'a> {
             self.piece.push('\n');
         }
         Ok(())
+    }
+
+    /// Ends a cell, a message or a speaker's turn, unless it is empty. No phrase continues into the next one.
+    pub fn end_record(&mut self) {
+        self.is_joining = false;
+        if std::mem::take(&mut self.has_record) {
+            self.piece.push(char::from(base::RECORD_BOUNDARY));
+        }
     }
 
     /// Joins the next text to the current word, even across a paragraph break. Used for drop caps.
