@@ -3,7 +3,7 @@
 use gloo_timers::callback::Timeout;
 use wasm_bindgen::JsCast as _;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{HtmlDocument, HtmlTextAreaElement, window};
+use web_sys::{HtmlDocument, HtmlElement, HtmlTextAreaElement, window};
 use yew::prelude::*;
 
 const CONFIRMATION_MS: u32 = 10_000;
@@ -69,13 +69,16 @@ async fn copy(text: &str) -> bool {
 
 /// The fallback: `execCommand` on a temporary selection.
 fn copy_selected(document: HtmlDocument, text: &str) -> Option<bool> {
-    let body = document.body()?;
+    let focused: HtmlElement = document.active_element()?.dyn_into().ok()?;
     let area: HtmlTextAreaElement = document.create_element("textarea").ok()?.dyn_into().ok()?;
     area.set_value(text);
     area.set_class_name("unseen");
-    body.append_child(&area).ok()?;
+    // Selecting moves the focus, and a popover closes when the focus leaves it.
+    let parent = focused.closest(".popover, dialog, body").ok()??;
+    parent.append_child(&area).ok()?;
     area.select();
     let copied = document.exec_command("copy");
+    _ = focused.focus();
     area.remove();
     copied.ok()
 }

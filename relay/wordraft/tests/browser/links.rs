@@ -47,6 +47,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     let button = "[aria-label$='view-only link']";
     tab.click(button).await;
     tab.until(&format!("document.querySelector(\"{button}\").textContent == 'Copied'"), PATIENCE).await;
+    tab.until(&format!("document.activeElement.matches(\"#invite[open] {button}\")"), PATIENCE).await;
     tab.screenshot("links").await;
 
     let watching = browser.open(&watch.replace(PUBLIC, &here)).await;
