@@ -69,7 +69,7 @@ impl Broker {
         let mut succeeded = None;
         match verdict {
             Verdict::Joins(_) => {}
-            Verdict::Follows { by, .. } if profile.reserves => welcome.follows = Some(by),
+            Verdict::Follows { by, .. } if profile.speaks_session_4() => welcome.follows = Some(by),
             // Earlier programs need two frames for this.
             Verdict::Follows { own, by } => {
                 (welcome.cluster, succeeded) =

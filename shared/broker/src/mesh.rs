@@ -236,7 +236,7 @@ impl Broker {
 
     /// Earlier programs use one relay, and would take this frame for [`RelayFrame::Founded`].
     pub(crate) fn offer_addresses(&self, profile: &Profile, link: &dyn Link<RelayFrame>) {
-        if profile.reserves && !self.addresses.is_empty() {
+        if profile.speaks_session_4() && !self.addresses.is_empty() {
             link.offer(Class::Control, RelayFrame::Relays(self.addresses.clone()));
         }
     }

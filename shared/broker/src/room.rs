@@ -176,7 +176,7 @@ impl Room {
 
 /// Whether the member has yet to receive its first entry. Earlier programs do not say.
 pub(crate) fn has_no_log(profile: &Profile) -> bool {
-    profile.reserves && !profile.votes && profile.voters.is_empty()
+    profile.speaks_session_4() && !profile.votes && profile.voters.is_empty()
 }
 
 /// Whether this member stores the cluster on disk.

@@ -168,6 +168,11 @@ impl Profile {
             address: None,
         }
     }
+
+    /// Whether the node speaks version 4 of the session protocol. Exactly those nodes reserve their room.
+    pub fn speaks_session_4(&self) -> bool {
+        self.reserves
+    }
 }
 
 /// Whether a member may become a voter.
