@@ -36,6 +36,7 @@ pub const TRIALS: [Trial; 11] = [
 ];
 
 fn mode_of(byte: u8) -> Mode {
-    let with_options = Mode::WordsWith(WordOptions::ALL);
+    let with_options =
+        Mode::WordsWith([WordOptions::ALL, WordOptions::HYPHENS, WordOptions::CASE][usize::from(byte) % 3]);
     *Mode::ALL.get(usize::from(byte) % (Mode::ALL.len() + 1)).unwrap_or(&with_options)
 }

@@ -482,6 +482,9 @@ pub const WORDS_PAGE_DEFAULT: u64 = 100;
 /// Words sorted at a time for a CSV export. A longer table takes several passes.
 pub const CSV_BATCH_WORDS: usize = 500_000;
 
+/// The longest word list that is sorted alphabetically. Each page of it takes a pass over the table, so longer ones stay in byte order.
+pub const COLLATED_WORDS_MAX: u64 = 1_000_000;
+
 /// Length of a search term or phrase.
 pub const PHRASE_BYTES_MAX: usize = 512;
 

@@ -20,7 +20,8 @@ impl Level {
     pub const PROGRAMS: Level = Level(2);
     /// Adds n-grams, word options and fields.
     pub const SEQUENCES: Level = Level(3);
-    /// Adds deletion of results, authors, character counts, more detailed member status, packs of small texts and higher limits.
+    /// Adds deletion of results, authors, character counts, more detailed member status, packs of small texts, higher limits,
+    /// and the current rules of the mode `words`.
     pub const RETENTION: Level = Level(4);
     /// The highest level that this program supports.
     pub const NEWEST: Level = Level::RETENTION;

@@ -5,9 +5,11 @@ use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
 use crate::{
     Answer, Corpus, Count as _, Error, ErrorKind, MergedCounts, Options, Paging, Question, Scan, check_range,
+    question_mark_hint,
 };
 use base::limits;
 use measures::{Association, Collocation};
+use search::collation::compare_words;
 use search::{Counter, Pool, Query};
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
@@ -174,12 +176,15 @@ impl Question for Collocates {
         }
         let mut ranked: Vec<_> =
             words.iter().map(|word| (self.score(&word.2).unwrap_or_default(), word)).collect();
-        // The sort is stable, so ties stay in byte order.
-        ranked.sort_by(|(a, _), (b, _)| b.total_cmp(a));
+        ranked.sort_by(|(a, one), (b, other)| b.total_cmp(a).then_with(|| compare_words(&one.0, &other.0)));
         let collocates =
             ranked.iter().take(options.limit).map(|(_, word)| CollocateView::new(word)).collect();
         let window = [self.left, self.right];
         Ok(CollocateList { word: self.word.clone(), mode, window, hits, total, collocates })
+    }
+
+    fn warning(&self, list: &CollocateList) -> Option<&'static str> {
+        question_mark_hint(&self.word).filter(|_| list.hits == 0)
     }
 
     fn report<'a>(&self, list: &'a CollocateList) -> Result<Vec<Block<'a>>, Error> {

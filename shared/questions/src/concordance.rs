@@ -6,6 +6,7 @@
 use crate::report::{Block, counted, row, thousands};
 use crate::{
     Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Scan, Text, check_range, invalid_cursor,
+    question_mark_hint,
 };
 use base::ids::DocumentId;
 use base::limits;
@@ -165,6 +166,10 @@ impl Question for Find {
             LineView { document: id, name, at: key.at, left, hit, right, fields: (*fields).clone() }
         });
         Ok(LineList { phrase: self.phrase.clone(), mode, hits, lines: lines.collect(), cursor })
+    }
+
+    fn warning(&self, list: &LineList) -> Option<&'static str> {
+        question_mark_hint(&self.phrase).filter(|_| list.lines.is_empty())
     }
 
     fn report<'a>(&self, list: &'a LineList) -> Result<Vec<Block<'a>>, Error> {

@@ -43,7 +43,7 @@ pub trait Corpus: Sync {
         end: impl Fn(S) -> Result<T, Error> + Sync,
     ) -> Result<Vec<(Text, T)>, Self::Error>;
 
-    /// The value of a field for each text. It is an error if no text has it.
+    /// The value of a field for each text. It is an error if no text has it. Texts that are not known in advance need a scan first.
     fn field(&self, _name: &str) -> Result<Vec<Option<String>>, Self::Error> {
         Err(ErrorKind::Invalid.error("these texts have no fields", "only stored texts have fields").into())
     }
@@ -245,46 +245,7 @@ pub(crate) fn search<C: Corpus, H: Default + Send>(
     Ok(texts)
 }
 
-/// Groups texts by the value of a field, ignoring case. Values sort as numbers if all are numbers; texts without one come last.
-pub(crate) fn group<T>(texts: &[T], values: Vec<Option<String>>) -> Vec<(Option<String>, Vec<&T>)> {
-    let number = |value: &str| value.trim().parse::<f64>().ok().filter(|number| number.is_finite());
-    let are_numbers = values.iter().flatten().all(|value| number(value).is_some());
-    let mut groups = BTreeMap::new();
-    for (value, text) in values.into_iter().zip(texts) {
-        let key = match &value {
-            Some(value) if are_numbers => (false, number(value).map(ordered), None),
-            value => (value.is_none(), None, value.as_deref().map(str::to_lowercase)),
-        };
-        groups.entry(key).or_insert((value, Vec::new())).1.push(text);
-    }
-    groups.into_values().collect()
-}
-
-/// An integer that sorts like the finite `number`.
-fn ordered(number: f64) -> i64 {
-    number.abs().to_bits().cast_signed() * if number < 0.0 { -1 } else { 1 }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn grouped(values: &[Option<&str>]) -> Vec<String> {
-        let groups =
-            group(&[1, 2, 3, 4, 5, 6], values.iter().map(|value| value.map(str::to_owned)).collect());
-        groups.into_iter().map(|(value, texts)| format!("{}{texts:?}", value.unwrap_or_default())).collect()
-    }
-
-    #[test]
-    fn groups_sort_as_numbers_or_names_and_texts_without_a_value_come_last() {
-        let years = [None, Some("1815"), Some("95"), Some("1815"), Some("-3"), None];
-        assert_eq!(grouped(&years), ["-3[5]", "95[3]", "1815[2, 4]", "[1, 6]"]);
-        assert_eq!(
-            grouped(&["Joyce", "95", "austen", "joyce"].map(Some)),
-            ["95[2]", "austen[3]", "Joyce[1, 4]"]
-        );
-        let numbers = ["0", "-2.5", "1e1", "-0", "10", "-10"].map(Some);
-        assert_eq!(grouped(&numbers), ["-10[6]", "-2.5[2]", "0[1, 4]", "1e1[3, 5]"]);
-        assert!(grouped(&[]).is_empty());
-    }
+/// Fails before a scan if the texts are known, and none has the field.
+pub(crate) fn check_field<C: Corpus>(corpus: &C, name: Option<&str>) -> Result<(), C::Error> {
+    name.filter(|_| corpus.texts().is_some()).map_or(Ok(()), |name| corpus.field(name).map(drop))
 }

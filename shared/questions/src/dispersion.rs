@@ -1,8 +1,9 @@
 //! Dispersion: where a word or phrase occurs in each text, and how evenly it is distributed over the texts.
 
-use crate::corpus::{Searched, group, search};
+use crate::corpus::{Searched, check_field, search};
+use crate::fields::group;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Error, Options, Question, Scan, is_phrase, is_revealing};
+use crate::{Answer, Corpus, Error, Options, Question, Scan, is_phrase, is_revealing, question_mark_hint};
 use measures::Dispersion::{Dp, DpNorm, JuillandD};
 use measures::{Distribution, Part, per_million};
 use search::{HitPositions, Query};
@@ -21,8 +22,8 @@ pub struct Dispersion {
     /// Word or phrase, with wildcards as for `find`
     #[cfg_attr(feature = "describe", arg(value_name = "WORD"), param(max_length = 512, example = "sea"))]
     pub phrase: String,
-    /// Show the frequency by year, author, or another field of the stored texts
-    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD", conflicts_with_all = ["files", "local"]), param(example = "year"))]
+    /// Show the frequency by year, author, or another field of the texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "year"))]
     pub by: Option<String>,
 }
 
@@ -108,10 +109,11 @@ impl Question for Dispersion {
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<SpreadList, C::Error> {
         let (Dispersion { phrase, by }, mode) = (self.clone(), corpus.mode());
-        let values = by.as_deref().map(|field| corpus.field(field)).transpose()?;
+        check_field(corpus, by.as_deref())?;
         let scan = Scan::new(Query::new(mode, &phrase).map_err(Error::from)?, 0, 0);
         let texts =
             search(corpus, &scan, |segment| HitPositions::of(&scan.query, segment), HitPositions::join)?;
+        let values = by.as_deref().map(|field| corpus.field(field)).transpose()?;
         let texts = texts.into_iter().map(|(text, Searched { hits, bytes, words: total })| {
             let places = if options.view_only { Vec::new() } else { hits.positions(bytes) };
             let (hits, per_million) = (hits.hits, per_million(hits.hits, total));
@@ -126,6 +128,10 @@ impl Question for Dispersion {
         let (range, parts) = all.range();
         let (hits, range) = (texts.iter().map(|text| text.hits).sum(), [range as u64, parts as u64]);
         Ok(SpreadList { phrase, mode, hits, texts, range, dp, dp_norm, juilland_d, formulas, by, groups })
+    }
+
+    fn warning(&self, list: &SpreadList) -> Option<&'static str> {
+        question_mark_hint(&self.phrase).filter(|_| list.hits == 0)
     }
 
     fn report<'a>(&self, list: &'a SpreadList) -> Result<Vec<Block<'a>>, Error> {

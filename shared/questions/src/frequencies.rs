@@ -2,7 +2,8 @@
 //!
 //! Each figure is the one that [`dispersion`](crate::dispersion) gives for that word, but the texts are read only once.
 
-use crate::corpus::{group, search};
+use crate::corpus::{check_field, search};
+use crate::fields::group;
 use crate::report::{Block, row};
 use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, is_phrase, is_revealing};
 use base::limits;
@@ -32,8 +33,8 @@ pub struct Frequencies {
     #[cfg_attr(feature = "describe", arg(long = "words", value_name = "FILE"))]
     #[serde(skip)]
     pub list: Option<PathBuf>,
-    /// Show one column for each value of this field of the stored texts
-    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD", conflicts_with_all = ["files", "local"]), param(example = "year"))]
+    /// Show one column for each value of this field of the texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "year"))]
     pub by: Option<String>,
     /// Show counts instead of frequencies per million words
     #[cfg_attr(feature = "describe", arg(long))]
@@ -126,13 +127,14 @@ impl Question for Frequencies {
             let message = format!("the number of words times the number of texts exceeds {max}");
             return Err(ErrorKind::TooLarge.error(message, "ask about fewer words or texts").into());
         }
-        let values = self.by.as_deref().map(|field| corpus.field(field)).transpose()?;
+        check_field(corpus, self.by.as_deref())?;
         let matcher = Matcher::new(mode, &words)?;
         let add = |sums: &mut Vec<u64>, hits: Vec<u64>| {
             sums.resize(hits.len(), 0);
             sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
         };
         let texts = search(corpus, &matcher.scan, |segment| matcher.count(segment), add)?;
+        let values = self.by.as_deref().map(|field| corpus.field(field)).transpose()?;
         let groups = match values {
             Some(values) => group(&texts, values),
             None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),

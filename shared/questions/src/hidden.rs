@@ -2,16 +2,23 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use words::{Mode, for_each_token};
+use words::{Mode, WordOptions, for_each_token};
 
 /// A set of words to leave out of tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hidden(BTreeSet<Vec<u8>>);
 
 impl Hidden {
-    /// Adds all words of a text, normalised by the mode.
+    /// Adds all words of a text, normalised by the mode. If that keeps capitals, `the` also hides `The` and `THE`.
     pub fn add(&mut self, mode: Mode, text: &[u8]) {
-        for_each_token(mode, text, |word, _| _ = self.0.insert(with_one_apostrophe(word).into_owned()));
+        for_each_token(mode, text, |word, _| {
+            self.0.insert(with_one_apostrophe(word).into_owned());
+            if mode.has(WordOptions::CASE) {
+                let word = String::from_utf8_lossy(word);
+                let (first, rest) = word.split_at(word.ceil_char_boundary(1));
+                self.0.extend([first.to_uppercase() + rest, word.to_uppercase()].map(String::into_bytes));
+            }
+        });
     }
 
     /// Whether nothing is hidden.
@@ -64,5 +71,15 @@ mod tests {
                 assert_eq!(hidden.hides(entry.as_bytes()), is_hidden, "{mode}: {entry}");
             }
         }
+    }
+
+    #[test]
+    fn stop_words_are_hidden_with_capitals_too() {
+        let mut hidden = Hidden::default();
+        hidden.add(Mode::WordsWith(WordOptions::CASE), b"the Bill");
+        assert_eq!(
+            ["the", "The", "THE", "Bill", "bill"].map(|it| hidden.hides(it.as_bytes())),
+            [true, true, true, true, false]
+        );
     }
 }

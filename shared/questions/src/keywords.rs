@@ -4,6 +4,7 @@
 use crate::report::{Block, counted, row};
 use crate::{Count, ErrorKind, Options};
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
+use search::collation::compare_words;
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 use tables::Sheet;
@@ -73,7 +74,14 @@ impl Compare {
             let totals = count.totals();
             ComparedTexts { name, total: totals.total, unique: totals.unique, job: count.job() }
         });
-        Ok(Compared::Words(ComparisonReport::new(mode, texts, keywords.finish())))
+        let mut keywords = keywords.finish();
+        for ties in keywords
+            .iter_mut()
+            .flat_map(|side| side.chunk_by_mut(|one, other| one.comparison == other.comparison))
+        {
+            ties.sort_by(|one, other| compare_words(&one.word, &other.word));
+        }
+        Ok(Compared::Words(ComparisonReport::new(mode, texts, keywords)))
     }
 }
 

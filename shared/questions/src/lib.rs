@@ -10,6 +10,7 @@ pub mod collocates;
 pub mod concordance;
 mod corpus;
 pub mod dispersion;
+pub mod fields;
 pub mod frequencies;
 mod hidden;
 pub mod keywords;
@@ -105,10 +106,21 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     /// What the command prints.
     fn report<'a>(&self, answer: &'a Self::Answer) -> Result<Vec<Block<'a>>, Error>;
 
+    /// A remark for standard error, whatever the format of the output.
+    fn warning(&self, _answer: &Self::Answer) -> Option<&'static str> {
+        None
+    }
+
     /// What the command prints with `--json`.
     fn json(&self, answer: &Self::Answer) -> Result<impl Serialize, Error> {
         Ok(answer)
     }
+}
+
+/// Explains why a pasted question has no hits, if the phrase is one.
+pub fn question_mark_hint(phrase: &str) -> Option<&'static str> {
+    let is_question = phrase.trim_end().strip_suffix('?').is_some_and(|rest| !rest.ends_with('\\'));
+    is_question.then_some("? stands for one letter. If you meant a question mark, leave it out")
 }
 
 /// The result of a question.
@@ -227,7 +239,7 @@ fn invalid_cursor() -> Error {
 
 /// Other modes can take a whole clause as one word, or merge two words, which shows in other figures where they occur.
 fn is_revealing(mode: Mode) -> bool {
-    !matches!(mode, Mode::Words | Mode::Unicode)
+    !matches!(mode.current(), Mode::Words | Mode::Unicode)
 }
 
 fn is_phrase(mode: Mode, pattern: &str) -> bool {

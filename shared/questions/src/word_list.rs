@@ -4,8 +4,10 @@
 //! a server's memory depends on the page and not on the corpus.
 
 mod all;
+mod collated;
 mod selection;
 
+pub use collated::is_collated;
 pub use selection::{Rank, Selected, Selection, Selector};
 
 use crate::corpus::check_memory;
@@ -39,7 +41,7 @@ pub struct WordList {
     pub order: Order,
 }
 
-/// By frequency, highest first, or by word in byte order.
+/// By frequency, highest first, or alphabetically.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::ValueEnum, utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -47,7 +49,7 @@ pub enum Order {
     /// By frequency, highest first
     #[default]
     Count,
-    /// By word, in byte order
+    /// Alphabetically
     Word,
 }
 
@@ -208,9 +210,12 @@ impl WordList {
                 count.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry));
             visited.map(|()| selector.finish())
         };
-        let (words, last) = match selection.shortcut().as_ref().map(select).transpose()? {
-            Some(full @ (_, Some(_))) => full,
-            _ => select(&selection)?,
+        let (words, last) = if is_collated(count.totals().unique) {
+            selection.collated(count, options.limit)?
+        } else if let Some(full @ (_, Some(_))) = selection.shortcut().as_ref().map(select).transpose()? {
+            full
+        } else {
+            select(&selection)?
         };
         let cursor = count.job().zip(last).map(|(job, last)| format!("{job}-{last}"));
         let mut page = Page { mode, total, texts: 0, cursor, words: Vec::new(), rows: WordMap::default() };

@@ -1,6 +1,7 @@
 //! Concordances (keyword in context). Pages are selected by sort key, so memory use depends on the page size rather
 //! than on the number of hits.
 
+use crate::collation::push_word_key;
 use crate::hits::{Hit, for_each_hit};
 use crate::query::Query;
 use crate::segment::{Segment, Span};
@@ -42,7 +43,7 @@ impl FromStr for Sort {
 /// The sort key of a concordance line, which also serves as a pagination cursor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SortKey {
-    /// The context words to sort by, truncated. Empty for [`Sort::Text`].
+    /// The collation keys of the context words, truncated. Empty for [`Sort::Text`].
     pub words: Vec<u8>,
     /// The index of the text.
     pub text: usize,
@@ -51,7 +52,7 @@ pub struct SortKey {
 }
 
 /// The maximum length of the context in a sort key. Ties are ordered by position.
-const SORTED_BYTES_MAX: usize = 64;
+const SORTED_BYTES_MAX: usize = 128;
 
 /// A hit and its context in the original spelling. Each part is truncated to about `CONTEXT_BYTES_MAX` bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,10 +93,12 @@ impl Concordance {
         let span = Span { left: request.width, right: request.width };
         for_each_hit(query, segment, span, |hit| {
             found.hits += 1;
+            let last =
+                found.lines.last_key_value().filter(|_| found.len() >= request.limit).map(|(last, _)| last);
             let words = match request.sort {
                 Sort::Text => Vec::new(),
-                Sort::Left => sorted_by(hit.left()),
-                Sort::Right => sorted_by(hit.right()),
+                Sort::Left => sorted_by(hit.left(), last),
+                Sort::Right => sorted_by(hit.right(), last),
             };
             let key = SortKey { words, text, at: hit.position() };
             if request.takes(&key) && !found.is_full_before(&key, request.limit) {
@@ -152,12 +155,12 @@ impl ConcordanceRequest {
     }
 }
 
-fn sorted_by<'a>(words: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
+/// Stops early if the line comes after the `last` one of a full page, as most do.
+fn sorted_by<'a>(words: impl Iterator<Item = &'a [u8]>, last: Option<&SortKey>) -> Vec<u8> {
     let mut sorted_by = Vec::new();
     for word in words {
-        sorted_by.extend_from_slice(word);
-        sorted_by.push(b' ');
-        if sorted_by.len() >= SORTED_BYTES_MAX {
+        push_word_key(word, &mut sorted_by);
+        if sorted_by.len() >= SORTED_BYTES_MAX || last.is_some_and(|last| sorted_by > last.words) {
             break;
         }
     }

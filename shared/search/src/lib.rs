@@ -34,6 +34,7 @@
 
 #![warn(missing_docs)]
 
+pub mod collation;
 mod collocates;
 mod concordance;
 mod counter;

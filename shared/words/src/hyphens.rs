@@ -4,9 +4,14 @@
 //! when the count is complete. Until then, a table holds both parts as ordinary words, plus a *pair* entry
 //! `\nrepre\nsentatives`. No word contains a line feed, so pairs sort near the start of a table, and merge like
 //! words. [`HyphenatedWords`] collects them and computes the corrections.
+//!
+//! With the option `hyphens`, a pair ends with another line feed, and may also form a compound: `well-known`.
 
 use super::cut::is_ascii_space;
+use super::mode::Mode;
 use super::normalise::for_each_normalised;
+use super::offsets::for_each_token;
+use super::options::WordOptions;
 use super::segment::segments;
 use super::table::{Table, TableWriter};
 use super::unicode::is_lowercase;
@@ -29,24 +34,25 @@ pub(super) fn may_continue(line: &[u8]) -> bool {
 }
 
 /// Calls `entry` with each pair in a closed text. `ends` holds offsets of line feeds, including all that follow a hyphen.
-pub(super) fn for_each_pair(text: &[u8], ends: Vec<usize>, mut entry: impl FnMut(&[u8])) {
+pub(super) fn for_each_pair(mode: Mode, text: &[u8], ends: Vec<usize>, mut entry: impl FnMut(&[u8])) {
     // A part between two hyphens belongs to the first.
     let mut taken = None;
     for end in ends {
         let line = text[..end].strip_suffix(b"\r").unwrap_or(&text[..end]);
         let Some(hyphen) = HYPHENS.iter().find_map(|hyphen| line.strip_suffix(*hyphen)) else { continue };
         let (hyphen, next) = (hyphen.len(), end + 1);
-        let before = part_before(text, hyphen).filter(|(start, _)| taken != Some(*start));
+        let before = part_before(mode, text, hyphen).filter(|(start, _)| taken != Some(*start));
         let Some((_, before)) = before else { continue };
-        if let Some(after) = part_after(text, next) {
+        if let Some(after) = part_after(mode, text, next) {
             taken = Some(next);
-            entry(&[&[MARK][..], &before, &[MARK], &after].concat());
+            let may_be_compound = mode.has(WordOptions::HYPHENS).then_some(MARK);
+            entry(&[&[MARK][..], &before, &[MARK], &after, may_be_compound.as_slice()].concat());
         }
     }
 }
 
 /// The word that ends at a hyphen, and where it begins.
-fn part_before(text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>)> {
+fn part_before(mode: Mode, text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>)> {
     let from = hyphen.saturating_sub(PART_BYTES_MAX);
     let near = &text[from..hyphen];
     let start = match near.iter().rposition(|&byte| is_ascii_space(byte)) {
@@ -60,11 +66,18 @@ fn part_before(text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>)> {
     // Skip trailing combining marks.
     let letter = last.chars().rev().find(|letter| !is_combining_mark(*letter));
     let is_part = is_word && letter.is_some_and(is_lowercase);
-    Some((hyphen - last.len(), only_word(last)?)).filter(|_| is_part)
+    let mut part = Some((hyphen - last.len(), only_word(mode, last)?)).filter(|_| is_part)?;
+    if mode.is_current_words() {
+        // The segment may be only the end of a formula or compound.
+        for_each_token(mode, near.as_bytes(), |word, at| {
+            part = (hyphen - near.len() + at.start, word.to_vec())
+        });
+    }
+    Some(part)
 }
 
 /// Returns the first word of a line, if it starts with a lowercase letter.
-fn part_after(text: &[u8], line: usize) -> Option<Vec<u8>> {
+fn part_after(mode: Mode, text: &[u8], line: usize) -> Option<Vec<u8>> {
     let near = &text[line..text.len().min(line + PART_BYTES_MAX)];
     let end = match near.iter().position(|&byte| is_ascii_space(byte)) {
         Some(space) => space,
@@ -76,12 +89,16 @@ fn part_after(text: &[u8], line: usize) -> Option<Vec<u8>> {
     segments(near, |segment, _| {
         first.get_or_insert(segment);
     });
-    only_word(first?)
+    let (segment, mut token) = (only_word(mode, first?)?, None);
+    if mode.is_current_words() {
+        for_each_token(mode, near.as_bytes(), |word, _| _ = token.get_or_insert_with(|| word.to_vec()));
+    }
+    Some(token.unwrap_or(segment))
 }
 
-fn only_word(segment: &str) -> Option<Vec<u8>> {
+fn only_word(mode: Mode, segment: &str) -> Option<Vec<u8>> {
     let mut words = Vec::new();
-    for_each_normalised(segment, &mut Vec::new(), |word| words.push(word.to_vec()));
+    for_each_normalised(mode, segment, &mut Vec::new(), |word| words.push(word.to_vec()));
     words.pop().filter(|_| words.is_empty())
 }
 
@@ -111,17 +128,24 @@ struct Pair {
     before: Vec<u8>,
     after: Vec<u8>,
     count: u64,
+    /// The pair forms this other word instead, if that occurs.
+    unless: Option<Vec<u8>>,
 }
 
 impl HyphenatedWords {
     /// Records a table entry if it is a pair. Returns false once no later entry can be one.
     pub fn take(&mut self, entry: &[u8], count: u64) -> bool {
         let Some(parts) = entry.strip_prefix(&[MARK]) else { return entry.first() < Some(&MARK) };
-        let mut parts = parts.splitn(2, |&byte| byte == MARK).map(<[u8]>::to_vec);
+        let mut parts = parts.splitn(3, |&byte| byte == MARK).map(<[u8]>::to_vec);
         let [before, after] = [(); 2].map(|()| parts.next().unwrap_or_default());
         let joined = [before.as_slice(), &after].concat();
         let whole = String::from_utf8_lossy(&joined).nfc().collect::<String>().into_bytes();
-        self.pairs.entry(whole).or_default().push(Pair { before, after, count });
+        if parts.next().is_some() {
+            let pair =
+                Pair { before: before.clone(), after: after.clone(), count, unless: Some(whole.clone()) };
+            self.pairs.entry([&before[..], b"-", &after].concat()).or_default().push(pair);
+        }
+        self.pairs.entry(whole).or_default().push(Pair { before, after, count, unless: None });
         true
     }
 
@@ -144,7 +168,8 @@ impl HyphenatedWords {
     pub fn changes(&self, attested: &BTreeSet<Vec<u8>>) -> BTreeMap<Vec<u8>, i64> {
         let mut changes = BTreeMap::new();
         for (whole, pairs) in self.pairs.iter().filter(|(whole, _)| attested.contains(*whole)) {
-            for Pair { before, after, count } in pairs {
+            let applies = |pair: &&Pair| pair.unless.as_ref().is_none_or(|other| !attested.contains(other));
+            for Pair { before, after, count, .. } in pairs.iter().filter(applies) {
                 *changes.entry(whole.clone()).or_default() += *count as i64;
                 *changes.entry(before.clone()).or_default() -= *count as i64;
                 *changes.entry(after.clone()).or_default() -= *count as i64;

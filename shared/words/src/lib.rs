@@ -25,7 +25,8 @@
 //! - `words`: the words of `unicode`, normalised so that words that look the same are the same. They are composed
 //!   (NFC), apostrophes and ligatures are unified, and invisible characters are removed (see `normalise`). A word
 //!   hyphenated at a line end is rejoined if it occurs elsewhere in the text (see `hyphens`). Languages written
-//!   without spaces are segmented with dictionaries (see `unspaced`). [`WordOptions`] adds further rules.
+//!   without spaces are segmented with dictionaries (see `unspaced`). `H₂O` is one word, a note mark is none (see
+//!   `formulas`), and `_very_` is `very`. [`WordOptions`] adds further rules.
 //! - `unicode`: the UAX #29 word segments that contain a letter or a number (Alphabetic, or category N), lower-cased
 //!   with Unicode's full mapping. So `can't`, `3,4` and `e.g` are words, `___` and `-` are not, and every ideograph
 //!   is a word. This follows the standard exactly; the `unicode-segmentation` crate agrees, except where a zero width
@@ -59,9 +60,11 @@
 
 mod bigrams;
 mod codec;
+mod compounds;
 mod cut;
 mod edges;
 mod engine;
+mod formulas;
 mod hyphens;
 mod ideographs;
 mod letters;

@@ -24,23 +24,26 @@ pub enum Mode {
     WordsWith(WordOptions),
 }
 
-/// Marks a mode byte whose low bits are options.
-const WITH_OPTIONS: u8 = 0x10;
+/// Marks the byte of the mode `words`, whose low bits are options.
+const WORDS_BYTE: u8 = 0x40;
+/// The same for the legacy rules with options.
+const LEGACY_BYTE: u8 = 0x10;
+
+const LEGACY_RECIPE: &str = "words by UAX #29 of Unicode 17, lower-cased and composed (NFC); apostrophes and ligatures alike, nothing \
+    invisible, cut words joined if they stand elsewhere; where no spaces part words, by the dictionaries of ICU4X 2.3";
+/// What the current rules add to the legacy ones.
+pub(super) const ADDED_RULES: &str =
+    "; formulas such as H₂O are one word; note marks and outer underscores are ignored";
 
 /// The name and recipe of `words` with each set of options, indexed by the option bits.
 static WITH: LazyLock<Vec<[String; 2]>> = LazyLock::new(|| {
-    let texts = |options: WordOptions| {
-        let join = |first: &str, between: &str, more: &mut dyn Iterator<Item = &'static str>| {
-            more.fold(first.to_owned(), |text, more| text + between + more)
-        };
-        [
-            join(Mode::Words.as_str(), ",", &mut options.names()),
-            join(Mode::Words.recipe(), "; ", &mut options.recipes()),
-        ]
+    let texts = |mode: Mode| {
+        let options = || mode.options().into_iter();
+        let name =
+            options().flat_map(WordOptions::names).fold("words".to_owned(), |text, it| text + "," + it);
+        [name, mode.extend(LEGACY_RECIPE, options().flat_map(WordOptions::recipes))]
     };
-    (0..=WordOptions::ALL.bits())
-        .map(|bits| WordOptions::from_bits(bits).map(texts).unwrap_or_default())
-        .collect()
+    (0..=WordOptions::BITS_MAX).map(Mode::words_with).map(texts).collect()
 });
 
 impl Mode {
@@ -75,8 +78,17 @@ impl Mode {
                  removed, words broken at line ends rejoined if they also occur whole; ICU4X 2.3 dictionaries for scripts without spaces"
             }
         };
-        let options = self.options().into_iter().flat_map(WordOptions::descriptions);
-        options.fold(rules.to_owned(), |text, option| text + "; " + option)
+        self.extend(rules, self.options().into_iter().flat_map(WordOptions::descriptions))
+    }
+
+    /// Completes a description of the basic rules.
+    fn extend(self, rules: &str, options: impl Iterator<Item = &'static str>) -> String {
+        let rules = match self.has(WordOptions::CASE) {
+            true => rules.replace("lower-cased", "case-sensitive"),
+            false => rules.to_owned(),
+        };
+        let added = if self.is_current_words() { ADDED_RULES } else { "" };
+        options.fold(rules + added, |text, option| text + "; " + option)
     }
 
     /// Identifies the rules in one line. Programs read it, and it is hashed into the keys of tasks: do not reword it.
@@ -85,11 +97,7 @@ impl Mode {
             Mode::Unicode => "words by UAX #29 of Unicode 17, lower-cased",
             Mode::Whitespace => "what stands between white space, lower-cased",
             Mode::Ascii => "what stands between ASCII white space, ASCII letters lower-cased",
-            Mode::Words => {
-                "words by UAX #29 of Unicode 17, lower-cased and composed (NFC); apostrophes and ligatures alike, nothing invisible, \
-                 cut words joined if they stand elsewhere; where no spaces part words, by the dictionaries of ICU4X 2.3"
-            }
-            Mode::WordsWith(options) => &WITH[usize::from(options.bits())][1],
+            Mode::Words | Mode::WordsWith(_) => &WITH[usize::from(self.bits())][1],
         }
     }
 
@@ -115,24 +123,61 @@ impl Mode {
 
     /// Returns the mode `words` with the current options and this one toggled.
     pub fn toggled(self, option: WordOptions) -> Mode {
-        let own = self.options().map_or(0, WordOptions::bits);
-        WordOptions::from_bits(own ^ option.bits()).map_or(Mode::Words, Mode::WordsWith)
+        Mode::words_with(self.current().bits() ^ option.bits())
     }
 
-    /// Whether its options replace letters (Turkish casing or accent removal).
+    /// Whether its words may differ from the lower-cased text: by Turkish casing, removed accents or kept capitals.
     pub fn changes_letters(self) -> bool {
-        self.has(WordOptions::TURKISH) || self.has(WordOptions::NO_ACCENTS)
+        self.has(WordOptions::TURKISH) || self.has(WordOptions::NO_ACCENTS) || self.has(WordOptions::CASE)
     }
 
-    pub(super) const fn without_options(self) -> Mode {
-        if self.is_words() { Mode::Words } else { self }
-    }
-
-    pub(super) const fn options(self) -> Option<WordOptions> {
-        match self {
-            Mode::WordsWith(options) => Some(options),
-            _ => None,
+    /// Returns this mode as wordraft 0.2 defines it, or `None` if that release lacks one of its options.
+    ///
+    /// The legacy rules of `words` keep outer underscores, take each superscript and subscript digit for a word, and ignore record
+    /// boundaries. They have the same name, and are used by stored counts and by clusters with members of that release.
+    pub fn legacy(self) -> Option<Mode> {
+        match self.is_words() {
+            true => WordOptions::from_bits(self.bits() | WordOptions::LEGACY.bits()).map(Mode::WordsWith),
+            false => Some(self),
         }
+    }
+
+    /// The inverse of [`Self::legacy`].
+    pub fn current(self) -> Mode {
+        if self.is_words() { Mode::words_with(self.bits() & !WordOptions::LEGACY.bits()) } else { self }
+    }
+
+    /// Whether phrases end at a [record boundary](base::RECORD_BOUNDARY). The other modes are fixed, and take it for a space.
+    pub const fn has_records(self) -> bool {
+        self.is_current_words()
+    }
+
+    pub(super) const fn is_current_words(self) -> bool {
+        self.is_words() && self.bits() & WordOptions::LEGACY.bits() == 0
+    }
+
+    /// Whether only the scalar tokenizer can find its words. The SIMD engine lower-cases, and splits at hyphens.
+    pub(super) fn is_scalar(self) -> bool {
+        self.has(WordOptions::HYPHENS) || self.has(WordOptions::CASE)
+    }
+
+    pub(super) fn without_options(self) -> Mode {
+        if self.is_words() { Mode::words_with(self.bits() & WordOptions::LEGACY.bits()) } else { self }
+    }
+
+    pub(super) fn options(self) -> Option<WordOptions> {
+        WordOptions::from_bits(self.bits() & !WordOptions::LEGACY.bits())
+    }
+
+    const fn bits(self) -> u8 {
+        match self {
+            Mode::WordsWith(options) => options.bits(),
+            _ => 0,
+        }
+    }
+
+    fn words_with(bits: u8) -> Mode {
+        WordOptions::from_bits(bits).map_or(Mode::Words, Mode::WordsWith)
     }
 
     /// The binary encoding, as used in table headers. `words` also depends on its dictionaries: changing them
@@ -142,14 +187,15 @@ impl Mode {
             Mode::Unicode => 0,
             Mode::Whitespace => 1,
             Mode::Ascii => 2,
-            Mode::Words => 3,
-            Mode::WordsWith(options) => WITH_OPTIONS | options.bits(),
+            _ if self.is_current_words() => WORDS_BYTE | self.bits(),
+            Mode::WordsWith(WordOptions::LEGACY) => 3,
+            _ => LEGACY_BYTE | self.bits() & WordOptions::ALL.bits(),
         }
     }
 
     pub(super) fn from_byte(byte: u8) -> Option<Mode> {
-        let with_options = || WordOptions::from_bits(byte.checked_sub(WITH_OPTIONS)?).map(Mode::WordsWith);
-        Mode::ALL.into_iter().find(|mode| mode.to_byte() == byte).or_else(with_options)
+        let with_options = (1..=WordOptions::BITS_MAX).map(Mode::words_with);
+        Mode::ALL.into_iter().chain(with_options).find(|mode| mode.to_byte() == byte)
     }
 }
 
@@ -163,7 +209,7 @@ impl fmt::Display for Mode {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "\"{text}\" is not a mode: expected words, unicode, whitespace or ascii. Options follow words, as in \"words,no-numbers\": \
-     elision, turkish, no-accents, no-numbers"
+     elision, turkish, no-accents, no-numbers, hyphens, case"
 )]
 pub struct ParseModeError {
     /// The first 40 characters of the input.
@@ -207,7 +253,7 @@ impl utoipa::PartialSchema for Mode {
     fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
         use utoipa::openapi::schema::{ObjectBuilder, Type};
         const PATTERN: &str =
-            "^(unicode|whitespace|ascii|words(,(elision|turkish|no-accents|no-numbers)){0,4})$";
+            "^(unicode|whitespace|ascii|words(,(elision|turkish|no-accents|no-numbers|hyphens|case)){0,6})$";
         ObjectBuilder::new()
             .schema_type(Type::String)
             .description(Some("The rules for splitting a text into words. `words` may have options."))

@@ -4,7 +4,10 @@
 //! cost therefore depends on the vocabulary, not on the length of the text.
 
 use super::engine::{Class, Kind};
+use super::formulas::{Formulas, is_script_digit};
+use super::mode::Mode;
 use super::offsets::within;
+use super::options::WordOptions;
 use super::tokens::{has_uppercase, lowercase};
 use super::unicode::push_lowercase;
 use super::unspaced::{is_plain_ideograph, is_unspaced, may_be_unspaced, runs, split_ideographs, split_run};
@@ -14,13 +17,50 @@ use unicode_normalization::char::canonical_combining_class;
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 /// Calls `word` with each normalised word of a segment; nearly always there is one. `scratch` is a reusable buffer.
-pub(super) fn for_each_normalised(segment: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
-    for_each_normalised_at(segment, scratch, |normalised, _| word(normalised));
+pub(super) fn for_each_normalised(
+    mode: Mode,
+    segment: &str,
+    scratch: &mut Vec<u8>,
+    mut word: impl FnMut(&[u8]),
+) {
+    for_each_normalised_at(mode, segment, scratch, |normalised, _| word(normalised));
 }
 
 /// Like [`for_each_normalised`], with each word's byte range in the segment.
 pub(super) fn for_each_normalised_at(
+    mode: Mode,
     segment: &str,
+    scratch: &mut Vec<u8>,
+    mut word: impl FnMut(&[u8], Range<usize>),
+) {
+    let keeps_case = mode.has(WordOptions::CASE);
+    let mut word = |raw: &[u8], at| word(trimmed(mode, raw), at);
+    // These are the lead bytes of all superscript and subscript digits.
+    let may_have_formula = mode.is_current_words() && segment.bytes().any(|byte| matches!(byte, 0xc2 | 0xe2));
+    let mut formulas = (may_have_formula && segment.contains(is_script_digit)).then(Formulas::default);
+    for_each_part(segment, keeps_case, scratch, |part, at| match &mut formulas {
+        Some(formulas) => {
+            formulas.push(&String::from_utf8_lossy(part), at.clone(), &segment[at.end..], &mut word)
+        }
+        None => word(part, at),
+    });
+    formulas.iter_mut().for_each(|formulas| formulas.finish(&mut word));
+}
+
+/// Removes the underscores with which plain texts mark italics, in the modes that do so.
+#[inline(always)]
+pub(super) fn trimmed(mode: Mode, mut word: &[u8]) -> &[u8] {
+    while let [b'_', rest @ ..] | [rest @ .., b'_'] = word
+        && mode.is_current_words()
+    {
+        word = rest;
+    }
+    word
+}
+
+fn for_each_part(
+    segment: &str,
+    keeps_case: bool,
     scratch: &mut Vec<u8>,
     mut word: impl FnMut(&[u8], Range<usize>),
 ) {
@@ -32,7 +72,7 @@ pub(super) fn for_each_normalised_at(
     if are_themselves {
         let raw = segment.as_bytes();
         let is_cased = has_uppercase(raw) || raw.iter().any(u8::is_ascii_uppercase);
-        return word(if is_cased { lowercase(segment, scratch) } else { raw }, 0..raw.len());
+        return word(if is_cased && !keeps_case { lowercase(segment, scratch) } else { raw }, 0..raw.len());
     }
     if may_be_several {
         if segment.chars().all(is_plain_ideograph) {
@@ -40,15 +80,15 @@ pub(super) fn for_each_normalised_at(
         }
         return runs(segment, |run| {
             let start = within(segment, run).start;
-            for_each_in_run(run, scratch, |normalised, at| {
+            for_each_in_run(run, keeps_case, scratch, |normalised, at| {
                 word(normalised, start + at.start..start + at.end)
             });
         });
     }
-    for_each_in_run(segment, scratch, word);
+    for_each_in_run(segment, keeps_case, scratch, word);
 }
 
-/// A quick check that a segment, with its ASCII letters already lower-cased, needs no normalisation. It does not
+/// A quick check that a segment, with its ASCII letters already lower-cased, needs only to be [`trimmed`]. It does not
 /// validate UTF-8.
 pub(super) fn is_normalised(segment: &[u8]) -> bool {
     let mut rest = segment;
@@ -124,10 +164,18 @@ impl Letter {
     }
 }
 
-fn for_each_in_run(run: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8], Range<usize>)) {
+fn for_each_in_run(
+    run: &str,
+    keeps_case: bool,
+    scratch: &mut Vec<u8>,
+    mut word: impl FnMut(&[u8], Range<usize>),
+) {
     let mut spelled = |part: &str, at: Range<usize>| {
         scratch.clear();
-        push_lowercase(part, scratch);
+        match keeps_case {
+            true => scratch.extend_from_slice(part.as_bytes()),
+            false => push_lowercase(part, scratch),
+        }
         let lower = std::str::from_utf8(scratch).expect("lower case of a text is a text");
         match is_nfc_quick(lower.chars()) {
             IsNormalized::Yes => word(scratch, at),
@@ -149,10 +197,18 @@ fn for_each_in_run(run: &str, scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8],
     }
 }
 
-/// Whether normalisation may change the number of words. Only U+202F, U+02BC and dictionary segmentation can.
+/// Whether normalisation may change the number of words. Only U+202F, U+02BC, superscript and subscript digits, and
+/// dictionary segmentation can.
 pub(super) fn may_change_number(text: &[u8]) -> bool {
     const PART_BYTES: usize = 4096;
-    let is_one = |pair: &[u8]| (pair == [0x80, 0xaf]) | (pair == [0xca, 0xbc]);
+    let is_one = |pair: &[u8]| {
+        let (first, second) = (pair[0], pair[1]);
+        (pair == [0x80, 0xaf])
+            | (pair == [0xca, 0xbc])
+            | (first == 0xc2) & ((second | 1 == 0xb3) | (second == 0xb9))
+            | (first == 0x81) & (0xb0..=0xb9).contains(&second)
+            | (first == 0x82) & (0x80..=0x89).contains(&second)
+    };
     // The loop has no early exit, so that the compiler can vectorise it.
     let has_one = |start| {
         let part: &[u8] = &text[start..text.len().min(start + PART_BYTES + 1)];
@@ -257,7 +313,7 @@ mod tests {
 
     fn normalised(segment: &str) -> Vec<String> {
         let mut words = Vec::new();
-        for_each_normalised(segment, &mut Vec::new(), |word| {
+        for_each_normalised(Mode::Words, segment, &mut Vec::new(), |word| {
             words.push(String::from_utf8(word.to_vec()).unwrap())
         });
         words
@@ -287,8 +343,8 @@ mod tests {
     fn most_letters_are_themselves() {
         let slow = |segment: &str| {
             let mut words = Vec::new();
-            for_each_in_run(segment, &mut Vec::new(), |word, _| {
-                words.push(String::from_utf8(word.to_vec()).unwrap());
+            for_each_in_run(segment, false, &mut Vec::new(), |word, _| {
+                words.push(String::from_utf8(trimmed(Mode::Words, word).to_vec()).unwrap());
             });
             words
         };

@@ -1,12 +1,14 @@
 //! Tokenization with byte offsets, for searches. Queries use the same tokenizer, so they match words exactly as counted.
 
+use super::compounds::Compounds;
 use super::cut::is_cut_in_every_mode;
+use super::formulas::runs_with_formulas;
 use super::mode::Mode;
-use super::normalise::{for_each_normalised, for_each_normalised_at};
+use super::normalise::{for_each_normalised, for_each_normalised_at, trimmed};
+use super::options::WordOptions;
 use super::segment::unicode_words;
 use super::tokens::{ascii_lowercase, lowercase, split_at_ascii_space, unicode_words_of_ascii};
 use super::unicode::split_at_white_space;
-use super::unspaced::runs;
 use std::borrow::Cow;
 use std::ops::{Range, RangeInclusive};
 
@@ -14,17 +16,31 @@ use std::ops::{Range, RangeInclusive};
 /// cuts](crate::is_cut). A word hyphenated at a line end is reported as two words.
 pub fn for_each_token(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
     let Some(options) = mode.options() else { return for_each_plain(mode, text, each) };
+    let mut each = |word: &[u8], at| {
+        if let Some(word) = options.word(word) {
+            each(&word, at);
+        }
+    };
+    if !mode.has(WordOptions::HYPHENS) {
+        return for_each_cased(mode, options, text, &mut each);
+    }
+    let mut compounds = Compounds::new(text, each);
+    for_each_cased(mode, options, text, &mut |word, at| compounds.push(word, at));
+    compounds.finish();
+}
+
+type Visitor<'a> = &'a mut dyn FnMut(&[u8], Range<usize>);
+
+/// Tokenizes with the casing that the options ask for.
+fn for_each_cased(mode: Mode, options: WordOptions, text: &[u8], each: Visitor<'_>) {
     let mut scratch = Vec::new();
-    for_each_plain(Mode::Words, text, |word, at| {
-        let mut give = |word: &[u8]| {
-            if let Some(word) = options.word(word) {
-                each(&word, at.clone());
-            }
-        };
-        match options.text(&text[at.clone()]) {
-            Cow::Borrowed(_) => give(word),
-            // A word that contains an I is never split further.
-            Cow::Owned(raw) => for_each_normalised(&String::from_utf8_lossy(&raw), &mut scratch, give),
+    for_each_plain(mode, text, |word, at| match options.text(&text[at.clone()]) {
+        Cow::Borrowed(_) => each(word, at),
+        // A word that contains an I is never split further.
+        Cow::Owned(raw) => {
+            for_each_normalised(mode, &String::from_utf8_lossy(&raw), &mut scratch, |word| {
+                each(word, at.clone())
+            });
         }
     });
 }
@@ -54,7 +70,7 @@ pub fn prefix_as_counted(mode: Mode, written: &str) -> Vec<u8> {
     }
 }
 
-/// Tokenizes in a mode without options.
+/// Tokenizes, ignoring all options but `case`.
 fn for_each_plain(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
     let scratch = &mut Vec::new();
     if mode == Mode::Ascii {
@@ -82,7 +98,11 @@ fn in_part(
     each: &mut impl FnMut(&[u8], Range<usize>),
 ) {
     if part.is_ascii() {
-        let word = |raw| each(ascii_lowercase(raw, scratch), bytes_within(text, raw));
+        let keeps_case = mode.has(WordOptions::CASE);
+        let word = |raw| {
+            let word = trimmed(mode, raw);
+            each(if keeps_case { word } else { ascii_lowercase(word, scratch) }, bytes_within(text, raw));
+        };
         return match mode {
             Mode::Unicode | Mode::Words | Mode::WordsWith(_) => unicode_words_of_ascii(part, word),
             Mode::Whitespace | Mode::Ascii => split_at_ascii_space(part, word),
@@ -97,9 +117,9 @@ fn in_part(
         Mode::Unicode => {
             unicode_words(&part.text, |raw| each(lowercase(raw, scratch), within(&part.text, raw)));
         }
-        Mode::Words | Mode::WordsWith(_) => runs(&part.text, |raw| {
+        Mode::Words | Mode::WordsWith(_) => runs_with_formulas(&part.text, |raw| {
             let from = within(&part.text, raw).start;
-            for_each_normalised_at(raw, scratch, |word, at| each(word, from + at.start..from + at.end));
+            for_each_normalised_at(mode, raw, scratch, |word, at| each(word, from + at.start..from + at.end));
         }),
         Mode::Whitespace | Mode::Ascii => {
             for raw in split_at_white_space(&part.text) {

@@ -1,8 +1,9 @@
-//! Optional rules of the mode `words`. They run last, once per distinct word; only Turkish casing runs on the text first.
+//! Optional rules of the mode `words`. Most run last, once per distinct word. Turkish casing runs on the text first, and `hyphens` and
+//! `case` change the tokenizer.
 
 use super::letters::first_base;
 use super::offsets::PLACEHOLDERS;
-use super::unicode::is_alphabetic;
+use super::unicode::{is_alphabetic, lowercase_of};
 use std::borrow::Cow;
 use unicode_normalization::UnicodeNormalization;
 
@@ -17,7 +18,7 @@ struct Choice {
     recipe: &'static str,
 }
 
-const CHOICES: [Choice; 4] = [
+const CHOICES: [Choice; 6] = [
     Choice {
         option: WordOptions::ELISION,
         name: "elision",
@@ -30,6 +31,12 @@ const CHOICES: [Choice; 4] = [
     },
     Choice { option: WordOptions::NO_ACCENTS, name: "no-accents", recipe: "without accents and vowel marks" },
     Choice { option: WordOptions::NO_NUMBERS, name: "no-numbers", recipe: "without numbers" },
+    Choice {
+        option: WordOptions::HYPHENS,
+        name: "hyphens",
+        recipe: "hyphenated compounds are one word (mother-in-law)",
+    },
+    Choice { option: WordOptions::CASE, name: "case", recipe: "capitals are kept (Bill is not bill)" },
 ];
 
 /// Elided forms that are dropped before an apostrophe: French, then Italian and Catalan.
@@ -48,11 +55,18 @@ impl WordOptions {
     pub const NO_ACCENTS: WordOptions = WordOptions(4);
     /// Ignores words that contain no letter.
     pub const NO_NUMBERS: WordOptions = WordOptions(8);
-    /// All options together.
+    /// Counts `mother-in-law` as one word.
+    pub const HYPHENS: WordOptions = WordOptions(16);
+    /// Keeps capitals: `Bill` and `bill` are different words.
+    pub const CASE: WordOptions = WordOptions(32);
+    /// The options that simplify or drop words: all but [`Self::HYPHENS`] and [`Self::CASE`].
     pub const ALL: WordOptions = WordOptions(15);
+    /// Marks the [legacy rules](super::Mode::legacy). It has no name, and combines only with [`Self::ALL`].
+    pub(super) const LEGACY: WordOptions = WordOptions(64);
+    pub(super) const BITS_MAX: u8 = WordOptions::LEGACY.0 | WordOptions::ALL.0;
 
     pub(super) fn from_bits(bits: u8) -> Option<WordOptions> {
-        (1..=WordOptions::ALL.0).contains(&bits).then_some(WordOptions(bits))
+        (1..=WordOptions::BITS_MAX).contains(&bits).then_some(WordOptions(bits))
     }
 
     pub(super) const fn bits(self) -> u8 {
@@ -100,6 +114,7 @@ impl WordOptions {
         const DOTTED: &[u8] = "İ".as_bytes();
         const DOT: &[u8] = "\u{307}".as_bytes();
         if !self.has(WordOptions::TURKISH)
+            || self.has(WordOptions::CASE)
             || !text.contains(&b'I') && !text.windows(2).any(|pair| pair == DOTTED)
         {
             return Cow::Borrowed(text);
@@ -150,7 +165,7 @@ impl WordOptions {
 
 fn without_elided(mut word: &str) -> &str {
     while let Some((elided, rest)) = word.split_once('\'')
-        && ELIDED.contains(&elided)
+        && ELIDED.iter().any(|known| known.eq_ignore_ascii_case(elided))
         && begins_with_vowel(rest)
     {
         word = rest;
@@ -159,6 +174,8 @@ fn without_elided(mut word: &str) -> &str {
 }
 
 fn begins_with_vowel(word: &str) -> bool {
+    // The base of a caseless letter such as ℍ may be a capital, so the word is lower-cased first.
+    let word: String = word.chars().map(lowercase_of).collect();
     match first_base(word.as_bytes()) {
         Some('a' | 'e' | 'h' | 'i' | 'o' | 'u' | 'y' | 'æ' | 'œ') => true,
         first => first.is_some_and(|first| PLACEHOLDERS.contains(&first)),
@@ -171,7 +188,7 @@ fn without_accents(word: &str) -> String {
         // Cyrillic й, ў, ї, ѓ and ќ are letters of their own.
         let belongs =
             matches!((before, letter), ('и' | 'у', '\u{306}') | ('і', '\u{308}') | ('г' | 'к', '\u{301}'));
-        before = letter;
+        before = lowercase_of(letter);
         belongs || !is_accent(letter)
     });
     letters.nfc().collect()
@@ -256,13 +273,13 @@ mod tests {
         check(
             "words,no-numbers",
             "In 1815, 3,4 ½ km² 19th b2b Ⅷ ٣",
-            &[("19th", 1), ("b2b", 1), ("in", 1), ("km", 1), ("ⅷ", 1)],
+            &[("19th", 1), ("b2b", 1), ("in", 1), ("km²", 1), ("ⅷ", 1)],
         );
     }
 
     #[test]
     fn the_recipe_is_as_released() {
-        let recipe = Mode::WordsWith(crate::WordOptions::ALL).recipe();
+        let recipe = Mode::WordsWith(crate::WordOptions::ALL).legacy().unwrap().recipe();
         let released = "34d35e72d09c858018d7e3c160b33b9804aa4a37ccf73e9f217eefc9094ef70d";
         assert_eq!(base::ids::Hash::of(recipe.as_bytes()).to_string(), released);
     }

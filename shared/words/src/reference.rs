@@ -1,9 +1,12 @@
 //! Reference implementations for differential tests. They use third-party code, or favour clarity over speed.
 
+use super::compounds::are_parts;
 use super::cut::is_ascii_space;
+use super::formulas::is_script_digit;
 use super::hyphens::{HYPHENS, PART_BYTES_MAX};
 use super::mode::Mode;
-use super::normalise::for_each_normalised;
+use super::normalise::for_each_normalised_at;
+use super::options::WordOptions;
 use super::segment::{CLASSES, PICTOGRAPHS};
 use super::table::{Table, TableWriter};
 use super::unicode::{is_alphanumeric, is_lowercase, split_at_white_space};
@@ -11,6 +14,7 @@ use super::unspaced::is_unspaced;
 use icu_casemap::CaseMapper;
 use icu_properties::props::WordBreak;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -73,6 +77,8 @@ pub const FRAGMENTS: &[&[u8]] = &[
     b"\xf0\x9f",
     b"ab-\nc",
     b" abc ",
+    "²".as_bytes(),
+    "₂".as_bytes(),
 ];
 
 /// The table of a text.
@@ -100,7 +106,7 @@ fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
         Some(segments(part).into_iter().map(str::to_owned).collect())
     };
     let seen = |segment: &str| {
-        let mut words = normalised_words([segment]);
+        let mut words = compounds(mode, segment);
         let word = words.pop().filter(|_| words.is_empty())?;
         mode.options().map_or(Some(word.clone()), |options| Some(options.word(&word)?.into_owned()))
     };
@@ -111,24 +117,39 @@ fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
         let line = two[0].strip_suffix(b"\r").unwrap_or(two[0]);
         let Some(line) = HYPHENS.iter().find_map(|hyphen| line.strip_suffix(*hyphen)) else { continue };
         let near = line.rsplit(|&byte| is_ascii_space(byte)).next();
+        let next = two[1].split(|&byte| is_ascii_space(byte)).next();
         let is_whole_line = near.is_some_and(|near| near.len() == line.len());
         let Some(before) = segments_of(near) else { continue };
-        let Some(after) = segments_of(two[1].split(|&byte| is_ascii_space(byte)).next()) else { continue };
+        let Some(after) = segments_of(next) else { continue };
         let (Some(last), Some(first)) = (before.last(), after.first()) else { continue };
         let is_mark = unicode_normalization::char::is_combining_mark;
         let are_letters =
             last.trim_end_matches(is_mark).ends_with(is_lowercase) && first.starts_with(is_lowercase);
-        if are_letters && !(was_taken && is_whole_line && before.len() == 1) {
-            let (Some(last), Some(first)) = (seen(last), seen(first)) else { continue };
+        let (true, Some(mut last), Some(mut first)) = (are_letters, seen(last), seen(first)) else {
+            continue;
+        };
+        let mut is_alone = before.len() == 1;
+        if mode.is_current_words() {
+            let [near, next] = [near, next].map(Option::unwrap_or_default);
+            (last, first) = (
+                words(mode, near).pop().unwrap_or(last),
+                words(mode, next).into_iter().next().unwrap_or(first),
+            );
+            is_alone = compounds(mode, &String::from_utf8_lossy(near)).len() == 1;
+        }
+        if !(was_taken && is_whole_line && is_alone) {
             pairs.push([last, first]);
             is_taken = true;
         }
     }
-    let joined =
-        |parts: &[Vec<u8>; 2]| String::from_utf8(parts.concat()).expect("letters").nfc().collect::<String>();
-    pairs.retain(|parts| counts.contains_key(joined(parts).as_bytes()));
     for parts in &pairs {
-        *counts.get_mut(joined(parts).as_bytes()).expect("it stands elsewhere") += 1;
+        let joined =
+            String::from_utf8(parts.concat()).expect("letters").nfc().collect::<String>().into_bytes();
+        let compound = mode.has(WordOptions::HYPHENS).then(|| parts.join(&b'-'));
+        let Some(whole) = [joined].into_iter().chain(compound).find(|it| counts.contains_key(it)) else {
+            continue;
+        };
+        *counts.entry(whole).or_default() += 1;
         parts.iter().for_each(|part| *counts.get_mut(part).expect("it was counted") -= 1);
     }
     counts.retain(|_, count| *count > 0);
@@ -145,39 +166,56 @@ pub fn words(mode: Mode, text: &[u8]) -> Vec<Vec<u8>> {
             segments(&lossy).iter().filter(|s| s.contains(is_alphanumeric)).map(|s| lower(s)).collect()
         }
         Mode::Unicode => lossy.unicode_words().map(lower).collect(),
-        Mode::WordsWith(options) => {
-            let all = words(Mode::Words, &options.text(text));
+        Mode::Words | Mode::WordsWith(_) => {
+            let Some(options) = mode.options() else { return compounds(mode, &lossy) };
+            let all = compounds(mode, &String::from_utf8_lossy(&options.text(text)));
             all.iter().filter_map(|word| Some(options.word(word)?.into_owned())).collect()
         }
-        Mode::Words if crate_departs(&lossy) => normalised_words(in_runs(segments(&lossy))),
-        Mode::Words => normalised_words(in_runs(lossy.split_word_bounds().collect())),
         Mode::Whitespace => split_at_white_space(&lossy).map(lower).collect(),
         Mode::Ascii => python_words(text),
     }
 }
 
-/// Concatenates adjacent segments of unspaced scripts, so that the dictionary sees whole runs.
-fn in_runs(segments: Vec<&str>) -> Vec<String> {
+/// The normalised words of a text, joined at hyphens if the mode asks for that.
+fn compounds(mode: Mode, text: &str) -> Vec<Vec<u8>> {
+    let segments = if crate_departs(text) { segments(text) } else { text.split_word_bounds().collect() };
+    let mut compounds: Vec<Vec<Vec<u8>>> = Vec::new();
+    let (mut offset, mut end) = (0, 0);
+    for run in in_runs(mode, segments) {
+        let add = |word: &[u8], at: Range<usize>| {
+            let joins = mode.has(WordOptions::HYPHENS)
+                && matches!(&text[end..offset + at.start], "-" | "\u{2010}" | "\u{2011}");
+            match compounds.last_mut() {
+                Some(parts) if joins && are_parts(&parts[parts.len() - 1], word) => parts.push(word.to_vec()),
+                _ => compounds.push(vec![word.to_vec()]),
+            }
+            end = offset + at.end;
+        };
+        if run.contains(is_alphanumeric) {
+            for_each_normalised_at(mode, &run, &mut Vec::new(), add);
+        }
+        offset += run.len();
+    }
+    compounds.iter().map(|parts| parts.join(&b'-')).collect()
+}
+
+/// Concatenates adjacent segments of unspaced scripts, so that the dictionary sees whole runs, and those that may form a formula.
+fn in_runs(mode: Mode, segments: Vec<&str>) -> Vec<String> {
     let mut runs: Vec<String> = Vec::new();
     for segment in segments {
+        let may_be_formula = |parts: [&str; 2]| {
+            mode.is_current_words()
+                && parts.iter().all(|part| part.contains(is_alphanumeric))
+                && parts.iter().any(|part| part.contains(is_script_digit))
+        };
         match runs.last_mut() {
-            Some(run) if is_unspaced(run) && is_unspaced(segment) => run.push_str(segment),
+            Some(run) if is_unspaced(run) && is_unspaced(segment) || may_be_formula([run, segment]) => {
+                run.push_str(segment)
+            }
             _ => runs.push(segment.to_owned()),
         }
     }
     runs
-}
-
-/// Defines the mode `words`: each segment is normalised separately.
-fn normalised_words(segments: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<Vec<u8>> {
-    let mut words = Vec::new();
-    for segment in segments {
-        let segment = segment.as_ref();
-        if segment.contains(is_alphanumeric) {
-            for_each_normalised(segment, &mut Vec::new(), |word| words.push(word.to_vec()));
-        }
-    }
-    words
 }
 
 /// Python's `bytes.lower().split()`.

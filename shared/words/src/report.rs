@@ -2,7 +2,7 @@
 
 use super::engine::CharacterCounts;
 use super::letters::Letters;
-use super::mode::Mode;
+use super::mode::{ADDED_RULES, Mode};
 use super::overview::Overview;
 use super::summary::{Summary, SummaryWord};
 use super::table::Totals;
@@ -105,9 +105,14 @@ impl CountReport {
         CountReport { sequence: words, recipe, ..self }
     }
 
+    /// Returns the exact mode. In JSON, only the recipe shows the [legacy rules](Mode::legacy).
+    pub fn rules(&self) -> Mode {
+        self.mode.legacy().filter(|_| !self.recipe.contains(ADDED_RULES)).unwrap_or(self.mode)
+    }
+
     /// Describes the rules for people.
     pub fn description(&self) -> String {
-        let rules = self.mode.description();
+        let rules = self.rules().description();
         let of_ngrams =
             |n| format!("{n}-grams; {}", rules.replace("rejoined if they also occur whole", "not rejoined"));
         self.sequence.map_or(rules.clone(), of_ngrams)

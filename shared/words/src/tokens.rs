@@ -1,39 +1,29 @@
 //! The scalar tokenizer. It handles any input, and is the fallback for text that the SIMD engine cannot segment.
 
 use super::cut::is_ascii_space;
+use super::formulas::runs_with_formulas;
 use super::mode::Mode;
-use super::normalise::for_each_normalised;
+use super::offsets::for_each_token;
 use super::segment::unicode_words;
 use super::unicode::{lowercase_of, push_lowercase, split_at_white_space};
-use super::unspaced::runs;
 use std::sync::LazyLock;
 
 /// Calls `word` with every normalised word of a closed text. `scratch` is reused to avoid an allocation per word.
 pub(super) fn for_each_word(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
-    let Some(options) = mode.options() else { return for_each_plain(mode, text, scratch, word) };
-    for_each_plain(Mode::Words, &options.text(text), scratch, |raw| {
-        if let Some(raw) = options.word(raw) {
-            word(&raw);
-        }
-    });
-}
-
-/// Tokenizes in a mode without options.
-fn for_each_plain(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl FnMut(&[u8])) {
+    if mode.is_words() {
+        return for_each_token(mode, text, |token, _| word(token));
+    }
     if mode == Mode::Ascii {
         return split_at_ascii_space(text, |raw| word(ascii_lowercase(raw, scratch)));
     }
     // Every mode breaks at line feeds, so the ASCII fast path is chosen per line.
     for line in text.split_inclusive(|&byte| byte == b'\n') {
         match (mode, line.is_ascii()) {
-            (Mode::Unicode | Mode::Words, true) => {
+            (Mode::Unicode, true) => {
                 unicode_words_of_ascii(line, |raw| word(ascii_lowercase(raw, scratch)));
             }
             (Mode::Unicode, false) => {
                 unicode_words(&String::from_utf8_lossy(line), |raw| word(lowercase(raw, scratch)));
-            }
-            (Mode::Words, false) => {
-                runs(&String::from_utf8_lossy(line), |raw| for_each_normalised(raw, scratch, &mut word));
             }
             (_, true) => split_at_ascii_space(line, |raw| word(ascii_lowercase(raw, scratch))),
             (_, false) => {
@@ -45,12 +35,14 @@ fn for_each_plain(mode: Mode, text: &[u8], scratch: &mut Vec<u8>, mut word: impl
     }
 }
 
-/// Calls `run` with the lower-cased runs of the mode `words`, which are [normalised](super::normalise) later.
+/// Calls `run` with the ASCII-lower-cased runs of the mode `words`, which are [normalised](super::normalise) later.
 pub(super) fn for_each_run(text: &[u8], scratch: &mut Vec<u8>, mut run: impl FnMut(&[u8])) {
     for line in text.split_inclusive(|&byte| byte == b'\n') {
         match line.is_ascii() {
             true => unicode_words_of_ascii(line, |raw| run(ascii_lowercase(raw, scratch))),
-            false => runs(&String::from_utf8_lossy(line), |raw| run(lowercase(raw, scratch))),
+            false => runs_with_formulas(&String::from_utf8_lossy(line), |raw| {
+                run(ascii_lowercase(raw.as_bytes(), scratch))
+            }),
         }
     }
 }

@@ -1,7 +1,9 @@
 //! Groups texts by the values of their metadata fields, for selecting and comparing them.
 
+use super::collation::sort_by_name;
 use base::ids::DocumentId;
 use node::state_machine::{Document, TextFields};
+use questions::fields::{ValueKey, number_of};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
@@ -51,40 +53,24 @@ pub fn written(texts: &BTreeSet<DocumentId>) -> String {
     ids.join(",")
 }
 
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
-    Number(i64),
-    Text(String),
-}
-
-/// The sort key of a value. Text is compared case-insensitively.
-fn rank(value: &str) -> Rank {
-    match value.parse::<f64>() {
-        Ok(number) => {
-            // In the order of `f64::total_cmp`.
-            let bits = number.to_bits().cast_signed();
-            Rank::Number(bits ^ ((bits >> 63).cast_unsigned() >> 1).cast_signed())
-        }
-        Err(_) => Rank::Text(value.to_lowercase()),
-    }
-}
-
 /// The fields that occur in any of these texts.
 pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
-    let mut fields: BTreeMap<String, (&str, BTreeMap<Rank, Value>)> = BTreeMap::new();
+    let mut fields: BTreeMap<String, (&str, BTreeMap<ValueKey, Value>)> = BTreeMap::new();
     let pairs = texts.iter().filter_map(|text| Some((text.id, said.get(&text.id)?)));
     for (id, (name, value)) in pairs.flat_map(|(id, pairs)| pairs.iter().map(move |pair| (id, pair))) {
         let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, BTreeMap::new()));
         let new = || Value { label: value.clone(), condition: None, texts: BTreeSet::new() };
-        values.entry(rank(value)).or_insert_with(new).texts.insert(id);
+        values.entry(ValueKey::of(value)).or_insert_with(new).texts.insert(id);
     }
     let texts: BTreeSet<&str> = texts.iter().map(|text| &*text.name).collect();
-    let field = |(name, values): (&str, BTreeMap<Rank, Value>)| {
+    let field = |(name, values): (&str, BTreeMap<ValueKey, Value>)| {
         let mut values: Vec<Value> = values.into_values().collect();
         let spans = spans(name, &values);
         if values.len() > VALUES_MAX {
             values.clear();
         }
+        let numbers = values.partition_point(|value| number_of(&value.label).is_some());
+        sort_by_name(&mut values[numbers..], |value| &value.label);
         for value in values.iter_mut().filter(|value| is_plain(&value.label, &texts)) {
             value.condition = Some(format!("{name}={}", value.label));
         }
@@ -102,8 +88,10 @@ fn is_plain(value: &str, texts: &BTreeSet<&str>) -> bool {
 
 /// Decades, centuries and so on, if these are many whole numbers.
 fn spans(name: &str, values: &[Value]) -> Vec<Value> {
-    let numbers: Option<Vec<(i64, &Value)>> =
-        values.iter().map(|value| Some((value.label.parse().ok()?, value))).collect();
+    let numbers: Option<Vec<(i64, &Value)>> = values
+        .iter()
+        .map(|value| Some((number_of(&value.label).filter(|it| it.fract() == 0.0)? as i64, value)))
+        .collect();
     let Some(numbers) = numbers.filter(|numbers| numbers.len() > NUMBERS_MAX) else { return Vec::new() };
     let (first, last) = (numbers[0].0, numbers[numbers.len() - 1].0);
     let are_few = |step: &i64| last.div_euclid(*step) - first.div_euclid(*step) < NUMBERS_MAX as i64;

@@ -8,6 +8,7 @@ mod ask;
 mod chart;
 mod cloud;
 mod cluster;
+mod collation;
 mod controller;
 mod copyable;
 mod delay;

@@ -1,6 +1,7 @@
 //! The page's state. Everything shown is derived from it, and only [`Action`]s change it.
 
 use super::ask;
+use super::collation::sort_by_name;
 use super::fields::AllFields;
 use super::folder::Folder;
 use super::lists::{Changed, merge};
@@ -9,7 +10,7 @@ use crate::bridge::{Connection, Notice, Relays, SelfView, StorageView, UploadPro
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
-use node::state_machine::{Document, Job, JobKind, JobState};
+use node::state_machine::{Document, Job, JobKind, JobState, mode_at};
 use node::wire::peer::JobProgress;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
@@ -248,19 +249,20 @@ impl Model {
         });
         texts.dedup_by(|one, other| is_copy(one, other));
         texts.sort_by(|one, other| (&one.name, one.id).cmp(&(&other.name, other.id)));
+        sort_by_name(&mut texts, |text| &text.name);
         texts
     }
 
     /// The rows of the list of texts. A text that someone has added again has one row, for the copy that questions use.
     pub fn listed(&self) -> Vec<Rc<Document>> {
         let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
-        // As spreadsheets sort, so that pasted columns match.
         texts.sort_by_cached_key(|text| {
             let (by, is_bare) = (text.by.as_ref().map(|by| by.id), !self.fields.contains_key(&text.id));
             let preference = (text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id);
-            (text.name.to_lowercase(), text.name.clone(), text.blocks.clone(), by, preference)
+            (text.name.clone(), text.blocks.clone(), by, preference)
         });
         texts.dedup_by(|one, other| is_repeated(one, other));
+        sort_by_name(&mut texts, |text| &text.name);
         texts
     }
 
@@ -277,13 +279,20 @@ impl Model {
 
     /// Returns the word count of each text that has been counted in the default mode.
     pub fn words(&self) -> BTreeMap<DocumentId, u64> {
-        let is_usual = |job: &&Rc<Job>| (job.options.mode, job.kind) == (Mode::default(), JobKind::Words);
+        let is_usual =
+            |job: &&Rc<Job>| (job.options.mode.current(), job.kind) == (Mode::default(), JobKind::Words);
         let jobs = self.jobs.values().filter(is_usual);
         jobs.flat_map(|job| job.totals()).map(|(text, totals)| (text, totals.total)).collect()
     }
 
+    /// Returns the mode in which the cluster counts when asked for this one.
+    pub fn mode_in_use(&self, wanted: Mode) -> Mode {
+        self.cluster.as_ref().map_or(wanted, |view| mode_at(view.level, wanted))
+    }
+
     /// Returns the newest count of exactly these texts with these rules, preferring a finished one.
     pub fn count_of(&self, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> Option<&Rc<Job>> {
+        let rules = (self.mode_in_use(rules.0), rules.1);
         let is_same = |job: &&Rc<Job>| {
             (job.options.mode, job.kind) == rules
                 && job.documents.len() == documents.len()

@@ -8,17 +8,18 @@ use super::first_release::Sender;
 use super::query::Query;
 use crate::api::WordList;
 use crate::driver::NodeHandle;
-use crate::service::{StoredTable, result_of};
+use crate::service::{Blocking, StoredCount, StoredTable, result_of};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
 use base::limits;
-use node::state_machine::{Job, JobResult};
-use questions::word_list::{Order, Selection};
+use node::state_machine::Job;
+use questions::word_list::{Order, Selected, Selection, is_collated};
 use serde::Deserialize;
 use std::io;
+use std::sync::Arc;
 use tokio::sync::mpsc;
 use utoipa::{IntoParams, ToSchema};
 use words::{CSV_HEADER, ReportWord, prefix_as_counted, put_csv_line};
@@ -71,21 +72,21 @@ pub async fn words(
 ) -> ApiResult<Response> {
     let Parameters { prefix, min, order, limit, cursor, format } = parameters;
     let after = cursor.map(|cursor| cursor.parse()).transpose()?;
-    let job = access.node.job(job).await?;
+    let job = Arc::new(access.node.job(job).await?);
     access.check_table(&job)?;
     let hidden = hiding.read(job.options.mode)?;
     let prefix = prefix_as_counted(job.options.mode, &prefix);
     let selection = Selection { prefix, min, order, after, only: None, hidden };
-    let result = result_of(&job)?;
+    result_of(&job)?;
     match format {
-        Format::Json => page(&access.node, result, &selection, limit).await.map(IntoResponse::into_response),
+        Format::Json => page(&access.node, &job, &selection, limit).await.map(IntoResponse::into_response),
         Format::Csv => Ok(csv(access.node, job, selection, limit.unwrap_or(u64::MAX), !sender.is_command)),
     }
 }
 
 async fn page(
     node: &NodeHandle,
-    result: &JobResult,
+    job: &Arc<Job>,
     selection: &Selection,
     limit: Option<u64>,
 ) -> ApiResult<Json<WordList>> {
@@ -95,10 +96,21 @@ async fn page(
         return Err(ApiError::bad_request(format!("limit={limit} is not within 1 to {max}"))
             .hint("follow the cursor from page to page, or use format=csv"));
     }
-    let (found, last) = StoredTable::new(node, result).select(selection, limit).await?;
+    let (found, last) = select(node, job, selection, limit).await?;
     let cursor = last.map(|last| last.to_string());
     let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
     Ok(Json(WordList { words, cursor }))
+}
+
+/// Words of equal frequency stay in byte order, as in the job's stored summary.
+async fn select(node: &NodeHandle, job: &Arc<Job>, selection: &Selection, limit: u64) -> ApiResult<Selected> {
+    let result = result_of(job)?;
+    if selection.order == Order::Count || !is_collated(result.summary.totals.unique) {
+        return Ok(StoredTable::new(node, result).select(selection, limit).await?);
+    }
+    let (job, selection) = (job.clone(), selection.clone());
+    let select = move |cluster| selection.collated(&StoredCount::new(&cluster, job)?, limit as usize);
+    Ok(Blocking::run(node.clone(), select).await?)
 }
 
 /// Pieces of CSV that wait for a slow reader.
@@ -107,7 +119,7 @@ const PIECES_WAITING: usize = 4;
 /// Bytes of a piece of CSV.
 const PIECE_BYTES: usize = 64 << 10;
 
-fn csv(node: NodeHandle, job: Job, selection: Selection, limit: u64, is_for_people: bool) -> Response {
+fn csv(node: NodeHandle, job: Arc<Job>, selection: Selection, limit: u64, is_for_people: bool) -> Response {
     let (pieces, waiting) = mpsc::channel(PIECES_WAITING);
     let name = attachment(&format!("words-{}.csv", job.id));
     tokio::spawn(async move {
@@ -131,7 +143,7 @@ const BATCH_WORDS: u64 = if cfg!(test) { 2 } else { limits::CSV_BATCH_WORDS as u
 /// Sorts in bounded memory, one batch at a time.
 async fn write_csv(
     node: &NodeHandle,
-    job: &Job,
+    job: &Arc<Job>,
     mut selection: Selection,
     mut left: u64,
     is_for_people: bool,
@@ -140,7 +152,7 @@ async fn write_csv(
     let mut piece = CSV_HEADER.to_vec();
     loop {
         let batch = left.min(BATCH_WORDS);
-        let (found, last) = StoredTable::new(node, result_of(job)?).select(&selection, batch).await?;
+        let (found, last) = select(node, job, &selection, batch).await?;
         for (word, rank) in &found {
             let word = if is_for_people { tables::escape_formulas(word.into()) } else { word.into() };
             put_csv_line(&mut piece, &word, rank.count);

@@ -1,7 +1,8 @@
 //! Selects stored texts by id, by name, or by conditions on their fields.
 
 use super::conditions::{Condition, has_condition};
-use super::names::{Names, some_of, sort_key, with_copies, without_copies};
+use super::names::{Names, some_of, with_copies, without_copies};
+use super::sort_key;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;

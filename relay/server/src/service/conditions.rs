@@ -5,6 +5,8 @@ use super::chosen::AllFields;
 use super::fields::neat;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::TextFields;
+use questions::fields::number_of;
+use search::collation::compare_names;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
@@ -72,20 +74,17 @@ impl Condition {
         }
     }
 
-    /// Ignores case. Numbers compare as numbers, and are unordered relative to names.
+    /// Ignores case. In a range of numbers, `c. 1790` counts as 1790, and a name is neither above nor below.
     pub fn holds(&self, fields: &TextFields) -> bool {
         let Some(value) = value_of(fields, &self.name) else { return self.wanted == Operator::Other };
         let value = neat(value);
-        // Dates compare as strings: 1813-06-01 is before 1814.
-        let is_number_like = value.starts_with(|letter: char| letter.is_ascii_digit());
-        let order = match (value.parse::<f64>(), self.value.parse::<f64>()) {
-            (Ok(value), Ok(than)) => value.total_cmp(&than),
-            (Err(_), Ok(_))
-                if !is_number_like && !matches!(self.wanted, Operator::Equal | Operator::Other) =>
-            {
-                return false;
-            }
-            _ => value.to_lowercase().cmp(&self.value.to_lowercase()),
+        let is_range = !matches!(self.wanted, Operator::Equal | Operator::Other);
+        let number = if is_range { number_of(&value) } else { value.parse().ok() };
+        let (text, than) = (value.to_lowercase(), self.value.to_lowercase());
+        let order = match (number, than.parse::<f64>()) {
+            (Some(number), Ok(than)) => number.total_cmp(&than),
+            (None, Ok(_)) if is_range => return false,
+            _ => compare_names(&text, &than).then_with(|| text.cmp(&than)),
         };
         match self.wanted {
             Operator::Equal => order == Ordering::Equal,

@@ -128,7 +128,7 @@ impl NodeHandle {
     pub async fn select(&self, which: &str, mode: Mode, job: Option<JobId>) -> Result<Selected> {
         let Some(job) = job else {
             let (documents, fields) = self.list_texts(&self.texts_of_job(which).await, Stored::Once).await?;
-            return Ok(Selected { mode, documents, fields, job: None });
+            return Ok(Selected { mode: self.mode_in_use(mode).await?, documents, fields, job: None });
         };
         let job = Arc::new(self.job(job).await?);
         result_of(&job)?;

@@ -18,16 +18,18 @@ mod table;
 mod upload;
 
 pub use chosen::Stored;
+pub use conditions::value_of;
 pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};
 pub use files::{SMALL_TEXTS_AT_ONCE, Taken, TakenText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
-pub use names::{by_name, some_of, sort_key};
+pub use names::some_of;
 #[doc(hidden)] // The released names.
 pub use questions::{
     Hidden, MergedCounts as Whole,
     word_list::{Order, Rank as Place, Selection},
 };
 pub use report::report;
+pub use search::collation::{compare_names as by_name, name_key as sort_key};
 pub use stop_words::{stop_list, stop_lists};
 pub use table::{StoredTable, deleted_result, result_of};
 

@@ -5,7 +5,7 @@ use super::chosen::AllFields;
 use base::ids::{DocumentId, Hash};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::Document;
-use std::cmp::{Ordering, Reverse};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The most names listed in one message.
@@ -100,26 +100,6 @@ pub fn some_of<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
     if more == 0 { named } else { format!("{named} and {more} more") }
 }
 
-/// Natural sort order: page 2 comes before page 10.
-pub fn by_name(one: &str, other: &str) -> Ordering {
-    sort_key(one).cmp(&sort_key(other))
-}
-
-/// A key that sorts [`by_name`]. Each number becomes a digit, its length, and its digits without leading zeros.
-pub fn sort_key(name: &str) -> Vec<u8> {
-    let mut key = Vec::with_capacity(name.len() + 8);
-    for part in name.as_bytes().chunk_by(|byte, next| byte.is_ascii_digit() == next.is_ascii_digit()) {
-        let is_number = part[0].is_ascii_digit();
-        let part = &part[part.iter().take_while(|byte| **byte == b'0').count()..];
-        if is_number {
-            key.push(b'0');
-            key.extend((part.len() as u32).to_be_bytes());
-        }
-        key.extend_from_slice(part);
-    }
-    key
-}
-
 /// An index for finding copies: texts with the same content and, apart from leading folders, the same name.
 #[derive(Default)]
 pub struct Copies<'a>(HashMap<(&'a str, Vec<Hash>), Vec<&'a Document>>);
@@ -168,31 +148,4 @@ pub fn with_copies(texts: &[Document], chosen: &mut BTreeSet<DocumentId>) {
     let mut copies = Copies::default();
     texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(text));
     chosen.extend(texts.iter().filter(|text| copies.original(text).is_some()).map(|text| text.id));
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_are_in_the_order_of_their_numbers() {
-        let sorted = [
-            "1",
-            "2",
-            "10",
-            "a.csv, row 2",
-            "a.csv, row 10",
-            "a.csv, row 10 (2)",
-            "b02",
-            "b3",
-            "b3c",
-            "é1",
-            "é12",
-        ];
-        let mut names = sorted;
-        names.reverse();
-        names.sort_by(|one, other| by_name(one, other));
-        assert_eq!(names, sorted);
-        assert_eq!(by_name("a01", "a1"), Ordering::Equal);
-    }
 }

@@ -9,7 +9,7 @@ use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::{try_join, try_join3};
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
+use node::state_machine::{Document, Job, JobKind, JobOptions, JobState, mode_at};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use words::Mode;
@@ -39,6 +39,7 @@ impl NodeHandle {
         may_count: bool,
     ) -> ServiceResult<[(String, Arc<Job>); 2]> {
         let (documents, fields, jobs) = try_join3(self.documents(), self.fields(), self.jobs()).await?;
+        let mode = self.mode_in_use(mode).await?;
         let sides = sides((&documents, &fields), &jobs, a, b)?;
         // Texts are counted as the job on the other side was.
         let mut rules = sides.iter().filter_map(|side| match &side.counted {
@@ -46,8 +47,8 @@ impl NodeHandle {
             Counted::Texts(_) => None,
         });
         let (mode, kind) = rules.next().unwrap_or((mode, JobKind::Words));
-        if let Some((other, _)) = rules.find(|other| *other != (mode, kind)) {
-            let message = match other == mode {
+        if let Some((other, _)) = rules.find(|other| (other.0.current(), other.1) != (mode.current(), kind)) {
+            let message = match other.current() == mode.current() {
                 true => "one count is of words, and the other of phrases".to_owned(),
                 false => format!("one count is in the mode {mode}, and the other in {other}"),
             };
@@ -56,7 +57,17 @@ impl NodeHandle {
         let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
+        if a.options.mode != b.options.mode && a.options.mode.current() == b.options.mode.current() {
+            let message = "only one count has the word rules of wordraft 0.2".to_owned();
+            return Err(refusal(message, "count the texts of the older one again"));
+        }
         Ok([(name_a, a), (name_b, b)])
+    }
+
+    /// The mode with its legacy rules, as long as the cluster counts with those. Searches then agree with word lists.
+    pub(super) async fn mode_in_use(&self, wanted: Mode) -> ServiceResult<Mode> {
+        let counted = mode_at(self.cluster().await?.level, wanted);
+        Ok(if counted.is_words() { counted } else { wanted })
     }
 
     /// The count of exactly these texts. If there is none, it is made now, provided that the client `may_count`.
@@ -67,7 +78,8 @@ impl NodeHandle {
         may_count: bool,
     ) -> ServiceResult<Arc<Job>> {
         let texts = Counted::Texts(texts.iter().map(|text| text.id).collect());
-        self.finished(texts, &self.jobs().await?, (mode, JobKind::Words), may_count).await
+        self.finished(texts, &self.jobs().await?, (self.mode_in_use(mode).await?, JobKind::Words), may_count)
+            .await
     }
 
     async fn finished(
@@ -82,9 +94,13 @@ impl NodeHandle {
             Counted::Texts(documents) => documents,
         };
         let set = documents.iter().copied().collect();
+        // A view-only link cannot count again, so it keeps the counts from before an upgrade.
+        let legacy = rules.0.legacy().filter(|_| !may_count).map(|mode| (mode, rules.1));
         let newest = |is_so: fn(&JobState) -> bool| {
             let known = jobs.iter().filter(|job| is_so(&job.state));
-            let known = known.filter(|job| is_count_of(job, &set, rules));
+            let known = known.filter(|job| {
+                is_count_of(job, &set, rules) || legacy.is_some_and(|rules| is_count_of(job, &set, rules))
+            });
             known.max_by_key(|job| (job.submitted_at, job.id))
         };
         if let Some(done) = newest(|state| matches!(state, JobState::Done(_))) {

@@ -126,7 +126,7 @@ async fn run<Q: Question + Args>(
     let (answer, refused) = if texts.local {
         let limit = limit.try_into().unwrap_or(usize::MAX);
         let options = Options { hidden: hiding.read(texts.mode)?, limit, ..Options::default() };
-        let files = Files { arguments: &texts, refused: Vec::new().into() };
+        let files = Files { arguments: &texts, refused: Default::default(), fields: Default::default() };
         if let Some((file, field)) = streamed {
             let write =
                 |first, more: &mut dyn Iterator<Item = _>| file.write_pages(field, first, more.map(Ok));
@@ -163,6 +163,7 @@ async fn run<Q: Question + Args>(
     if output.is_json() {
         output.json(&question.json(&answer)?)?;
     }
+    question.warning(&answer).into_iter().for_each(|warning| print_message!("wordraft: {warning}"));
     check_refused(&refused)
 }
 

@@ -136,6 +136,12 @@ async fn run_on_cluster(
         return Err(Failure::failed("the relay runs an earlier version, which counted single words")
             .hint("update it, or count with --local"));
     }
+    if view.result.as_ref().is_some_and(|report| report.rules() != report.mode) {
+        print_message!(
+            "wordraft: counted with the word rules of wordraft 0.2, since the cluster is below level 4\n  \
+             `wordraft status` shows the program of each member"
+        );
+    }
     let min = (arguments.min > 1).then_some(("min", arguments.min));
     let csv = client.request(Method::GET, &format!("jobs/{id}/words"));
     let csv = csv.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);

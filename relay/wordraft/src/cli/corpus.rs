@@ -5,18 +5,21 @@ use super::cluster_job::{self, check_number};
 use super::count::{all_texts, mode_parser};
 use super::failure::{Failure, Kind};
 use super::input::{self, Input};
+use super::name_fields::{self, NamePattern};
 use super::pieces::Pieces;
 use super::reading::Reading;
-use super::{local, progress, texts, upload};
+use super::{fields, local, progress, texts, upload};
 use indicatif::ProgressBar;
+use node::state_machine::TextFields;
 use node::storage::ReadBuffer;
 use parking_lot::Mutex;
 use questions::{Corpus, Error, Scan, Text};
 use search::{Segment, Segmenter};
-use server::api::{Options, RefusedFile, Submission};
-use server::service::sort_key;
+use server::api::{DescribedText, Options, RefusedFile, Submission};
+use server::service::{sort_key, value_of};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::sync::Arc;
 use words::{Mode, Table};
 
 #[derive(Debug, clap::Args)]
@@ -39,6 +42,8 @@ pub struct CorpusArguments {
     pub mode: Mode,
     #[command(flatten)]
     reading: Reading,
+    #[arg(long, value_name = "PATTERN", requires = "files", help = name_fields::HELP)]
+    fields: Option<NamePattern>,
 }
 
 /// The ids of more texts would not fit into a URL, so they are counted, and the id of that job stands for them.
@@ -68,15 +73,19 @@ impl CorpusArguments {
         }
         let inputs = self.inputs()?;
         check_number(inputs.len())?;
-        let (names, mut sent) = (input::document_names(&inputs), Vec::new());
-        let refused = upload::all(client, &inputs, names, &self.reading, false, |_, document| {
-            sent.push(document.document.id);
+        let (names, mut sent, mut described) = (input::document_names(&inputs), Vec::new(), Vec::new());
+        let refused = upload::all(client, &inputs, names, &self.reading, false, |input, uploaded| {
+            let (id, path) = (uploaded.document.id, input.path_of(&uploaded.document.name));
+            let fields = self.fields.iter().map(|pattern| pattern.fields(path));
+            described.extend(fields.map(|fields| DescribedText { text: id.to_string(), fields }));
+            sent.push(id);
             Ok(())
         })
         .await?;
         if sent.is_empty() {
             super::reading::check_refused(&refused)?;
         }
+        fields::describe(client, described).await?;
         // An archive can contain many texts.
         check_number(sent.len())?;
         let which = if sent.len() <= NAMED_MAX {
@@ -95,6 +104,8 @@ pub struct Files<'a> {
     pub arguments: &'a CorpusArguments,
     /// Files that a scan skipped because they have no readable text.
     pub refused: Mutex<Vec<RefusedFile>>,
+    /// The fields of each text of the last scan.
+    pub fields: Mutex<Vec<Arc<TextFields>>>,
 }
 
 impl Corpus for Files<'_> {
@@ -128,10 +139,25 @@ impl Corpus for Files<'_> {
         let (mut results, refused) = all_texts(&inputs, results?);
         *self.refused.lock() = refused;
         results.sort_by_cached_key(|(name, _)| sort_key(name));
-        results
-            .into_iter()
-            .map(|(name, text)| Ok((Text { id: text.name, name, ..Text::default() }, text.made?)))
-            .collect()
+        let (mut texts, mut all_fields) = (Vec::new(), Vec::new());
+        for (name, text) in results {
+            let named = self.arguments.fields.iter().flat_map(|pattern| pattern.fields(&text.name));
+            let fields: Arc<TextFields> = Arc::new(text.about.fields.into_iter().chain(named).collect());
+            all_fields.push(fields.clone());
+            texts.push((Text { id: text.name, name, fields }, text.made?));
+        }
+        *self.fields.lock() = all_fields;
+        Ok(texts)
+    }
+
+    fn field(&self, name: &str) -> Result<Vec<Option<String>>, Failure> {
+        let values: Vec<_> =
+            self.fields.lock().iter().map(|fields| value_of(fields, name).cloned()).collect();
+        if !values.is_empty() && values.iter().all(Option::is_none) {
+            return Err(Failure::usage(format!("none of these texts has the field \"{name}\" for --by"))
+                .hint("take fields from the file names, as with --fields 'author year'"));
+        }
+        Ok(values)
     }
 }
 

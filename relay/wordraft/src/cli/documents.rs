@@ -11,7 +11,6 @@ use super::text_table::{Align, TextTable};
 use super::{Global, fields, input, time, upload};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
-use node::state_machine::TextFields;
 use reqwest::Method;
 use server::api::{DescribedText, DocumentList, DocumentView, MissingChunks};
 use server::service::{some_of, sort_key};
@@ -59,7 +58,7 @@ enum Command {
         #[command(flatten)]
         fields: Fields,
         /// Read the fields from a table (CSV, Excel): one row per text, with its name in the column "text"
-        #[arg(long, value_name = "FILE", conflicts_with_all = ["which", "fields", "group"])]
+        #[arg(long, value_name = "FILE", conflicts_with_all = ["which", "fields", "group", "pattern"])]
         table: Option<PathBuf>,
     },
     /// Print a text
@@ -89,7 +88,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         }
         Command::Describe { table: Some(table), .. } => fields::take_table(&client, &table, output).await,
         Command::Describe { which, fields, .. } => {
-            describe(&client, which.as_deref().unwrap_or_default(), &fields.all(), output).await
+            describe(&client, which.as_deref().unwrap_or_default(), &fields, output).await
         }
         Command::Get { which } => get(&client, &which, output).await,
         Command::Rm { which } => remove(&client, &which, output).await,
@@ -172,7 +171,7 @@ async fn add(
     let mut described = Vec::new();
     let mut documents = Vec::with_capacity(inputs.len());
     let sent = upload::all(client, &inputs, names, reading, true, |input, document| {
-        let fields = fields_of(input);
+        let fields = fields.with_path(input.path_of(&document.document.name), fields_of(input));
         if !fields.is_empty() {
             described.push(DescribedText { text: document.document.id.to_string(), fields });
         }
@@ -199,20 +198,19 @@ async fn add(
     described
 }
 
-async fn describe(
-    client: &Client,
-    which: &str,
-    fields: &TextFields,
-    output: &mut Output,
-) -> Result<(), Failure> {
-    if fields.is_empty() {
+async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Output) -> Result<(), Failure> {
+    if fields.all().is_empty() && fields.pattern.is_none() {
         return Err(
             Failure::usage("no field is given").hint("add --field 'author=Jane Austen' or --group NAME")
         );
     }
-    fields::check(fields)?;
+    fields::check(&fields.all())?;
     let texts = chosen(client, which, Some(true)).await?.into_iter();
-    let texts = texts.map(|text| DescribedText { text: text.id.to_string(), fields: fields.clone() });
+    let texts = texts.map(|text| DescribedText {
+        text: text.id.to_string(),
+        fields: fields.with_path(&text.name, fields.all()),
+    });
+    let texts = texts.filter(|text| !text.fields.is_empty());
     let described = fields::describe(client, texts.collect()).await?;
     match output.is_json() {
         true => output.json(&described),

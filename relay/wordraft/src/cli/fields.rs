@@ -1,8 +1,9 @@
-//! Sets the metadata fields of texts, from options, folder names or a table.
+//! Sets the metadata fields of texts, from options, file names or a table.
 
 use super::client::Client;
 use super::failure::Failure;
 use super::input::Input;
+use super::name_fields::{self, NamePattern};
 use super::output::Output;
 use super::reading::first_text;
 use node::state_machine::{TextFields, check_fields};
@@ -27,6 +28,8 @@ pub struct Fields {
     /// Short for --field group=NAME
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
+    #[arg(long = "fields", value_name = "PATTERN", help = name_fields::HELP)]
+    pub pattern: Option<NamePattern>,
 }
 
 fn field(text: &str) -> Result<(String, String), String> {
@@ -38,6 +41,11 @@ impl Fields {
     pub fn all(&self) -> TextFields {
         let group = self.group.iter().map(|group| (GROUP.to_owned(), group.clone()));
         self.fields.iter().cloned().chain(group).collect()
+    }
+
+    /// The fields in a text's path, and the `given` ones, which take precedence.
+    pub fn with_path(&self, path: &str, given: TextFields) -> TextFields {
+        self.pattern.iter().flat_map(|pattern| pattern.fields(path)).chain(given).collect()
     }
 
     /// All fields, with the input's folder as the group.

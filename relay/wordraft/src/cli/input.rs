@@ -139,6 +139,11 @@ pub fn document_names(inputs: &[Input]) -> Vec<String> {
 }
 
 impl Input {
+    /// The fullest name of one of its documents: the input's path, unless the document is inside it.
+    pub fn path_of<'a>(&'a self, document: &'a str) -> &'a str {
+        if self.name.ends_with(document) { &self.name } else { document }
+    }
+
     pub fn folder(&self) -> Option<String> {
         Some(self.path.as_deref()?.parent()?.file_name()?.to_string_lossy().into_owned())
     }

@@ -30,6 +30,7 @@ mod local_network;
 mod local_phrases;
 mod logging;
 mod man;
+mod name_fields;
 mod ngrams;
 mod node;
 mod other_cluster;

@@ -338,7 +338,7 @@ async fn wrong_questions_are_told_what_is_wrong() {
         (&["find", "sea", "group=news"], 5, "--documents"),
         (&["dispersion", "sea"], 3, "no relay answers"),
         (&["variety", "--window", "0"], 2, "between 1 and 100000"),
-        (&["dispersion", "sea", "--by", "year", "--local", "a.txt"], 2, "--by"),
+        (&["dispersion", "sea", "--by", "year", "--local", "-"], 2, "--fields"),
     ] {
         let relay = ["--relay", "http://127.0.0.1:1/r/lobby"];
         let answer = wordraft(&[question, &relay].concat(), b"").await;

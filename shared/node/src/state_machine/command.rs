@@ -153,7 +153,7 @@ impl Command {
             Command::AddText { origin: Origin { characters: Some(_), .. }, .. } => Level::RETENTION,
             Command::SetProgram { .. } | Command::AddText { .. } => Level::PROGRAMS,
             Command::SubmitJob { options, .. } => level_of(options.mode),
-            Command::SubmitJobOf { kind, .. } => kind.level(),
+            Command::SubmitJobOf { kind, options, .. } => kind.level().max(level_of(options.mode)),
             Command::SetFields { .. } => Level::SEQUENCES,
             Command::DeleteResults { .. }
             | Command::ForgetJob { .. }
@@ -222,17 +222,22 @@ impl Command {
 }
 
 /// Returns the level needed to count in this mode.
-const fn level_of(mode: Mode) -> Level {
-    match mode {
+fn level_of(mode: Mode) -> Level {
+    match mode.current() {
         Mode::Unicode | Mode::Whitespace | Mode::Ascii => Level::FIRST,
+        current if current == mode => Level::RETENTION,
         Mode::Words => Level::PROGRAMS,
         Mode::WordsWith(_) => Level::SEQUENCES,
     }
 }
 
-/// Falls back from the default mode to `unicode` if the level is too low. Other modes are never replaced.
+/// Returns the mode in which a cluster at this level counts: the wanted one, its [legacy rules](Mode::legacy), or `unicode` instead of the
+/// default. If none of them is possible, the job is refused for its level.
 pub fn mode_at(level: Level, wanted: Mode) -> Mode {
-    if wanted == Mode::default() && level_of(wanted) > level { Mode::Unicode } else { wanted }
+    match wanted.legacy().filter(|_| level_of(wanted) > level) {
+        Some(legacy) if wanted == Mode::default() && level_of(legacy) > level => Mode::Unicode,
+        legacy => legacy.unwrap_or(wanted),
+    }
 }
 
 /// The result of a command, returned to its proposer.

@@ -54,7 +54,9 @@ impl Job {
     /// Derives the id of a count that a question needs, so that identical requests share one job.
     pub fn common_id(documents: &BTreeSet<DocumentId>, mode: Mode, kind: JobKind) -> JobId {
         let ids: Vec<String> = documents.iter().map(ToString::to_string).collect();
-        let hash = Hash::of(format!("compared {mode} {kind:?} {}", ids.join(" ")).as_bytes());
+        // The legacy rules have the same name.
+        let revision = if mode.legacy() == Some(mode) { "" } else { " 2" };
+        let hash = Hash::of(format!("compared {mode}{revision} {kind:?} {}", ids.join(" ")).as_bytes());
         JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
     }
 

@@ -126,3 +126,27 @@ fn a_job_of_a_later_level_waits_until_all_can_do_it_and_says_for_whom() {
     let expected = [[("sea the", 2), ("the sea", 2), ("déep sea", 1)], [("sea", 3), ("the", 3), ("deep", 1)]];
     assert_eq!(tops, expected.map(|top| top.map(|(word, count)| (word.to_owned(), count)).to_vec()));
 }
+
+#[test]
+fn the_legacy_word_rules_apply_until_all_members_have_the_current_ones() {
+    let (mut cluster, nodes) = cluster_up_to(Level::SEQUENCES, 405);
+    cluster.install(nodes[0], Program::this());
+    cluster.run_for(LONG);
+    check_all_at(&mut cluster, Level::SEQUENCES);
+    let document = upload(&mut cluster, nodes[0], "_Salt_ H₂O\n".as_bytes()).id;
+    let count = |cluster: &mut Cluster, mode| {
+        let (options, kind) = (JobOptions { mode, top: 9, verify: 1 }, JobKind::Words);
+        let request = Request::SubmitJob { job: None, documents: vec![document], options, kind };
+        let Reply::Job(job) = cluster.ask(nodes[0], request).ok()? else { panic!("it is a job") };
+        let top = result(cluster, nodes[0], job.id).summary.top;
+        String::from_utf8(top.into_iter().map(|word| word.prefix).collect::<Vec<_>>().join(&b' ')).ok()
+    };
+    let with_case = Mode::WordsWith(WordOptions::CASE);
+    assert_eq!(count(&mut cluster, Mode::Words).unwrap(), "_salt_ h o ₂");
+    assert_eq!(count(&mut cluster, with_case), None);
+
+    nodes[1..].iter().for_each(|node| cluster.install(*node, Program::this()));
+    check_all_at(&mut cluster, Level::NEWEST);
+    assert_eq!(count(&mut cluster, Mode::Words).unwrap(), "h₂o salt", "cached partials must not be reused");
+    assert_eq!(count(&mut cluster, with_case).unwrap(), "H₂O Salt");
+}

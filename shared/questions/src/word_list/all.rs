@@ -1,6 +1,6 @@
 //! The whole word list of tables in memory. It is kept in a compact form, and expanded one page at a time.
 
-use super::{FrequencyList, Order, Selection};
+use super::{FrequencyList, Order, Selection, is_collated};
 use measures::{DispersionAccumulator, Part};
 use std::convert::Infallible;
 use words::{ByCount, Cursor, Entry, Merge, Mode, Stream, Table};
@@ -12,6 +12,8 @@ pub(super) struct AllWords {
     /// An answer without words.
     outline: FrequencyList,
     order: Order,
+    /// The number of different words, including those left out.
+    unique: u64,
     /// Each word, followed by those of its figures that are not implied: its count, its range and its DP.
     rows: ByCount,
 }
@@ -25,13 +27,15 @@ impl AllWords {
         let outline = FrequencyList::new(mode, texts.iter().map(|text| text.words).sum(), texts.len() as u64);
         let (mut merge, mut rows, mut parts, mut row) =
             (Merge::new(texts), ByCount::new(), Vec::new(), Vec::new());
+        let mut unique = 0;
         let advance = |text: &mut Text<'_>| Ok::<_, Infallible>(text.entries.advance());
         while let Ok(Some((word, count))) =
             merge.next(advance, |text| parts.push(Part { words: text.words, hits: text.count() }))
         {
+            unique += 1;
             let mut dispersion = DispersionAccumulator::of(Part { words: outline.total, hits: count });
             parts.drain(..).for_each(|part| dispersion.add(part));
-            if !word.starts_with(&selection.prefix) || !selection.matches(&Entry { word, count, offset: 0 }) {
+            if !word.starts_with(&selection.prefix) || !selection.shows(&Entry { word, count, offset: 0 }) {
                 continue;
             }
             row.clear();
@@ -51,7 +55,7 @@ impl AllWords {
                 offset: 0,
             });
         }
-        AllWords { outline, order: selection.order, rows }
+        AllWords { outline, order: selection.order, unique, rows }
     }
 
     /// Calls `take` with the first page, which may be empty, and the others.
@@ -59,7 +63,17 @@ impl AllWords {
         &self,
         take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
     ) -> T {
-        let mut words = self.rows.iter().map(|(mut row, count)| {
+        let mut rows = self.rows.iter();
+        let mut sorted: Vec<_> = if is_collated(self.unique) { rows.by_ref().collect() } else { Vec::new() };
+        let figures = size_of::<u64>()
+            * (2 * usize::from(self.outline.texts > 1) + usize::from(self.order == Order::Word));
+        sorted.sort_by(|(one, count), (other, other_count)| {
+            self.order.compare(
+                (&one[..one.len() - figures], *count),
+                (&other[..other.len() - figures], *other_count),
+            )
+        });
+        let mut words = sorted.into_iter().chain(rows).map(|(mut row, count)| {
             let mut pop = || {
                 let number;
                 (row, number) = row.split_last_chunk().expect("it was added");
@@ -99,7 +113,7 @@ mod tests {
 
     #[test]
     fn the_pages_add_up_to_the_answer() {
-        let texts = ["the sea, the deep sea and the sky", "", "sea salt in the sand", "so it is"];
+        let texts = ["the sea, the deep sea and the sky", "", "sea salt in the sand", "so it is élan à ça"];
         for texts in [&texts[..0], &texts[..1], &texts[..2], &texts] {
             for (prefix, min, order) in
                 [("", 1, Order::Count), ("", 2, Order::Word), ("S", 1, Order::Word), ("x", 1, Order::Count)]

@@ -1,4 +1,4 @@
-//! Selects a page of words from a table in one pass, in memory that depends only on the page.
+//! Selects a page of words from a table in byte order, in one pass, in memory that depends only on the page.
 
 use super::Order;
 use crate::{Error, Hidden, invalid_cursor};
@@ -12,7 +12,13 @@ use words::{Entry, Top};
 pub struct Rank {
     /// The word's frequency.
     pub count: u64,
-    offset: u64,
+    pub(super) offset: u64,
+}
+
+impl Rank {
+    pub(super) fn of(entry: &Entry<'_>) -> Rank {
+        Rank { count: entry.count, offset: entry.offset }
+    }
 }
 
 impl fmt::Display for Rank {
@@ -71,14 +77,17 @@ impl Selection {
         self.order == Order::Word || self.only.is_some()
     }
 
-    pub(super) fn matches(&self, entry: &Entry<'_>) -> bool {
-        entry.count >= self.min
-            && self.only.is_none_or(|count| entry.count == count)
+    pub(super) fn shows(&self, entry: &Entry<'_>) -> bool {
+        entry.count >= self.min && !self.hidden.hides(entry.word)
+    }
+
+    fn matches(&self, entry: &Entry<'_>) -> bool {
+        self.only.is_none_or(|count| entry.count == count)
             && self.after.is_none_or(|after| match self.order {
                 Order::Word => entry.offset > after.offset,
                 Order::Count => (after.count, entry.offset) > (entry.count, after.offset),
             })
-            && !self.hidden.hides(entry.word)
+            && self.shows(entry)
     }
 }
 
@@ -96,12 +105,12 @@ pub type Selected = (Vec<(Vec<u8>, Rank)>, Option<Rank>);
 impl Selector<'_> {
     /// Takes the next entry in byte order, and breaks when no later one matters.
     pub fn offer(&mut self, entry: Entry<'_>) -> ControlFlow<()> {
-        let (Entry { word, count, offset, .. }, selection) = (entry, self.selection);
+        let (Entry { word, count, .. }, selection) = (entry, self.selection);
         let (has_prefix, in_order) = (word.starts_with(&selection.prefix), selection.is_in_table_order());
         if has_prefix && selection.matches(&entry) {
             self.matches += 1;
             // `Top` keeps equal scores in the order of arrival.
-            self.top.offer(if in_order { 1 } else { count }, || (word.to_vec(), Rank { count, offset }));
+            self.top.offer(if in_order { 1 } else { count }, || (word.to_vec(), Rank::of(&entry)));
         }
         let is_done = in_order && self.matches > self.limit || !has_prefix && *word > *selection.prefix;
         if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

@@ -140,11 +140,14 @@ impl Tally {
             for_each_word(self.mode, text, &mut self.scratch, |_| self.sums.total += 1);
             return;
         }
+        if self.mode.is_scalar() {
+            return self.count_scalar(text);
+        }
         let mode = self.mode.without_options();
         let respelled = options.map(|options| options.text(text));
         let (original, characters_before) = (text, self.sums.characters);
         let mut text = respelled.as_deref().unwrap_or(text);
-        let normalises = mode == Mode::Words && self.words.is_some();
+        let normalises = mode.is_words() && self.words.is_some();
         let (whole, mut cut_lines) = (text, Vec::new());
         while !text.is_empty() {
             let start = whole.len() - text.len();
@@ -177,7 +180,9 @@ impl Tally {
                     };
                     match mode {
                         // Normalisation is deferred until the end.
-                        Mode::Words => for_each_run(&text[..taken], &mut self.scratch, add),
+                        Mode::Words | Mode::WordsWith(_) => {
+                            for_each_run(&text[..taken], &mut self.scratch, add)
+                        }
                         mode => for_each_word(mode, &text[..taken], &mut self.scratch, add),
                     }
                     taken
@@ -190,8 +195,22 @@ impl Tally {
             self.sums.characters = characters_before + scan(self.instructions, original).1;
         }
         if let Some(words) = &mut self.words {
-            for_each_pair(whole, cut_lines, |pair| words.pairs.add(pair, 1));
+            for_each_pair(mode, whole, cut_lines, |pair| words.pairs.add(pair, 1));
         }
+    }
+
+    /// Counts without the engine. The words are stored in their final form.
+    fn count_scalar(&mut self, text: &[u8]) {
+        let Tally { mode, sums, words: Some(words), scratch, .. } = self else { return };
+        let (by_space, characters) = scan(self.instructions, text);
+        *sums += Sums { lines: count_lines(text), by_space, characters, ..Sums::default() };
+        for_each_word(*mode, text, scratch, |word| {
+            sums.total += 1;
+            words.add(word, 1);
+        });
+        let text = mode.options().map_or(text.into(), |options| options.text(text));
+        let line_ends = (0..text.len()).filter(|at| text[*at] == b'\n').collect();
+        for_each_pair(*mode, &text, line_ends, |pair| words.pairs.add(pair, 1));
     }
 
     /// Adds another tally of the same mode.

@@ -3,7 +3,7 @@
 use super::batch::{Batch, Front};
 use super::simd::InstructionSet;
 use crate::mode::Mode;
-use crate::normalise::{for_each_normalised_at, is_normalised};
+use crate::normalise::{for_each_normalised_at, is_normalised, trimmed};
 use crate::offsets::for_each_token;
 use crate::tokens::lowercase;
 use std::ops::Range;
@@ -28,6 +28,7 @@ impl Tokenizer {
     pub fn for_each(&mut self, text: &[u8], mut each: impl FnMut(&[u8])) {
         match self.mode.options() {
             None => self.for_each_plain(text, |word, _| each(word)),
+            Some(_) if self.mode.is_scalar() => for_each_token(self.mode, text, |word, _| each(word)),
             Some(options) => self.for_each_plain(&options.text(text), |word, _| {
                 if let Some(word) = options.word(word) {
                     each(&word);
@@ -55,7 +56,7 @@ impl Tokenizer {
         let mode = mode.without_options();
         let mut from = 0;
         while from < text.len() {
-            let (rest, batch) = (&text[from..], batch.get_or_insert_with(|| Batch::new(mode == Mode::Words)));
+            let (rest, batch) = (&text[from..], batch.get_or_insert_with(|| Batch::new(mode.is_words())));
             let taken = match batch.fill(*instructions, mode, rest) {
                 Front::Scalar(taken) => {
                     for_each_token(mode, &rest[..taken], |word, at| {
@@ -70,18 +71,17 @@ impl Tokenizer {
                     for edges in batch.words() {
                         let [start, end] = edges.map(usize::from);
                         let (word, at) = (&batch.lower()[start..end], from + start..from + end);
-                        if mode == Mode::Ascii
-                            || word.is_ascii()
-                            || mode == Mode::Words && is_normalised(word)
-                        {
-                            each(word, at);
+                        if mode == Mode::Ascii || word.is_ascii() || mode.is_words() && is_normalised(word) {
+                            each(trimmed(mode, word), at);
                             continue;
                         }
                         match (mode, str::from_utf8(word)) {
                             (_, Err(_)) => each(word, at),
-                            (Mode::Words, Ok(word)) => for_each_normalised_at(word, scratch, |seen, part| {
-                                each(seen, at.start + part.start..at.start + part.end);
-                            }),
+                            (Mode::Words | Mode::WordsWith(_), Ok(word)) => {
+                                for_each_normalised_at(mode, word, scratch, |seen, part| {
+                                    each(seen, at.start + part.start..at.start + part.end);
+                                })
+                            }
                             (_, Ok(word)) => each(lowercase(word, scratch), at),
                         }
                     }

@@ -6,7 +6,7 @@ use super::keys::Keys;
 use super::vocabulary::Vocabulary;
 use crate::hyphens::respell_pair;
 use crate::mode::Mode;
-use crate::normalise::{for_each_normalised, is_normalised};
+use crate::normalise::{for_each_normalised, is_normalised, trimmed};
 use crate::options::WordOptions;
 use crate::tokens::{has_uppercase, lowercase};
 
@@ -115,16 +115,16 @@ impl WordMap {
                     add(word);
                 }
             }),
-            Mode::WordsWith(options) => {
-                self.normalise(Mode::Words);
-                self.apply(options);
+            _ if mode.is_scalar() => {}
+            Mode::Words | Mode::WordsWith(_) => {
+                self.respell(|word, scratch, add| {
+                    match Some(word).filter(|word| !is_normalised(word)).map(std::str::from_utf8) {
+                        Some(Ok(text)) => for_each_normalised(mode, text, scratch, add),
+                        _ => add(trimmed(mode, word)),
+                    }
+                });
+                mode.options().into_iter().for_each(|options| self.apply(options));
             }
-            Mode::Words => self.respell(|word, scratch, add| {
-                match Some(word).filter(|word| !is_normalised(word)).map(std::str::from_utf8) {
-                    Some(Ok(text)) => for_each_normalised(text, scratch, add),
-                    _ => add(word),
-                }
-            }),
         }
     }
 
@@ -146,12 +146,12 @@ impl WordMap {
         });
     }
 
-    /// Rewrites the non-ASCII words. This is deferred to the end, so that it runs once per distinct word.
+    /// Rewrites the words that are not [plain](is_plain). This is done at the end, so that it runs once per distinct word.
     fn respell(&mut self, spell: impl Fn(&[u8], &mut Vec<u8>, &mut dyn FnMut(&[u8]))) {
-        self.respell_if(|is_ascii| !is_ascii, spell);
+        self.respell_if(|is_plain| !is_plain, spell);
     }
 
-    /// Replaces words with the output of `spell`. `is_asked` selects them by whether they are ASCII.
+    /// Replaces words with the output of `spell`. `is_asked` selects them by whether they are plain.
     fn respell_if(
         &mut self,
         is_asked: impl Fn(bool) -> bool,
@@ -159,7 +159,7 @@ impl WordMap {
     ) {
         let (mut changed, mut scratch) = (WordMap::new(), Vec::new());
         let mut change = |word: &[u8], count: &mut u64| {
-            if is_asked(word.is_ascii()) {
+            if is_asked(word.is_ascii() && !word.starts_with(b"_") && !word.ends_with(b"_")) {
                 let times = std::mem::take(count);
                 spell(word, &mut scratch, &mut |new| match new == word {
                     true => *count = times,
@@ -168,7 +168,7 @@ impl WordMap {
             }
         };
         let mut change_key = |low: u64, high: u64, count: &mut u64| {
-            if is_asked((low | high) & 0x8080_8080_8080_8080 == 0) {
+            if is_asked(is_plain(low) & is_plain(high)) {
                 let number = u128::from(high) << 64 | u128::from(low);
                 change(bytes(&number.to_le_bytes()), count);
             }
@@ -178,4 +178,11 @@ impl WordMap {
         self.other.counts_mut(change);
         self.absorb(changed);
     }
+}
+
+/// Whether these eight bytes of a word are ASCII, and none is an underscore.
+#[inline(always)]
+fn is_plain(bytes: u64) -> bool {
+    const ONES: u64 = u64::MAX / 0xff;
+    (bytes | (bytes ^ (ONES * u64::from(b'_'))).wrapping_sub(ONES)) & (ONES << 7) == 0
 }

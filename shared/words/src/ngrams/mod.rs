@@ -4,7 +4,7 @@
 //! − 1 closed words as well as its open text ([`Edges`]). Neither side alone holds an n-gram, so `last` of one piece
 //! and `first` of the next yield exactly the n-grams that neither has counted.
 //!
-//! A word hyphenated at a line end counts as two words here.
+//! A word hyphenated at a line end counts as two words here. No n-gram crosses a [record boundary](Mode::has_records).
 
 mod interner;
 mod local;
@@ -78,6 +78,8 @@ pub struct NgramEdges {
 struct Border {
     first: Vec<Vec<u8>>,
     last: Vec<Vec<u8>>,
+    /// The piece has a record boundary. The lists then hold only words of its first and last record.
+    has_boundary: bool,
 }
 
 impl NgramEdges {
@@ -124,6 +126,9 @@ impl NgramEdges {
                 out.extend_from_slice(word);
             }
         }
+        if mode.has_records() {
+            out.push(self.words.has_boundary.into());
+        }
         out
     }
 
@@ -145,11 +150,12 @@ impl NgramEdges {
             };
             (0..count).map(|_| word()).collect::<Result<Vec<_>, DecodeError>>()
         };
-        let words = Border { first: words()?, last: words()? };
-        let has_all = words.first.len() < border;
-        let is_canonical = words.first.len() == words.last.len()
-            && (!has_all || words.first == words.last)
-            && (words.first.is_empty() || matches!(text, Edges::Cut { .. }));
+        let (first, last) = (words()?, words()?);
+        let has_boundary = mode.has_records() && decoder.length("boundary", 1)? == 1;
+        let are_of_one_record = first.len() == last.len() && (first.len() == border || first == last);
+        let words = Border { first, last, has_boundary };
+        let is_canonical = (has_boundary || are_of_one_record)
+            && (words == Border::default() || matches!(text, Edges::Cut { .. }));
         match decoder.rest().len() {
             0 if is_canonical => Ok((mode, NgramEdges { text, words })),
             0 => Err(DecodeError::NotCanonical),

@@ -5,7 +5,7 @@ use super::{Border, NgramLength};
 use crate::edges::CountError;
 use crate::engine::{Tokenizer, count_lines};
 use crate::mode::Mode;
-use base::limits;
+use base::{RECORD_BOUNDARY, limits};
 
 /// The longest n-gram of words of this size, with its spaces, still fits in a table entry.
 const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / NgramLength::MAX as usize - 1;
@@ -95,6 +95,17 @@ impl<L: Listener> Scanner<L> {
     pub fn count(&mut self, text: &[u8]) -> Border {
         self.bytes += text.len() as u64;
         self.lines += count_lines(text);
+        if !self.mode.has_records() || !text.contains(&RECORD_BOUNDARY) {
+            return self.count_record(text);
+        }
+        let mut records = text.split(|byte| *byte == RECORD_BOUNDARY);
+        let first = self.count_record(records.next().unwrap_or_default()).first;
+        let last = self.count_record(records.next_back().unwrap_or_default()).last;
+        records.for_each(|record| _ = self.count_record(record));
+        Border { first, last, has_boundary: true }
+    }
+
+    fn count_record(&mut self, text: &[u8]) -> Border {
         self.window.words = 0;
         let mut first = Vec::new();
         let mut reader = std::mem::replace(&mut self.reader, Tokenizer::new(self.mode));
@@ -107,7 +118,8 @@ impl<L: Listener> Scanner<L> {
         self.reader = reader;
         self.flush();
         let last = (0..self.window.words.min(self.length - 1)).rev();
-        Border { first, last: last.map(|back| self.words.word(self.window.number(back)).to_vec()).collect() }
+        let last = last.map(|back| self.words.word(self.window.number(back)).to_vec()).collect();
+        Border { first, last, has_boundary: false }
     }
 
     /// Scans the n-grams that span two neighbouring pieces.
@@ -116,8 +128,14 @@ impl<L: Listener> Scanner<L> {
         left.last.iter().chain(&right.first).for_each(|word| self.push(word));
         self.flush();
         let max = self.length - 1;
-        left.first.extend(right.first);
-        left.first.truncate(max);
+        if !left.has_boundary {
+            left.first.extend(right.first);
+            left.first.truncate(max);
+        }
+        if right.has_boundary {
+            left.last.clear();
+        }
+        left.has_boundary |= right.has_boundary;
         left.last.extend(right.last);
         left.last.drain(..left.last.len().saturating_sub(max));
         left

@@ -7,6 +7,7 @@ mod ngrams;
 mod partitions;
 mod ranges;
 mod results;
+mod rules;
 mod segments;
 pub(super) mod texts;
 mod unicode;

@@ -51,9 +51,12 @@ fn length() -> impl Strategy<Value = NgramLength> {
 }
 
 pub(super) fn expected(mode: Mode, length: NgramLength, text: &[u8]) -> Plain {
-    let lines = text.split_inclusive(|&byte| byte == b'\n');
-    let words: Vec<Vec<u8>> = lines.flat_map(|line| reference::words(mode, line)).collect();
-    count_plainly(words.windows(length.get().into()).map(|words| words.join(&b' ')))
+    let ngrams = |record: &[u8]| {
+        let lines = record.split_inclusive(|&byte| byte == b'\n');
+        let words: Vec<Vec<u8>> = lines.flat_map(|line| reference::words(mode, line)).collect();
+        words.windows(length.get().into()).map(|words| words.join(&b' ')).collect::<Vec<_>>()
+    };
+    count_plainly(text.split(|byte| *byte == base::RECORD_BOUNDARY && mode.has_records()).flat_map(ngrams))
 }
 
 proptest! {

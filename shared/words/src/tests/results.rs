@@ -125,9 +125,9 @@ fn csv_quotes_what_needs_it_and_keeps_bytes() {
 #[test]
 fn modes_read_back_what_they_print() {
     let modes = (0..=u8::MAX).filter_map(Mode::from_byte);
-    assert_eq!(modes.clone().count(), Mode::ALL.len() + 15);
+    assert_eq!(modes.clone().count(), Mode::ALL.len() + 63 + 16, "with options, and with the legacy rules");
     for mode in modes {
-        assert_eq!(mode.to_string().parse(), Ok(mode));
+        assert_eq!(mode.to_string().parse(), Ok(mode.current()));
         assert_eq!(serde_json::to_string(&mode).unwrap(), format!("\"{mode}\""));
     }
     assert_eq!(Mode::default(), Mode::Words);

@@ -13,6 +13,7 @@ use super::super::text;
 use super::figures::{bar, without};
 use questions::Answer as _;
 use questions::dispersion::{GroupView, SpreadList, SpreadView};
+use questions::fields::positions;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -156,10 +157,9 @@ fn Groups(props: &GroupsProps) -> Html {
 /// The points of a plot, if all values are numbers, such as years.
 fn points(groups: &[GroupView]) -> Option<Vec<(f64, f64)>> {
     let said = groups.iter().filter_map(|group| group.value.as_ref().map(|value| (value, group.per_million)));
-    let points: Option<Vec<(f64, f64)>> = said
-        .map(|(value, rate)| Some((value.trim().parse().ok().filter(|at: &f64| at.is_finite())?, rate)))
-        .collect();
-    points.filter(|points| points.len() >= POINTS_MIN)
+    let axis =
+        positions(said.clone().map(|(value, _)| value.as_str())).filter(|axis| axis.len() >= POINTS_MIN)?;
+    Some(axis.into_iter().zip(said.map(|(_, rate)| rate)).collect())
 }
 
 /// A line suggests interpolation, which single texts and gaps between years do not support.

@@ -15,6 +15,7 @@ use super::figures::without;
 use super::question::{BY_TEXT, Question};
 use super::tabular;
 use questions::Answer as _;
+use questions::fields::{number_of, positions};
 use questions::frequencies::FrequencyTable;
 use web_sys::{HtmlSelectElement, window};
 use yew::prelude::*;
@@ -160,15 +161,16 @@ fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
             .sum::<usize>()
             >= stored
     };
-    let numeric = fields
-        .iter()
-        .filter(is_usual)
-        .filter(|field| field.values.iter().all(|value| number(&value.label).is_some()));
-    numeric.min_by_key(|field| !field.name.eq_ignore_ascii_case("year")).map(|field| field.name.as_str())
-}
-
-fn number(value: &str) -> Option<f64> {
-    value.trim().parse().ok().filter(|number: &f64| number.is_finite())
+    let is_year = |field: &Field| field.name.eq_ignore_ascii_case("year");
+    let numeric = fields.iter().filter(is_usual).filter(|field| {
+        let mut values = field.values.iter().map(|value| value.label.as_str());
+        if is_year(field) {
+            values.all(|value| number_of(value).is_some())
+        } else {
+            positions(values).is_some()
+        }
+    });
+    numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.as_str())
 }
 
 /// The data of one chart.
@@ -199,10 +201,11 @@ impl Series {
             .filter(|column| column.name.is_none())
             .map(|column| column.documents.len())
             .sum();
-        let is_numeric = table.by.is_some() && columns.iter().all(|(_, name, _)| number(name).is_some());
+        let axis = table.by.as_ref().and_then(|_| positions(columns.iter().map(|(_, name, _)| *name)));
+        let is_numeric = axis.is_some();
         let placed = columns.iter().enumerate().map(|(order, (_, name, total))| {
             let short = name_of(table, name, folder);
-            (short, number(name).filter(|_| is_numeric).unwrap_or(order as f64), *total as f64)
+            (short, axis.as_ref().map_or(order as f64, |axis| axis[order]), *total as f64)
         });
         let chart = |rows: &[questions::frequencies::FrequencyRow]| {
             let lines = rows.iter().map(|row| {

@@ -42,12 +42,14 @@ pub fn Word(props: &Props) -> Html {
     let answer = use_answer::<SpreadList>(format!("dispersion?{asked}"));
     let spread = answer.as_deref().and_then(|answer| answer.as_ref().ok());
     let rank = use_rank(model, phrase, *mode, spread);
+    let hint = questions::question_mark_hint(phrase)
+        .unwrap_or("* stands for any letters: sea* also finds seas and seaside");
     html! {
         <div id="word">
             <h2 class="asked">{ "“" }<bdi>{ phrase.clone() }</bdi>{ "”" }{ among.clone() }</h2>
             <div class="headline">{ spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank)) }</div>
             if spread.is_some_and(|spread| spread.hits == 0) {
-                <p>{ "No hits in these texts. A * stands for any letters: sea* also finds seas and seaside." }</p>
+                <p>{ format!("No hits in these texts. A {hint}.") }</p>
             } else if place::only_watches() {
                 <p class="quiet">{ text::NO_LINES }</p>
             } else if answer.is_none() || spread.is_some() {
