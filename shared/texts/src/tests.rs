@@ -15,12 +15,12 @@ fn zipped(parts: &[(&str, &[u8])]) -> Vec<u8> {
     writer.finish().unwrap().into_inner()
 }
 
-fn read_all(name: &str, file: &[u8]) -> Result<Collected, Refusal> {
+pub fn read_all(name: &str, file: &[u8]) -> Result<Collected, Refusal> {
     let mut texts = Collected::default();
     read(name, file, Options::default(), &mut texts).map(|()| texts)
 }
 
-fn check(name: &str, file: &[u8], kind: Kind, expected: &str) {
+pub fn check(name: &str, file: &[u8], kind: Kind, expected: &str) {
     let texts = read_all(name, file).unwrap_or_else(|refusal| panic!("{name}: {refusal}"));
     assert_eq!((texts.texts[0].1, texts.all().as_str()), (Some(kind), expected), "{name}");
 }

@@ -1,0 +1,191 @@
+//! Reader for e-mail: each message of a file or mailbox is one text, with its sender, date and subject as fields.
+//!
+//! A mailbox is streamed, so only one message is in memory at a time.
+
+mod mime;
+
+use crate::kind::is_header_line;
+use crate::unpack::LargeFilePermit;
+use crate::writer::TextWriter;
+use crate::{Kind, Metadata, Note, Reader, Refusal};
+use base::limits;
+use mime::Content;
+use std::io::{BufRead, BufReader, Read};
+
+/// One message with its attachments. Mail servers accept much less.
+const MESSAGE_BYTES_MAX: usize = 128 << 20;
+
+/// Writes the text of a web page that was saved as one file with its pictures (MHTML).
+pub fn web_archive(bytes: &[u8], out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    Content::of(bytes)?.write(None, out).map(drop)
+}
+
+impl Reader<'_> {
+    pub(crate) fn mail(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
+        let mut mailbox = Mailbox { file: BufReader::new(file), next: Vec::new(), has_separators: false };
+        let mut attachments = 0;
+        for number in 1..=limits::ARCHIVE_ENTRIES_MAX {
+            let message = mailbox.next_message(&mut self.permit)?;
+            let is_last = mailbox.next.is_empty();
+            if is_last && number == 1 {
+                return self.message(name, strip_apple_framing(&message), &mut attachments, true);
+            }
+            let name = format!("{name}, message {number}");
+            match self.message(&name, &message, &mut attachments, is_last) {
+                Err(Refusal::Io(error)) => return Err(error.into()),
+                Err(refusal) => self.texts.refused(&name, refusal)?,
+                Ok(()) => {}
+            }
+            if is_last {
+                return Ok(());
+            }
+        }
+        Err(Refusal::TooLarge { what: "mailbox", max: format!("{} messages", limits::ARCHIVE_ENTRIES_MAX) })
+    }
+
+    /// The last message carries the note about the `attachments` of all.
+    fn message(
+        &mut self,
+        name: &str,
+        message: &[u8],
+        attachments: &mut usize,
+        is_last: bool,
+    ) -> Result<(), Refusal> {
+        let content = Content::of(message)?;
+        self.texts.begin(name, Kind::Mail)?;
+        let mut out = TextWriter::new(self.texts);
+        let encoding = content.write(self.options.encoding, &mut out)?;
+        out.flush()?;
+        *attachments += content.attachments;
+        let note = (is_last && *attachments > 0).then_some(Note::Attachments { count: *attachments });
+        Ok(self.texts.end(Metadata { encoding, notes: Vec::from_iter(note), fields: content.fields })?)
+    }
+}
+
+/// Splits an mbox file into messages. Any other file is one message.
+struct Mailbox<R> {
+    file: R,
+    /// The first header line of the next message. Empty at the end of the file.
+    next: Vec<u8>,
+    has_separators: bool,
+}
+
+impl<R: BufRead> Mailbox<R> {
+    fn next_message(&mut self, permit: &mut Option<LargeFilePermit>) -> Result<Vec<u8>, Refusal> {
+        let (mut message, mut separator) = (std::mem::take(&mut self.next), None);
+        loop {
+            let start = message.len();
+            let Some(left) = MESSAGE_BYTES_MAX.checked_sub(start) else {
+                return Err(Refusal::TooLarge {
+                    what: "e-mail",
+                    max: format!("{} MB", MESSAGE_BYTES_MAX >> 20),
+                });
+            };
+            if start as u64 > limits::SMALL_FILE_BYTES {
+                permit.get_or_insert_with(LargeFilePermit::acquire);
+            }
+            if self.file.by_ref().take(left as u64 + 1).read_until(b'\n', &mut message)? == 0 {
+                return Ok(message);
+            }
+            let line = &message[start..];
+            if start == 0 && (line.starts_with(b"From ") || line.trim_ascii().is_empty()) {
+                self.has_separators |= line.starts_with(b"From ");
+                message.clear();
+            } else if let Some(end) = separator.take().filter(|_| is_header_line(line)) {
+                self.next = message.split_off(start);
+                message.truncate(end);
+                return Ok(message);
+            } else if self.has_separators && is_separator(line) {
+                separator = Some(start);
+            } else if self.has_separators && line.starts_with(b">From ") {
+                message.remove(start);
+            }
+        }
+    }
+}
+
+/// `From ben@example.org Mon Jan  1 10:00:00 2024`. Not all programs escape the sentences that start with "From".
+fn is_separator(line: &[u8]) -> bool {
+    line.strip_prefix(b"From ").is_some_and(|rest| {
+        !rest.trim_ascii().contains(&b' ')
+            || rest.windows(3).any(|time| matches!(time, [b'0'..=b'9', b':', b'0'..=b'9']))
+    })
+}
+
+/// Apple Mail (.emlx) writes the length of the message before it, and a property list after it.
+fn strip_apple_framing(file: &[u8]) -> &[u8] {
+    let framed = memchr::memchr(b'\n', file).and_then(|end| {
+        let length: usize = std::str::from_utf8(&file[..end]).ok()?.trim().parse().ok()?;
+        let rest = &file[end + 1..];
+        Some(rest.get(..length).unwrap_or(rest))
+    });
+    framed.unwrap_or(file)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::{check, read_all};
+
+    fn multipart(subtype: &str, parts: &[&str]) -> String {
+        let parts: String = parts.iter().map(|part| format!("--{subtype}\n{part}\n")).collect();
+        format!(
+            "From: a@b.example\nContent-Type: multipart/{subtype};\n boundary={subtype}\n\nno\n{parts}--{subtype}--\nno"
+        )
+    }
+
+    #[test]
+    fn each_message_of_a_mailbox_is_a_text_with_fields() {
+        let mailbox = "From a Mon Jan  1 10:00:00 2024\nFrom: Ann <Ann@b.example>\nSubject: =?utf-8?q?Caf=C3=A9?=\n\
+            Date: 1 Jan 2024 10:00 +0100\n\n>From here\nFrom now on\nPS: yes\n\nFrom - 11:00\nFrom: b@b.example\n\ntwo\n";
+        let texts = read_all("Inbox", mailbox.as_bytes()).unwrap();
+        assert_eq!(texts.all(), "From here\nFrom now on\nPS: yes\ntwo\n");
+        assert_eq!(texts.texts[1].0, "Inbox, message 2");
+        let fields = [("sender", "ann@b.example"), ("date", "2024-01-01"), ("subject", "Café")];
+        assert_eq!(texts.fields[0], fields.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    }
+
+    #[test]
+    fn bodies_are_decoded() {
+        for message in [
+            &b"Content-Transfer-Encoding: Base64\r\n\r\ndGhlIGNh\r\nZsOp\r\n"[..],
+            b"Content-Type: text/plain; charset=latin1\nContent-Transfer-Encoding: quoted-printable\n\nthe c= \naf=E9",
+            b"Content-Type: text/plain; format=flowed; delsp=yes\n\nthe ca \nf\xC3\xA9",
+            b"Content-Type: text/plain; charset=utf-7\n\nthe caf+AOk-",
+            b"Subject: undeclared\n\nthe caf\xE9",
+            b"16  \nTo: a\n\nthe caf\xC3\xA9<plist/>",
+        ] {
+            check("a.eml", message, Kind::Mail, "the café\n");
+        }
+    }
+
+    #[test]
+    fn one_alternative_is_read_and_attachments_are_reported() {
+        let body = multipart("alternative", &["\n ", "Content-Type: text/html\n\n<p>once</p>", "\nonce"]);
+        let forwarded = "Content-Type: message/rfc822\n\nSubject: no\n\nforwarded";
+        let message = multipart("mixed", &[&body, "Content-Disposition: attachment\n\nno", forwarded]);
+        let texts = read_all("1", message.as_bytes()).unwrap();
+        assert_eq!(texts.all(), "once\n\x0Bforwarded\n");
+        assert_eq!(texts.notes, [Note::Attachments { count: 1 }]);
+    }
+
+    #[test]
+    fn a_web_archive_is_read_as_its_page() {
+        let parts = ["Content-Type: text/html\n\n<p>page</p>", "Content-Type: text/html\n\nadvertisement"];
+        check("a.mht", multipart("related", &parts).as_bytes(), Kind::WebArchive, "page\n");
+    }
+
+    #[test]
+    fn encrypted_and_oversized_messages_are_refused() {
+        for (message, cause) in [
+            (multipart("encrypted", &["\nx"]), "encrypted"),
+            ("Content-Type: message/rfc822\n\n".repeat(mime::DEPTH_MAX + 1), "nested"),
+            (multipart("mixed", &["\nx"; mime::PARTS_MAX]), "parts"),
+            (format!("To:{}", "x".repeat(mime::HEADER_BYTES_MAX - 2)), "headers"),
+            (format!("To:\n\n{}", "x".repeat(MESSAGE_BYTES_MAX - 4)), "128 MB"),
+        ] {
+            let refusal = read_all("a.eml", message.as_bytes()).err().expect(cause).to_string();
+            assert!(refusal.contains(cause), "{refusal}");
+        }
+    }
+}
