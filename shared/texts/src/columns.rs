@@ -3,11 +3,14 @@
 //! [`Column`] finds the header and passes each cell below it to a [`CellSink`], which makes it either a line of one text
 //! or a text of its own. All table formats therefore behave alike.
 
+mod grid;
 mod records;
 mod row_texts;
 
+pub use grid::{Break, Grid, Layout};
 pub use row_texts::Rows;
 
+use crate::kind::{has_extension, narrowed};
 use crate::refusal::Refusal;
 use crate::unpack::LargeFilePermit;
 use crate::writer::TextWriter;
@@ -24,27 +27,26 @@ const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// How many column names an error message lists.
 const NAMED_MAX: usize = 12;
 
-/// Extensions of delimited text files.
-const DELIMITED: [&str; 3] = ["csv", "tsv", "tab"];
-const RECORDS: [&str; 2] = ["jsonl", "ndjson"];
-
 pub fn is_table(name: &str) -> bool {
-    is_delimited(name) || has_extension(name, &RECORDS)
+    is_delimited(name) || has_extension(name, "json jsonl ndjson")
 }
 
 /// Whether the extension is that of CSV or TSV.
 pub fn is_delimited(name: &str) -> bool {
-    has_extension(name, &DELIMITED)
+    has_extension(name, "csv tsv tab")
 }
 
-fn has_extension(name: &str, extensions: &[&str]) -> bool {
-    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
-    extensions.iter().any(|other| extension.eq_ignore_ascii_case(other))
+/// The index of a column that is selected by its number.
+pub fn number_of(column: &str) -> Option<usize> {
+    column.trim().parse::<usize>().ok()?.checked_sub(1)
 }
 
 /// Whether `head` looks like the start of a table with this column, whatever the file's extension.
 pub fn has_column(head: &[u8], column: &str) -> bool {
-    let head = String::from_utf8_lossy(head);
+    let head = encoding_rs::UTF_8.decode(head).0;
+    if number_of(column).is_some() {
+        return head.lines().take(3).all(|line| line.contains('\t'));
+    }
     let is_row = |line: &str| line.bytes().any(|byte| DELIMITERS.contains(&byte));
     head.lines().any(|line| is_row(line) && is_header(line, column))
         || head.trim_start().starts_with(['{', '[']) && head.contains(&format!("\"{}\"", column.trim()))
@@ -70,6 +72,7 @@ impl CellSink for TextWriter<'_> {
         _: &mut dyn Iterator<Item = (&str, Cow<'_, str>)>,
     ) -> Result<(), Refusal> {
         self.push(cell)?;
+        self.end_record();
         Ok(self.end_line()?)
     }
 }
@@ -88,6 +91,17 @@ impl<'a> Column<'a> {
         Column { name: name.trim(), at: None, header: Vec::new(), rows: 0 }
     }
 
+    /// For a table whose header is not one of its rows.
+    pub fn with_header(
+        name: &'a str,
+        header: &[&str],
+        cells: &mut dyn CellSink,
+    ) -> Result<Column<'a>, Refusal> {
+        let mut column = Column::new(name);
+        column.take(header, cells)?;
+        if column.at.is_some() { Ok(Column { rows: 0, ..column }) } else { Err(column.missing()) }
+    }
+
     pub fn take(&mut self, row: &[impl AsRef<str>], cells: &mut dyn CellSink) -> Result<(), Refusal> {
         self.rows += 1;
         if let Some(at) = self.at {
@@ -99,6 +113,17 @@ impl<'a> Column<'a> {
         }
         self.at = row.iter().position(|cell| is_same(cell.as_ref(), self.name));
         let names = row.iter().filter(|cell| !cell.as_ref().trim().is_empty()).count();
+        // A row with a single name among several cells is a title.
+        if self.at.is_none() && names >= row.len().min(2) {
+            self.at = number_of(self.name).filter(|at| *at < row.len());
+            // A first row with a number in it is data, so the table has no header.
+            if let Some(at) = self.at
+                && row.iter().any(|cell| cell.as_ref().trim().parse::<f64>().is_ok())
+            {
+                self.header = vec![String::new(); row.len()];
+                return cells.take(self.rows, row[at].as_ref(), &mut std::iter::empty());
+            }
+        }
         if self.at.is_some() || names > self.header.len() {
             self.header = row.iter().map(|cell| cell.as_ref().trim().to_owned()).collect();
         }
@@ -136,16 +161,29 @@ pub fn read(
     let (mut head, row_bytes) = (Vec::new(), Cell::new(0));
     let mut text = TableText { text, permit, row_bytes: &row_bytes, is_after_cr: false };
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(unwrapped)?;
-    let (start, text) = (String::from_utf8_lossy(&head), head.as_slice().chain(text));
+    let declaration = declaration_bytes(&head);
+    let (start, text) = (String::from_utf8_lossy(&head), head[declaration..].chain(text));
     if start.trim_start().starts_with(['{', '[']) {
-        return records::read(text, name, cells, &row_bytes);
+        let key = number_of(name).and_then(|at| records::key_at(&start, at));
+        return records::read(text, key.as_deref().unwrap_or(name), cells, &row_bytes);
     }
     let mut column = Column::new(name);
-    for row in rows(text, start.lines().find(|line| is_header(line, name)).unwrap_or(&start)) {
+    let is_named = declaration == 0 && number_of(name).is_none();
+    for row in rows(text, start.lines().find(|line| is_named && is_header(line, name)).unwrap_or(&start)) {
         row_bytes.set(0);
         column.take(&row?.iter().collect::<Vec<_>>(), cells)?;
     }
     column.end()
+}
+
+/// The length of Excel's first line `sep=;` without its line end, or 0 if there is none.
+fn declaration_bytes(head: &[u8]) -> usize {
+    let line = head.split(|byte| b"\r\n".contains(byte)).next().unwrap_or_default();
+    let text = line.strip_prefix(b"\"").unwrap_or(line);
+    let is_declaration = text.split_at_checked(4).is_some_and(|(key, value)| {
+        key.eq_ignore_ascii_case(b"sep=") && !value.iter().any(u8::is_ascii_alphanumeric)
+    });
+    if is_declaration { line.len() } else { 0 }
 }
 
 /// Converts CRLF and CR to LF, and limits the size of a row: after a stray quote, the rest of the file is one.
@@ -200,13 +238,17 @@ pub fn rows<R: Read>(
 }
 
 /// Recovers a refusal that a `Read` adapter has wrapped, so that the rest of an archive is still read.
-fn unwrapped(error: io::Error) -> Refusal {
+pub fn unwrapped(error: io::Error) -> Refusal {
     error.downcast().unwrap_or_else(Refusal::Io)
 }
 
-/// Returns the most frequent delimiter in the first non-blank line.
+/// Returns the most frequent delimiter in the first line that has any, among those that may be the header.
 pub fn delimiter_of(text: &str) -> u8 {
-    let header = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
+    let header = text
+        .lines()
+        .take(ROWS_ABOVE_MAX)
+        .find(|line| line.bytes().any(|byte| DELIMITERS.contains(&byte)))
+        .unwrap_or_default();
     let count = |delimiter: &u8| header.bytes().filter(|byte| byte == delimiter).count();
     DELIMITERS.into_iter().rev().max_by_key(count).unwrap_or(b',')
 }
@@ -216,10 +258,13 @@ fn is_header(line: &str, name: &str) -> bool {
         .any(|cell| is_same(cell.trim().trim_matches('"'), name.trim()))
 }
 
-/// Replaces the delimiters of a CSV stream with tabs. Otherwise the two cells `1,1990` would be counted as one number.
-pub struct CsvToTabs {
+/// Ends each cell of a CSV stream with a record boundary, and replaces the delimiters with tabs.
+/// Otherwise the two cells `1,1990` would be counted as one number.
+pub struct CellSeparator {
     delimiter: u8,
     at: CsvState,
+    /// How much of a `sep=` line is still to be dropped.
+    skipped_bytes: usize,
 }
 
 #[derive(Clone, Copy)]
@@ -231,27 +276,36 @@ enum CsvState {
     Closed,
 }
 
-impl CsvToTabs {
-    /// Returns `None` unless the file is delimited by commas or semicolons. `head` is its first bytes.
-    pub fn of(name: &str, head: &[u8]) -> Option<CsvToTabs> {
-        let delimiter = delimiter_of(&String::from_utf8_lossy(head));
-        let joins_digits = matches!(delimiter, b',' | b';');
-        (is_delimited(name) && joins_digits).then_some(CsvToTabs { delimiter, at: CsvState::Start })
+impl CellSeparator {
+    /// Returns `None` unless the file is CSV or TSV. `head` is its first bytes.
+    pub fn of(name: &str, head: &[u8]) -> Option<CellSeparator> {
+        let head = is_delimited(name).then(|| narrowed(head))?;
+        let has_tabs = has_extension(name, "tsv tab") && head.contains(&b'\t');
+        let delimiter = if has_tabs { b'\t' } else { delimiter_of(&String::from_utf8_lossy(&head)) };
+        Some(CellSeparator { delimiter, at: CsvState::Start, skipped_bytes: declaration_bytes(&head) })
     }
 
     pub fn convert(&mut self, piece: &[u8]) -> Vec<u8> {
-        let mut converted = piece.to_vec();
-        for byte in &mut converted {
-            self.at = match (self.at, *byte) {
+        let skipped = self.skipped_bytes.min(piece.len());
+        self.skipped_bytes -= skipped;
+        let mut converted = Vec::with_capacity(piece.len() * 2);
+        for mut byte in piece[skipped..].iter().copied() {
+            self.at = match (self.at, byte) {
                 (CsvState::Quoted, b'"') => CsvState::Closed,
-                (CsvState::Quoted, _) | (CsvState::Start | CsvState::Closed, b'"') => CsvState::Quoted,
-                (_, b'\n' | b'\r') => CsvState::Start,
-                (_, other) if other == self.delimiter => {
-                    *byte = b'\t';
+                (CsvState::Start | CsvState::Closed, b'"') => CsvState::Quoted,
+                // Most TSV has no quoting, so a tab ends even a cell that starts with a quote.
+                (CsvState::Quoted, _) if byte != b'\t' || self.delimiter != b'\t' => CsvState::Quoted,
+                (CsvState::Start, b'\n' | b'\r') => CsvState::Start,
+                _ if byte == self.delimiter || matches!(byte, b'\n' | b'\r') => {
+                    converted.push(base::RECORD_BOUNDARY);
+                    if byte == self.delimiter {
+                        byte = b'\t';
+                    }
                     CsvState::Start
                 }
                 _ => CsvState::Middle,
             };
+            converted.push(if byte == base::RECORD_BOUNDARY { b' ' } else { byte });
         }
         converted
     }
@@ -315,7 +369,7 @@ mod tests {
             "{\"id\":1,\"answer\":\"yes, please\"}\n{\"id\":2,\"answer\":\"no\"}\n",
             "[{\"answer\":\"yes, please\"},{\"answer\":\"no\"}]",
         ] {
-            assert_eq!(column(table, " answer").as_deref(), Ok("yes, please\nno\n"), "{table}");
+            assert_eq!(column(table, " answer").as_deref(), Ok("yes, please\x0B\nno\x0B\n"), "{table}");
         }
     }
 
@@ -362,14 +416,13 @@ mod tests {
     #[test]
     fn delimiters_become_tabs_except_within_quotes() {
         let table = "id,year,text\n1,1990,\"two, \"\"or\"\" 1,000\"\n2,1991,6\" wide,x\n";
-        let mut to_tabs = CsvToTabs::of("a.CSV", table.as_bytes()).unwrap();
+        let mut separator = CellSeparator::of("a.CSV", table.as_bytes()).unwrap();
         let converted: Vec<u8> =
-            table.as_bytes().chunks(7).flat_map(|piece| to_tabs.convert(piece)).collect();
+            table.as_bytes().chunks(7).flat_map(|piece| separator.convert(piece)).collect();
         let expected = "id\tyear\ttext\n1\t1990\t\"two, \"\"or\"\" 1,000\"\n2\t1991\t6\" wide\tx\n";
-        assert_eq!(String::from_utf8(converted).unwrap(), expected);
-        assert!(CsvToTabs::of("a.txt", table.as_bytes()).is_none());
-        assert!(
-            CsvToTabs::of("a.csv", b"id\tyear\n").is_none() && CsvToTabs::of("a.jsonl", b"[1,2]").is_none()
-        );
+        let converted = String::from_utf8(converted).unwrap();
+        assert_eq!(converted, expected.replace('\t', "\x0B\t").replace('\n', "\x0B\n"));
+        assert_eq!(crate::rows(&converted).unwrap(), crate::rows(table).unwrap());
+        assert!(CellSeparator::of("a.txt", table.as_bytes()).is_none());
     }
 }

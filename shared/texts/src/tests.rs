@@ -95,7 +95,7 @@ fn web_pages_markdown_and_subtitles_give_what_is_shown() {
     assert_eq!(words, ["The", "unforgettable", "day", "a", "b", "c", "d", "e", "note"]);
 
     let film = "1\r\n00:00:01,000 --> 00:00:03,500\r\n<i>The boat is late.</i>\r\n\r\n2\r\n00:00:04,000 --> 00:00:06,200\r\n{\\an8}Where is it?\r\n12\r\n";
-    check("film.srt", film.as_bytes(), Kind::Subtitles, "The boat is late.\nWhere is it?\n12\n");
+    check("film.srt", film.as_bytes(), Kind::Subtitles, "The boat is late.\x0B\nWhere is it?\n12\n");
     let film = "WEBVTT\n\nNOTE no\n\nSTYLE\n::cue {}\n\nid\n00:01.000 --> 00:02.000 align:start\n<v Ann>Hello &amp; bye\n";
     check("film.vtt", film.as_bytes(), Kind::Subtitles, "Hello & bye\n");
 }

@@ -32,7 +32,12 @@ impl<'a> TextWriter<'a> {
             self.has_record = true;
             self.is_joining = false;
         }
-        self.piece.push_str(text);
+        // In a source document, a vertical tab is only a line break.
+        if text.as_bytes().contains(&base::RECORD_BOUNDARY) {
+            self.piece.push_str(&text.replace(char::from(base::RECORD_BOUNDARY), "\n"));
+        } else {
+            self.piece.push_str(text);
+        }
         if self.piece.len() < PIECE_BYTES {
             return Ok(());
         }

@@ -1,8 +1,8 @@
 //! Reads one field of each record in JSON Lines or a JSON array, one record at a time.
 
-use super::{CellSink, is_same, named, unwrapped};
+use super::{CellSink, is_same, named, number_of, unwrapped};
 use crate::refusal::Refusal;
-use serde::de::{self, SeqAccess, Visitor};
+use serde::de::{self, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize as _, Deserializer as _};
 use serde_json::Value;
 use std::borrow::Cow;
@@ -18,6 +18,31 @@ pub fn read(
     row_bytes: &Cell<u64>,
 ) -> Result<(), Refusal> {
     Records { name, cells, row_bytes, row: 0, known: Vec::new(), is_found: false, refusal: None }.read(text)
+}
+
+/// Returns the key with this index in the first record, in the order of the file.
+pub fn key_at(head: &str, at: usize) -> Option<String> {
+    struct Keys<'a>(&'a mut Vec<String>);
+
+    impl<'de> Visitor<'de> for Keys<'_> {
+        type Value = ();
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("an object")
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, mut record: A) -> Result<(), A::Error> {
+            while let Some(key) = record.next_key()? {
+                self.0.push(key);
+                record.next_value::<IgnoredAny>()?;
+            }
+            Ok(())
+        }
+    }
+    let mut keys = Vec::new();
+    let mut json = serde_json::Deserializer::from_str(head.trim_start().trim_start_matches('['));
+    let _may_be_cut_off = json.deserialize_map(Keys(&mut keys));
+    keys.into_iter().nth(at)
 }
 
 struct Records<'a> {
@@ -65,7 +90,15 @@ impl Records<'_> {
 
     fn take<E: de::Error>(&mut self, record: Value) -> Result<(), E> {
         self.row_bytes.set(0);
-        let Value::Object(fields) = record else { return Ok(()) };
+        let fields = match record {
+            Value::Object(fields) => fields,
+            Value::Array(cells) if number_of(self.name).is_some() => {
+                (1..).map(|number: usize| number.to_string()).zip(cells).collect()
+            }
+            // The parser limits the depth.
+            Value::Array(records) => return records.into_iter().try_for_each(|record| self.take(record)),
+            _ => return Ok(()),
+        };
         self.row += 1;
         match fields.iter().find(|(field, _)| is_same(field, self.name.trim())) {
             Some((wanted, value)) => {
@@ -74,8 +107,13 @@ impl Records<'_> {
                 let mut others = others.map(|(field, value)| (field.as_str(), display_value(value)));
                 self.refusal = self.cells.take(self.row, &display_value(value), &mut others).err();
             }
-            None if self.known.is_empty() => self.known = fields.keys().cloned().collect(),
-            None => {}
+            None => {
+                if self.known.is_empty() {
+                    self.known = fields.keys().cloned().collect();
+                }
+                // Exports often wrap their records, as in `{"messages": […]}`.
+                fields.into_iter().try_for_each(|(_, inner)| self.take(inner))?;
+            }
         }
         if self.refusal.is_some() { Err(E::custom("refused")) } else { Ok(()) }
     }
@@ -100,6 +138,8 @@ fn display_value(value: &Value) -> Cow<'_, str> {
     match value {
         Value::Null => Cow::Borrowed(""),
         Value::String(text) => Cow::Borrowed(text),
+        Value::Array(values) => values.iter().map(display_value).collect::<Vec<_>>().join("\n").into(),
+        Value::Object(fields) => fields.values().map(display_value).collect::<Vec<_>>().join("\n").into(),
         other => Cow::Owned(other.to_string()),
     }
 }

@@ -110,7 +110,7 @@ impl CellSink for Rows<'_> {
         }
         self.taken += 1;
         self.buffered_bytes += cell.len() + fields.iter().map(|(_, value)| value.len()).sum::<usize>();
-        self.rows.push(Row { name, text: cell.to_owned(), fields });
+        self.rows.push(Row { name, text: cell.replace(char::from(base::RECORD_BOUNDARY), "\n"), fields });
         Ok(())
     }
 }

@@ -1,0 +1,101 @@
+//! Removes what Project Gutenberg puts before `*** START OF …` and after `*** END OF …`.
+//!
+//! Text outside these markers is held back. If it grows longer than a licence, it is some other text and is kept.
+
+use crate::{Kind, Metadata, Note, Refusal, TextSink};
+use memchr::memmem::find;
+use std::io;
+
+/// The licence of one book and the header of the next take about 20 KB.
+pub const LICENCE_BYTES_MAX: usize = 32 << 10;
+/// A marker, including the book's title.
+const MARKER_BYTES_MAX: usize = 400;
+
+pub struct WithoutLicence<'a> {
+    texts: &'a mut dyn TextSink,
+    /// Other formats pass through.
+    kinds: &'static [Kind],
+    book: Option<Book>,
+}
+
+#[derive(Default)]
+struct Book {
+    held: Vec<u8>,
+    /// How much of `held` has been searched for markers.
+    searched: usize,
+    is_inside: bool,
+    has_marker: bool,
+}
+
+impl<'a> WithoutLicence<'a> {
+    pub fn new(texts: &'a mut dyn TextSink, kinds: &'static [Kind]) -> WithoutLicence<'a> {
+        WithoutLicence { texts, kinds, book: None }
+    }
+}
+
+impl Book {
+    fn pass_on(&mut self, is_end: bool, texts: &mut dyn TextSink) -> io::Result<()> {
+        let mut end = self.held.len().saturating_sub(if is_end { 0 } else { MARKER_BYTES_MAX });
+        // Do not cut a character in two.
+        end += self.held[end..].iter().take(3).take_while(|byte| **byte & 0xC0 == 0x80).count();
+        let mut start = 0;
+        while let Some(at) = self.held.get(self.searched..end).and_then(|rest| memchr::memchr(b'*', rest)) {
+            let at = self.searched + at;
+            self.searched = at + 1;
+            let Some((is_start, length)) = marker(&self.held[at..]) else { continue };
+            if self.is_inside || !is_start && !self.has_marker || at - start > LICENCE_BYTES_MAX {
+                texts.text(&self.held[start..at])?;
+            }
+            start = at + length;
+            (self.searched, self.is_inside, self.has_marker) = (start, is_start, true);
+        }
+        self.searched = self.searched.max(end);
+        self.is_inside |= self.searched - start > LICENCE_BYTES_MAX || is_end && !self.has_marker;
+        if self.is_inside {
+            texts.text(&self.held[start..self.searched])?;
+            start = self.searched;
+        }
+        self.held.drain(..start);
+        self.searched -= start;
+        Ok(())
+    }
+}
+
+/// If `text` starts with a marker: whether the book starts there, and the marker's length.
+fn marker(text: &[u8]) -> Option<(bool, usize)> {
+    let text = &text[..text.len().min(MARKER_BYTES_MAX)];
+    let words = text.strip_prefix(b"***")?.trim_ascii_start();
+    words.first().filter(|byte| byte.is_ascii_alphabetic())?;
+    let words = words[..words.len().min(50)].to_ascii_uppercase();
+    let is_start = words.starts_with(b"START OF");
+    if !is_start && !words.starts_with(b"END OF") || find(&words, b"GUTENBERG").is_none() {
+        return None;
+    }
+    let end = find(&text[3..], b"***").map(|at| at + 6).or(memchr::memchr(b'\n', text));
+    Some((is_start, end.unwrap_or(text.len())))
+}
+
+impl TextSink for WithoutLicence<'_> {
+    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+        self.book = self.kinds.contains(&kind).then(Book::default);
+        self.texts.begin(name, kind)
+    }
+
+    fn text(&mut self, piece: &[u8]) -> io::Result<()> {
+        let Some(book) = &mut self.book else { return self.texts.text(piece) };
+        book.held.extend_from_slice(piece);
+        book.pass_on(false, self.texts)
+    }
+
+    fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
+        if let Some(mut book) = self.book.take() {
+            book.pass_on(true, self.texts)?;
+            metadata.notes.extend(book.has_marker.then_some(Note::GutenbergLicence));
+        }
+        self.texts.end(metadata)
+    }
+
+    fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
+        self.texts.refused(name, why)
+    }
+}

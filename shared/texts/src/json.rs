@@ -1,0 +1,112 @@
+//! Reader for JSON and JSON Lines: extracts the decoded strings and the numbers, without the keys.
+//!
+//! This is a lexer, so a value of any size is streamed. It accepts what exports contain and `serde_json` rejects: `NaN`,
+//! and half of a surrogate pair where a message was shortened.
+
+use crate::Refusal;
+use crate::decode::Decoded;
+use crate::writer::TextWriter;
+use base::limits;
+use std::io::{self, Read};
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum State {
+    #[default]
+    Outside,
+    Quoted,
+    Escape,
+    /// In `\uXXXX`: the number of digits read, and their value.
+    Unit(u8, u16),
+}
+
+#[derive(Default)]
+struct Lexer {
+    state: State,
+    /// The open brackets.
+    open: Vec<char>,
+    is_key: bool,
+    previous_unit: u16,
+    value: String,
+}
+
+pub fn read(text: &mut Decoded<impl Read>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let mut lexer = Lexer::default();
+    while let Some(piece) = text.next()? {
+        for letter in String::from_utf8_lossy(piece).chars() {
+            lexer.take(letter, out)?;
+        }
+        if lexer.value.len() > "false".len() {
+            lexer.flush(out)?;
+        }
+    }
+    lexer.take(' ', out)?;
+    if lexer.state == State::Outside && lexer.open.is_empty() {
+        Ok(())
+    } else {
+        Err(Refusal::damaged("JSON file", "a quote or bracket is never closed"))
+    }
+}
+
+impl Lexer {
+    fn take(&mut self, letter: char, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+        match (self.state, letter) {
+            (State::Quoted, '\\') => self.state = State::Escape,
+            (State::Quoted, '"') => self.end_value(out)?,
+            (State::Escape, 'u') => self.state = State::Unit(0, 0),
+            (State::Escape, _) => {
+                self.value.push(match letter {
+                    'n' => '\n',
+                    'r' | 't' | 'b' | 'f' => ' ',
+                    other => other,
+                });
+                self.state = State::Quoted;
+            }
+            (State::Unit(digits, unit), _) => {
+                let digit = letter
+                    .to_digit(16)
+                    .ok_or_else(|| Refusal::damaged("JSON file", "a \\u escape is malformed"))?;
+                let unit = unit << 4 | digit as u16;
+                self.state = if digits < 3 { State::Unit(digits + 1, unit) } else { State::Quoted };
+                if digits == 3 {
+                    let previous = std::mem::replace(&mut self.previous_unit, unit);
+                    self.value.extend(char::decode_utf16([previous, unit]).last().and_then(Result::ok));
+                }
+            }
+            (State::Outside, '"' | '{' | '}' | '[' | ']' | ',' | ':' | '\0'..=' ') => {
+                match self.value.as_str() {
+                    "true" | "false" | "null" | "NaN" => self.value.clear(),
+                    _ => self.end_value(out)?,
+                }
+                match letter {
+                    '"' => self.state = State::Quoted,
+                    '{' | '[' if self.open.len() == limits::XML_DEPTH_MAX => {
+                        return Err(Refusal::damaged("JSON file", "its values are nested too deeply"));
+                    }
+                    '{' | '[' => self.open.push(letter),
+                    '}' | ']' => drop(self.open.pop()),
+                    _ => {}
+                }
+                if letter > '"' {
+                    self.is_key = letter != ':' && self.open.last() == Some(&'{');
+                }
+            }
+            _ => self.value.push(letter),
+        }
+        Ok(())
+    }
+
+    fn flush(&mut self, out: &mut TextWriter<'_>) -> io::Result<()> {
+        if !self.is_key {
+            out.push(&self.value)?;
+        }
+        self.value.clear();
+        Ok(())
+    }
+
+    fn end_value(&mut self, out: &mut TextWriter<'_>) -> io::Result<()> {
+        self.state = State::Outside;
+        self.flush(out)?;
+        out.end_record();
+        out.end_line()
+    }
+}

@@ -1,0 +1,169 @@
+//! Distinguishes the text-based formats by their extension and first lines.
+//!
+//! The page runs this before it loads any reader, so it compares bytes and calls no parser.
+
+use super::{Kind, has, has_extension, strip_bom};
+
+/// Formats whose extension is enough.
+const EXTENSIONS: [(&str, Kind); 8] = [
+    ("html htm xhtml xht shtml", Kind::WebPage),
+    ("md markdown mdown mkd rmd qmd", Kind::Markdown),
+    ("srt vtt sbv ass ssa", Kind::Subtitles),
+    ("eml emlx mbox", Kind::Mail),
+    ("ipynb", Kind::Notebook),
+    ("tex ltx latex", Kind::Latex),
+    ("conllu", Kind::Conllu),
+    ("vrt", Kind::Vertical),
+];
+
+/// Markup that is counted as it is: its name, its extensions, and the starts of lines that reveal it.
+const OTHER_MARKUP: [(&str, &str, &str); 17] = [
+    ("reStructuredText", "rst rest", ".. _|.. toctree::|.. note::|.. code-block::"),
+    ("AsciiDoc", "adoc asciidoc", ":toc:|[source,"),
+    ("Org", "org", "#+title:|#+begin_"),
+    ("wiki markup", "wiki mediawiki wikitext dokuwiki creole", "{{infobox|[[category:"),
+    ("troff", "man roff troff ms mom mdoc", ".th |.sh |.\\\""),
+    ("YAML", "yaml yml", "%yaml"),
+    ("TOML", "toml", ""),
+    ("BibTeX", "bib", "@article{|@book{"),
+    ("RIS", "ris", "ty  - "),
+    ("Textile", "textile", ""),
+    ("Typst", "typ", ""),
+    ("Texinfo", "texi texinfo", "@node "),
+    ("PostScript", "ps eps", "%!ps"),
+    ("iCalendar or vCard", "ics vcf", "begin:vcalendar|begin:vcard"),
+    ("CHAT", "cha", "@participants:"),
+    ("Praat's TextGrid format", "textgrid", ""),
+    ("SGML or XML", "sgml sgm smi xml", "<doc>|<doc |<text>|<text |<!doctype |<p>"),
+];
+
+/// Drops the byte order mark and the zero bytes of UTF-16, so that ASCII can be compared in any encoding.
+pub fn narrowed(head: &[u8]) -> Vec<u8> {
+    strip_bom(head).iter().copied().filter(|byte| !matches!(byte, 0 | 0xFE | 0xFF)).collect()
+}
+
+pub fn detect(name: &str, head: &[u8]) -> Kind {
+    let text = narrowed(head);
+    let text = text.trim_ascii_start();
+    let root = skip_prolog(text);
+    let is = |extensions| has_extension(name, extensions);
+    let has_line = |starts| lines(text).any(|line| begins(line, starts));
+    if is("xls") && root.starts_with(b"<") && !has(text, b"<Workbook") && !has(text, b":Workbook ") {
+        Kind::WebTable
+    } else if begins(root, "<!doctype html|<html") {
+        Kind::WebPage
+    } else if begins(root, "<office:document") {
+        Kind::OpenDocument
+    } else if is("mht mhtml") && !text.starts_with(b"<") || is("doc xls htm html") && is_mail(text) {
+        Kind::WebArchive
+    } else if let Some((_, kind)) = EXTENSIONS.iter().find(|(extensions, _)| is(extensions)) {
+        *kind
+    } else if is("csv tsv tab") {
+        Kind::Plain
+    } else if is_mail(text) {
+        Kind::Mail
+    } else if is_conllu(text) {
+        Kind::Conllu
+    } else if is("vert conll") || is_vertical(text) {
+        Kind::Vertical
+    } else if begins(text, "<?xml")
+        || begins(root, "<tei|<fictionbook|<svg|<tt xmlns")
+        || text.starts_with(b"<") && is("xml tei fb2 svg ttml dfxp rss atom xls")
+    {
+        Kind::Xml
+    } else if begins(root, "<head>|<body|<meta |<table") {
+        Kind::WebPage
+    } else if begins(text, "webvtt|[script info]") || is("sub") || is_subrip(text) {
+        Kind::Subtitles
+    } else if is("json jsonl ndjson") || is_json(text) {
+        Kind::Json
+    } else if begins(text, "\\|%") && has_line("\\documentclass|\\begin{document}") {
+        Kind::Latex
+    } else {
+        Kind::Plain
+    }
+}
+
+/// Names the markup of a file that is read as plain text.
+pub fn other_markup(name: &str, head: &[u8]) -> Option<&'static str> {
+    let text = narrowed(head);
+    let by_name = OTHER_MARKUP.iter().find(|(_, extensions, _)| has_extension(name, extensions));
+    let by_content = || {
+        let mut marked = lines(&text)
+            .filter(|line| !matches!(line, [_, b'a'..=b'z', ..] if line[0].is_ascii_alphabetic()));
+        marked.find_map(|line| OTHER_MARKUP.iter().find(|(.., starts)| begins(line, starts)))
+    };
+    by_name.or_else(by_content).map(|(markup, ..)| *markup)
+}
+
+/// Whether a plain text may have Project Gutenberg's header and licence.
+pub fn mentions_gutenberg(head: &[u8]) -> bool {
+    has(&narrowed(head).to_ascii_lowercase(), b"project gutenberg")
+}
+
+/// Whether a line starts with the name of a mail header and a colon.
+pub fn is_header_line(line: &[u8]) -> bool {
+    let name = line.iter().take_while(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(byte)).count();
+    name > 0 && line.get(name) == Some(&b':')
+}
+
+/// Whether `text` starts with one of the alternatives, which `|` separates. Ignores case.
+fn begins(text: &[u8], starts: &str) -> bool {
+    let mut starts = starts.as_bytes().split(|byte| *byte == b'|').filter(|start| !start.is_empty());
+    starts.any(|start| text.get(..start.len()).is_some_and(|own| own.eq_ignore_ascii_case(start)))
+}
+
+fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end)
+}
+
+/// Skips comments and processing instructions.
+fn skip_prolog(mut text: &[u8]) -> &[u8] {
+    while begins(text, "<?|<!--") {
+        let end: &[u8] = if text[1] == b'?' { b"?>" } else { b"-->" };
+        let Some(at) = text.windows(end.len()).position(|window| window == end) else { break };
+        text = text[at + end.len()..].trim_ascii_start();
+    }
+    text
+}
+
+/// A typed memo also starts with "From:" and "Subject:", so this requires an address or a header that programs write.
+fn is_mail(text: &[u8]) -> bool {
+    let headers = || {
+        let lines = lines(text).skip(usize::from(text.starts_with(b"From ")));
+        lines.take_while(|line| is_header_line(line) || begins(line, " |\t"))
+    };
+    let is_evidence = |line| {
+        begins(
+            line,
+            "mime-version:|message-id:|return-path:|received: from|received: by|content-type: multipart/",
+        ) || begins(line, "from:") && line.contains(&b'@')
+    };
+    headers().count() > 1 && headers().any(is_evidence)
+}
+
+fn is_conllu(text: &[u8]) -> bool {
+    let first = lines(text).find(|line| !line.is_empty() && line[0] != b'#');
+    first.is_some_and(|line| {
+        begins(line, "1\t|1-") && super::count(line.iter(), b'\t') == 9 && has(line, b"\t_")
+    })
+}
+
+/// One token per line. Tags or punctuation distinguish it from a word list.
+fn is_vertical(text: &[u8]) -> bool {
+    let is_token =
+        |line: &[u8]| line[0] != b'\t' && line.iter().find(|byte| b" \t<".contains(byte)) == Some(&b'\t');
+    let tokens = || lines(text).filter(|line| !line.is_empty() && line[0] != b'<');
+    tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
+        && lines(text).filter(|line| begins(line, "<s>|<s |</s>|.\t")).count() > 1
+}
+
+fn is_subrip(text: &[u8]) -> bool {
+    let mut lines = lines(text);
+    lines.next() == Some(b"1") && lines.next().is_some_and(|line| begins(line, "00:") && has(line, b"-->"))
+}
+
+fn is_json(text: &[u8]) -> bool {
+    let object = text.strip_prefix(b"[").unwrap_or(text).trim_ascii_start().strip_prefix(b"{");
+    object.is_some_and(|object| object.trim_ascii_start().starts_with(b"\"") && has(object, b"\":"))
+}

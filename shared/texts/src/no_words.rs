@@ -1,0 +1,31 @@
+//! Adds a warning to every text without a letter or digit, whichever reader produced it.
+
+use crate::{Kind, Metadata, Note, Refusal, TextSink};
+use std::io;
+
+pub struct WordCheck<'a> {
+    pub texts: &'a mut dyn TextSink,
+    pub has_words: bool,
+}
+
+impl TextSink for WordCheck<'_> {
+    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+        self.has_words = false;
+        self.texts.begin(name, kind)
+    }
+
+    fn text(&mut self, piece: &[u8]) -> io::Result<()> {
+        self.has_words =
+            self.has_words || piece.utf8_chunks().any(|chunk| chunk.valid().contains(char::is_alphanumeric));
+        self.texts.text(piece)
+    }
+
+    fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
+        metadata.notes.extend((!self.has_words).then_some(Note::NoWords));
+        self.texts.end(metadata)
+    }
+
+    fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
+        self.texts.refused(name, why)
+    }
+}

@@ -1,0 +1,124 @@
+//! Reader for corpora with one token per line: CoNLL-U, and the vertical files of Sketch Engine, CWB and TreeTagger.
+//!
+//! By default it restores the running text. A selected column yields its values, separated by spaces.
+
+use crate::columns::{number_of, unwrapped};
+use crate::writer::TextWriter;
+use crate::{Kind, Note, Refusal, TextColumn};
+use quick_xml::escape::unescape;
+use std::io::{self, BufRead as _, BufReader, Read};
+
+/// One token with its annotations, or one comment.
+pub const LINE_BYTES_MAX: usize = 1 << 20;
+
+struct Corpus<'a, 'b> {
+    out: &'a mut TextWriter<'b>,
+    /// The column names, separated by spaces.
+    names: String,
+    column: Option<usize>,
+    /// The last word of the current multiword token, such as "zum" for "zu dem".
+    covered: u32,
+    needs_space: bool,
+}
+
+pub fn read(
+    kind: Kind,
+    text: impl Read,
+    wanted: Option<&TextColumn>,
+    out: &mut TextWriter<'_>,
+) -> Result<Vec<Note>, Refusal> {
+    let is_conllu = kind == Kind::Conllu;
+    let names = if is_conllu { "id form lemma upos xpos feats head deprel deps misc" } else { "word" };
+    let mut corpus = Corpus { out, names: names.to_owned(), column: None, covered: 0, needs_space: false };
+    let (mut text, mut buffer) = (BufReader::new(text), Vec::new());
+    while text.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut buffer).map_err(unwrapped)? > 0
+    {
+        if buffer.len() > LINE_BYTES_MAX {
+            return Err(Refusal::damaged(
+                "corpus",
+                format!("a line is longer than {} MB", LINE_BYTES_MAX >> 20),
+            ));
+        }
+        for line in String::from_utf8_lossy(buffer.trim_ascii()).split('\r') {
+            let is_comment = line.starts_with('#') && (is_conllu || line.len() > 1 && !line.contains('\t'));
+            if line.is_empty()
+                || is_comment
+                || line.starts_with('<') && line.ends_with('>') && !line.contains('\t')
+            {
+                corpus.structure(line)?;
+                continue;
+            }
+            let cells: Vec<&str> = line.split(if line.contains('\t') { '\t' } else { ' ' }).collect();
+            if let Some(wanted) = wanted.filter(|_| corpus.column.is_none()) {
+                corpus.column = Some(corpus.find(wanted.name.trim(), cells.len())?);
+            }
+            if is_conllu {
+                corpus.conllu(&cells)?;
+            } else if let Some(cell) = cells.get(corpus.column.unwrap_or(0)) {
+                corpus.token(&unescape(cell).unwrap_or((*cell).into()))?;
+            }
+        }
+        buffer.clear();
+    }
+    out.end_line()?;
+    Ok(Vec::from_iter(wanted.is_none().then_some(Note::Annotations)))
+}
+
+impl Corpus<'_, '_> {
+    fn find(&self, wanted: &str, columns: usize) -> Result<usize, Refusal> {
+        let names: Vec<&str> = self.names.split_whitespace().take(columns).collect();
+        let at = names.iter().position(|name| name.eq_ignore_ascii_case(wanted));
+        at.or(number_of(wanted).filter(|at| *at < columns)).ok_or_else(|| Refusal::NoColumn {
+            name: wanted.to_owned(),
+            others: format!("{}, or by number 1 to {columns}", names.join(", ")),
+        })
+    }
+
+    /// Handles a blank line, a comment or a tag.
+    fn structure(&mut self, line: &str) -> io::Result<()> {
+        if let Some((_, names)) = line.split_once("positional-attributes:") {
+            self.names = names.replace('/', "");
+        }
+        match line.split(['<', '>', '/', '#', ' ']).find(|name| !name.is_empty()).unwrap_or_default() {
+            "g" if self.column.is_none() => self.needs_space = false,
+            "newdoc" | "doc" | "text" | "u" | "sp" | "speech" => {
+                self.out.end_record();
+                self.end_sentence()?;
+            }
+            "" | "s" | "sentence" | "p" => self.end_sentence()?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn end_sentence(&mut self) -> io::Result<()> {
+        (self.covered, self.needs_space) = (0, false);
+        self.out.end_line()
+    }
+
+    fn conllu(&mut self, cells: &[&str]) -> Result<(), Refusal> {
+        let [id, form, ..] = cells else {
+            return Err(Refusal::damaged("CoNLL-U file", "a line has no columns"));
+        };
+        let word = id.parse::<u32>().ok();
+        let range_end = id.split_once('-').and_then(|(_, end)| end.parse().ok());
+        if let Some(at) = self.column {
+            if let Some(cell) = cells.get(at).filter(|cell| word.is_some() && **cell != "_") {
+                self.token(cell)?;
+            }
+        } else if range_end.is_some() || word > Some(self.covered) {
+            self.covered = range_end.unwrap_or(0);
+            self.token(form)?;
+            self.needs_space =
+                !cells.get(9).is_some_and(|misc| misc.split('|').any(|item| item == "SpaceAfter=No"));
+        }
+        Ok(())
+    }
+
+    fn token(&mut self, token: &str) -> io::Result<()> {
+        if std::mem::replace(&mut self.needs_space, true) {
+            self.out.push(" ")?;
+        }
+        self.out.push(token)
+    }
+}
