@@ -6,7 +6,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 pub const MANIFEST: &str = "proofs/fuzz/Cargo.toml";
-const TARGETS: [&str; 11] = [
+const TARGETS: [&str; 15] = [
     "frames",
     "commands",
     "partials",
@@ -18,6 +18,10 @@ const TARGETS: [&str; 11] = [
     "pdf",
     "packed",
     "documents",
+    "mail",
+    "xml",
+    "latex",
+    "records",
 ];
 /// Longer inputs are slower, and find no more bugs.
 const INPUT_BYTES_MAX: u32 = 4096;

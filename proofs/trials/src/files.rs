@@ -2,7 +2,7 @@
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
-use texts::{Kind, Metadata, Options, Refusal, TextSink};
+use texts::{Kind, Metadata, Options, Refusal, TextColumn, TextSink};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -39,8 +39,24 @@ impl TextSink for Listener {
 }
 
 fn read(name: &str, file: &[u8]) {
+    read_with(name, file, Options::default());
+}
+
+/// Reads a file whole, by column and by row.
+fn read_table(name: &str, file: &[u8]) {
+    read(name, file);
+    for (column, by_row) in [("2", false), ("speech", true)] {
+        read_with(
+            name,
+            file,
+            Options { encoding: None, column: Some(TextColumn { name: column.to_owned(), by_row }) },
+        );
+    }
+}
+
+fn read_with(name: &str, file: &[u8], options: Options) {
     let mut listener = Listener::default();
-    let read = texts::read(name, file, Options::default(), &mut listener);
+    let read = texts::read(name, file, options, &mut listener);
     assert!(read.is_err() || !listener.is_open, "a text without an end");
     let most = limits::UNPACKED_BYTES_MIN.max(file.len() as u64 * limits::UNPACKED_RATIO_MAX);
     assert!(listener.bytes <= most, "{} bytes out of {}", listener.bytes, file.len());
@@ -54,6 +70,24 @@ pub fn plain(bytes: &[u8]) {
 pub fn marked(bytes: &[u8]) {
     let Some((kind, text)) = bytes.split_first() else { return };
     read(["a.html", "a.md", "a.srt", "a.fodt"][usize::from(kind % 4)], text);
+}
+
+pub fn mail(bytes: &[u8]) {
+    read("a.eml", bytes);
+}
+
+pub fn xml(bytes: &[u8]) {
+    read_table("a.xml", bytes);
+}
+
+pub fn latex(bytes: &[u8]) {
+    read("a.tex", bytes);
+}
+
+/// The first byte selects a format that consists of records.
+pub fn records(bytes: &[u8]) {
+    let Some((kind, text)) = bytes.split_first() else { return };
+    read_table(["a.json", "a.ipynb", "a.conllu", "a.vert", "a.csv", "a.xls"][usize::from(kind % 6)], text);
 }
 
 pub fn rich_text(bytes: &[u8]) {
@@ -113,6 +147,7 @@ fn some(inputs: &[&[u8]]) -> Vec<Vec<u8>> {
 pub fn plain_seeds() -> Vec<Vec<u8>> {
     some(&[
         b"Plain text\r\n",
+        b"a\n*** START OF THE PROJECT GUTENBERG EBOOK ***\nb\n*** END OF THE PROJECT GUTENBERG EBOOK ***\n",
         "Ελληνικά, русский, 中文\n".as_bytes(),
         b"\xff\xfea\0\n\0",
         b"\xc2\xeb\xe5\xf1 \xe8 \xef\xee\xeb\xe5, \xf0\xe5\xea\xe0 \xe8 \xe3\xee\xf0\xe0\n",
@@ -124,7 +159,48 @@ pub fn marked_seeds() -> Vec<Vec<u8>> {
         b"\0<!doctype html><title>t</title><script>x</script><p>caf&eacute; <b>au</b> lait<br>",
         b"\x01# Title\n\n- a *list*\n\n| a | b |\n|---|---|\n| 1 | `2` |\n\n[link](x) ![p](y)\n",
         b"\x021\n00:00:01,000 --> 00:00:02,000\n<i>Hello</i> there\n\n",
+        b"\0<style>.a,p#b{display:none}@media print{i{display:block}}</style><li class=a>x<li>m<sup>2</sup>",
+        b"\x01> [!note] [[a|b]] ![[c]] %%d%% ^a1b2c3\n",
+        b"\x02Format: Name, Text\nDialogue: Ann,{\\p1}m 0{\\p0}one\\Ntwo\n",
+        b"\x02{25}{75}{y:i}one|- two\n",
         b"\x03<?xml version='1.0'?><office:document xmlns:office='o'><text:p>flat</text:p></office:document>",
+    ])
+}
+
+pub fn mail_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        b"From a 10:00\nFrom: A <a@b>\nDate: 1 Jan 2024 10:00 +0100\nSubject: =?utf-8?q?=C3=A9?=\n\n>From b\n\n",
+        b"Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Transfer-Encoding: base64\n\nYSBi\n--b\n\
+          Content-Type: message/rfc822\n\nContent-Type: text/html; charset*0=utf-7\n\
+          Content-Transfer-Encoding: quoted-printable\n\n<p>+AOk-=\n=41\n--b--\n",
+    ])
+}
+
+pub fn xml_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        b"<TEI><text><div type='act'><sp who='#a'><speaker>A</speaker><l>b-<lb/>c</l></sp></div></text></TEI>",
+        b"<!DOCTYPE a [<!ENTITY e '&#233;'>]><TEI><text><choice><sic>a</sic><corr>&e;</corr></choice></text></TEI>",
+        b"<Workbook><Row><Cell Index='2' MergeAcross='1'><Data>speech</Data></Cell></Row></Workbook>",
+        b"<tt><p agent='a'>one<br/><span>two</span></p></tt>",
+        b"<rss><item><description><![CDATA[<p>a]]></description></item></rss>",
+    ])
+}
+
+pub fn latex_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        br#"\usepackage{german}\def\a{b}\title{c}\begin{document}\a "a \'{\i} \cite[1]{d} % e"#,
+        br"$_2$ $$a$$ \verb|b| \textsuperscript{1} \begin{align}c\end{align} \[d\]",
+    ])
+}
+
+pub fn record_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        b"\0[{\"a\": [1, null], \"speech\": \"\\u00e9\\ud83d\\ude00\\n\"}]",
+        b"\x01{\"cells\": [{\"cell_type\": \"markdown\", \"source\": [\"# a $b$\"]}]}",
+        b"\x02# newdoc\n1-2\tzum\n1\tzu\n2\tdem\t_\t_\t_\t_\t_\t_\t_\tSpaceAfter=No\n\n",
+        b"\x03<doc>\n<s>\na\tb\n<g/>\n&amp;\tc\n</s>\n",
+        b"\x04sep=;\nid;speech\n1;\"a\"\"b\"\n",
+        b"\x05<table><tr><td colspan=2>a<td>speech<tr><td>b<td>c<td>d</table>",
     ])
 }
 
