@@ -101,6 +101,7 @@ impl<'a> Source<'a> {
             }
             "(" => drop(self.until("\\)")),
             "[" => drop(self.until("\\]")),
+            "endinput" => self.rest = "",
             "iffalse" => drop(self.until("\\fi")),
             "verb" => {
                 let delimiter = self.next()?.to_string();

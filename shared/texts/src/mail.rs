@@ -91,7 +91,9 @@ impl<R: BufRead> Mailbox<R> {
             if start == 0 && (line.starts_with(b"From ") || line.trim_ascii().is_empty()) {
                 self.has_separators |= line.starts_with(b"From ");
                 message.clear();
-            } else if let Some(end) = separator.take().filter(|_| is_header_line(line)) {
+            } else if let Some(end) =
+                separator.take().filter(|end| is_header_line(line) || has_seconds(&message[*end..start]))
+            {
                 self.next = message.split_off(start);
                 message.truncate(end);
                 return Ok(message);
@@ -110,6 +112,11 @@ fn is_separator(line: &[u8]) -> bool {
         !rest.trim_ascii().contains(&b' ')
             || rest.windows(3).any(|time| matches!(time, [b'0'..=b'9', b':', b'0'..=b'9']))
     })
+}
+
+/// With a full time, a separator is certain even if no header follows.
+fn has_seconds(line: &[u8]) -> bool {
+    line.windows(9).any(|time| matches!(time, [b':', _, _, b':', _, _, b' ', b'1' | b'2', b'0' | b'9']))
 }
 
 /// Apple Mail (.emlx) writes the length of the message before it, and a property list after it.
@@ -143,6 +150,17 @@ mod tests {
         assert_eq!(texts.texts[1].0, "Inbox, message 2");
         let fields = [("sender", "ann@b.example"), ("date", "2024-01-01"), ("subject", "Café")];
         assert_eq!(texts.fields[0], fields.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    }
+
+    #[test]
+    fn messages_without_headers_or_addresses_are_recognised() {
+        check(
+            "a.mbox",
+            "From a Mon Jun 01 10:00:00 2009\n\nyes\n\n".repeat(2).as_bytes(),
+            Kind::Mail,
+            "yes\nyes\n",
+        );
+        check("a.txt", b"From: Ann\nSent: Monday\nSubject: no\n\nyes", Kind::Mail, "yes\n");
     }
 
     #[test]

@@ -44,7 +44,7 @@ impl Styles {
             return self.rules.clear();
         }
         let sheet: String = sheet.split("*/").filter_map(|part| part.split("/*").next()).collect();
-        let sheet = sheet.replace("<!--", "");
+        let sheet = sheet.replace("<!--", "").replace("<![CDATA[", "");
         let mut open = Vec::new();
         for piece in sheet.split_inclusive(['{', '}']) {
             position += 1;
@@ -81,14 +81,13 @@ impl Styles {
         let value = |name| super::attribute(tag, name).unwrap_or_default();
         let mut winners = settings(value("style"), 0);
         let mut own = BTreeSet::new();
-        if !self.rules.is_empty() {
+        if !self.rules.is_empty() && !winners.iter().flatten().any(|inline| inline.hides) {
             own.extend([tag.name.to_string(), format!("#{}", value("id"))]);
             own.extend(value("class").split_ascii_whitespace().map(|class| format!(".{class}")));
         }
         for rules in own.iter().filter_map(|key| self.rules.get(key)) {
             if rules.len() > RULES_MAX {
-                winners = settings(value("style"), 0);
-                break;
+                return false;
             }
             for rule in rules.iter().filter(|rule| rule.parts.iter().all(|part| own.contains(part))) {
                 winners = [0, 1].map(|at| winners[at].max(rule.settings[at]));

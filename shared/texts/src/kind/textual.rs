@@ -137,7 +137,7 @@ fn is_mail(text: &[u8]) -> bool {
         begins(
             line,
             "mime-version:|message-id:|return-path:|received: from|received: by|content-type: multipart/",
-        ) || begins(line, "from:") && line.contains(&b'@')
+        ) || begins(line, "from:") && (line.contains(&b'@') || has(text, b"\nSent:"))
     };
     headers().count() > 1 && headers().any(is_evidence)
 }

@@ -82,12 +82,13 @@ impl<'a> Content<'a> {
                         if subtype == "digest" { "message/rfc822" } else { "text/plain" },
                         depth + 1,
                     )?;
-                    if matches!(subtype, "alternative" | "related" | "signed") && self.bodies.len() > before {
+                    if matches!(subtype, "alternative" | "related") && self.bodies.len() > before {
                         break;
                     }
                 }
             }
             ("image" | "audio" | "video", _) => {}
+            (_, subtype) if subtype.ends_with("-signature") => {}
             _ if is_attached || transfer.contains("uue") => self.attachments += 1,
             ("message", "rfc822" | "global") if transfer != "base64" => {
                 self.add(body, "text/plain", depth + 1)?
@@ -213,7 +214,7 @@ fn split_parts<'a>(body: &'a [u8], boundary: &str) -> Vec<&'a [u8]> {
     for line in lines(body) {
         let rest = line.strip_prefix(b"--").and_then(|line| line.strip_prefix(boundary));
         if let Some(rest @ (b"" | b"--")) = rest.map(<[u8]>::trim_ascii) {
-            parts.extend(start.map(|start| &body[start..at]));
+            parts.extend(start.or((rest == b"--").then_some(0)).map(|start| &body[start..at]));
             if rest == b"--" || parts.len() > PARTS_MAX {
                 return parts;
             }

@@ -77,6 +77,9 @@ impl<'a> Parser<'a> {
                 Event::Start(_) if self.depth == limits::XML_DEPTH_MAX => {
                     return Err(damaged("its elements are nested too deeply"));
                 }
+                Event::Start(tag) if tag.name().into_inner().len() > crate::NAME_BYTES_MAX => {
+                    return Err(damaged("an element's name is too long"));
+                }
                 Event::Start(tag) => {
                     self.depth += 1;
                     Node::Start(Element {
