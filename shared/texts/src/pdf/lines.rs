@@ -1,0 +1,172 @@
+//! Reconstructs lines and spaces from the positions of glyphs.
+//!
+//! Glyphs stay in drawing order, which keeps columns and table cells together.
+
+use super::bidi::{is_right_to_left, to_logical_order};
+use super::glyph::PlacedGlyph;
+use super::{accents, scripts};
+use unicode_normalization::char::is_combining_mark;
+
+/// A gap is a space if it exceeds the line's letter spacing by this many ems.
+const WORD_GAP: f64 = 0.13;
+/// The same in a line that would otherwise have a word of more than [`WORD_LETTERS_MAX`] letters.
+const TIGHT_WORD_GAP: f64 = 0.08;
+const WORD_LETTERS_MAX: usize = 22;
+/// The widest letter spacing, in ems, assumed for a line without explicit spaces.
+const TRACKING_MAX: f64 = 0.15;
+/// A gap of this many ems is wider than any space.
+const TAB_GAP: f64 = 1.5;
+/// A longer line is split, which bounds the memory for its glyphs.
+const LINE_GLYPHS_MAX: usize = 1 << 16;
+
+pub struct Line {
+    pub text: String,
+    /// The position of the baseline, from 0 at the bottom of the page to 1 at the top.
+    pub height: f64,
+    /// The median font size, as a fraction of the page's height.
+    pub size: f64,
+    /// Whether it has parts that are far apart, such as a title and a page number.
+    pub has_tab: bool,
+}
+
+#[derive(Default)]
+pub struct LineBuilder {
+    page_height: f64,
+    lines: Vec<Line>,
+    /// The current line.
+    glyphs: Vec<PlacedGlyph>,
+    /// The gap before each of `glyphs`, in ems.
+    gaps: Vec<f64>,
+    /// How many of `glyphs` were drawn to the left of their predecessor.
+    leftward: usize,
+}
+
+impl LineBuilder {
+    pub fn new(page_height: f64) -> LineBuilder {
+        LineBuilder { page_height, ..LineBuilder::default() }
+    }
+
+    pub fn add(&mut self, mut glyph: PlacedGlyph) {
+        if self.glyphs.last_mut().is_some_and(|last| absorb(last, &glyph)) {
+            return;
+        }
+        while self.glyphs.pop_if(|last| accents::combine(&mut glyph, last)).is_some() {
+            self.gaps.pop();
+        }
+        let mut gap = 0.0;
+        if let Some(last) = self.glyphs.last() {
+            gap = last.gap(&glyph);
+            if gap < -0.5
+                && (-0.5..2.0).contains(&glyph.gap(last))
+                && (is_right_to_left(&glyph.text) || self.leftward > 0)
+            {
+                self.leftward += 1;
+                gap = glyph.gap(last);
+            }
+            let is_turned = glyph.direction.dot(last.direction) < 0.9;
+            if glyph.rise(last).abs() > 0.6 || gap < -1.0 || is_turned || self.glyphs.len() == LINE_GLYPHS_MAX
+            {
+                self.end_line();
+                gap = 0.0;
+            }
+        }
+        self.glyphs.push(glyph);
+        self.gaps.push(gap);
+    }
+
+    /// Moves past a glyph whose text was added with an earlier one.
+    pub fn skip(&mut self, glyph: PlacedGlyph) {
+        if let Some(last) = self.glyphs.last_mut() {
+            *last = PlacedGlyph { text: std::mem::take(&mut last.text), ..glyph };
+        }
+    }
+
+    pub fn finish(mut self) -> Vec<Line> {
+        self.end_line();
+        self.lines
+    }
+
+    fn end_line(&mut self) {
+        scripts::convert(&mut self.glyphs);
+        let word_gap = self.word_gap();
+        let mut letters: Vec<&str> = Vec::with_capacity(self.glyphs.len());
+        for (glyph, gap) in self.glyphs.iter().zip(&self.gaps) {
+            let is_space = letters.last().is_some_and(|last| {
+                let is_cjk = last.ends_with(is_cjk) && glyph.text.starts_with(is_cjk);
+                !last.ends_with(' ') && *gap > if is_cjk { 1.0 } else { word_gap }
+            });
+            if is_space {
+                letters.push(" ");
+            }
+            letters.push(&glyph.text);
+        }
+        let is_backwards =
+            self.leftward * 2 < self.glyphs.len() && letters.iter().any(|letter| is_right_to_left(letter));
+        let text = if is_backwards { to_logical_order(&letters) } else { letters.concat() };
+        if !text.trim().is_empty() {
+            self.lines.push(Line {
+                text: text.trim().to_owned(),
+                height: median(self.glyphs.iter().map(|glyph| glyph.from.y)) / self.page_height,
+                size: median(self.glyphs.iter().map(|glyph| glyph.size)) / self.page_height,
+                has_tab: self.gaps.iter().any(|gap| *gap > TAB_GAP) || text.trim().contains("    "),
+            });
+        }
+        self.glyphs.clear();
+        self.gaps.clear();
+        self.leftward = 0;
+    }
+
+    /// The gap above which there is a space, in ems. It is smaller in a line so tight that its words would merge.
+    fn word_gap(&self) -> f64 {
+        let spacing = self.letter_spacing();
+        let mut length = 0;
+        let is_tight = self.glyphs.iter().zip(&self.gaps).any(|(glyph, gap)| {
+            let continues_word = *gap <= spacing + WORD_GAP && glyph.text.starts_with(char::is_lowercase);
+            length = if continues_word { length + 1 } else { 0 };
+            length > WORD_LETTERS_MAX
+        });
+        spacing + if is_tight { TIGHT_WORD_GAP } else { WORD_GAP }
+    }
+
+    /// Estimates the line's letter spacing as the median gap, in ems.
+    fn letter_spacing(&self) -> f64 {
+        let is_letter = |letter: char| !letter.is_ascii() || letter.is_ascii_alphabetic();
+        let letters =
+            self.glyphs.iter().zip(&self.gaps).skip(1).filter(|(glyph, _)| glyph.text.starts_with(is_letter));
+        let most = if self.glyphs.iter().any(|glyph| glyph.text == " ") { 1.0 } else { TRACKING_MAX };
+        median(letters.map(|(_, gap)| *gap)).clamp(0.0, most)
+    }
+}
+
+/// Merges `glyph` into `last` if it is a mark on it or a copy of it. Returns whether it did.
+fn absorb(last: &mut PlacedGlyph, glyph: &PlacedGlyph) -> bool {
+    let apart = (glyph.from - last.from).hypot();
+    // Some programs fake bold by drawing a glyph twice with a small offset.
+    if apart < 0.1 * last.size && apart < 0.5 * last.width() && last.text == glyph.text {
+        return true;
+    }
+    if accents::combine(last, glyph) {
+        return true;
+    }
+    // A mark without width, as in Thai, does not show where the next letter starts.
+    let is_mark = glyph.width() < 0.01 * glyph.size
+        && apart < 1.5 * last.size
+        && glyph.text.starts_with(is_combining_mark)
+        && !is_right_to_left(&glyph.text);
+    if is_mark {
+        last.text.push_str(&glyph.text);
+    }
+    is_mark
+}
+
+/// The median, or 0 without values.
+pub fn median(values: impl Iterator<Item = f64>) -> f64 {
+    let mut values: Vec<f64> = values.collect();
+    values.sort_unstable_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or_default()
+}
+
+/// Whether this is a Chinese or Japanese character. These scripts use no spaces, even when set widely.
+fn is_cjk(letter: char) -> bool {
+    matches!(letter, '\u{2E80}'..='\u{9FFF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
+}
