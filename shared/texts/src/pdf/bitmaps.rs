@@ -14,7 +14,7 @@ const CORK_HIGH: &str = "ĂĄĆČĎĚĘĞ•ĽŁŃŇŊŐŔŘŚŠŞŤŢŰŮŸŹŽ
 enum Encoding {
     Original,
     Cork,
-    /// Like Cork, with another alphabet in the upper half.
+    /// Cyrillic or Greek. The upper half stays unknown, which leads to a warning.
     NonLatin,
 }
 
@@ -29,12 +29,14 @@ pub struct BitmapFonts {
     /// Letters in the upper half, and how many of them follow another.
     upper: usize,
     upper_pairs: usize,
+    /// How often `q` has no `u` after it. Greek fonts have `χ` in its place.
+    lone_qs: usize,
     previous: u8,
 }
 
 impl BitmapFonts {
     /// Decodes a glyph, or only counts it while the encoding is unknown. `is_named` means that the document calls it
-    /// the Latin-1 character with this code, as Ghostscript does whatever the glyph shows.
+    /// the Latin-1 character with this code, as Ghostscript does for every glyph.
     pub fn decode(&mut self, code: u8, is_named: bool) -> Option<char> {
         let Some(encoding) = self.encoding else {
             self.count(code, is_named);
@@ -69,15 +71,17 @@ impl BitmapFonts {
             }
             _ => {}
         }
+        self.lone_qs += usize::from(self.previous == b'q' && code != b'u');
         self.previous = code;
     }
 
     /// Chooses the encoding from the glyphs seen so far. Returns whether there is one.
     pub fn detect_encoding(&mut self) -> bool {
+        let is_greek = self.lone_qs * 200 > self.lowercase && self.upper * 20 > self.lowercase;
         // Under a numbering that does not extend ASCII, few codes would be lowercase letters.
         self.encoding = if self.unnamed == 0 || self.lowercase * 2 <= self.glyphs {
             None
-        } else if self.upper_pairs * 2 > self.upper {
+        } else if is_greek || self.upper_pairs * 2 > self.upper {
             Some(Encoding::NonLatin)
         } else if self.upper + self.cork_ligatures > self.original_ligatures {
             Some(Encoding::Cork)

@@ -7,12 +7,12 @@ use super::lines::{Line, LineBuilder};
 use hayro_interpret::font::{Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::WritingMode;
 use hayro_interpret::hayro_syntax::Pdf;
-use hayro_interpret::hayro_syntax::object::{self, Dict};
+use hayro_interpret::hayro_syntax::object::{self, Dict, Name};
 use hayro_interpret::hayro_syntax::page::Page;
 use hayro_interpret::kurbo::{Affine, BezPath, Point, Rect};
 use hayro_interpret::{
     BlendMode, ClipPath, Context, Device, DrawMode, DrawProps, Image, ImageDrawProps, InterpreterCache,
-    InterpreterSettings, SoftMask, TransformExt, interpret_page,
+    InterpreterSettings, RectExt, SoftMask, TransformExt, interpret_page,
 };
 use std::sync::Arc;
 
@@ -27,7 +27,8 @@ pub fn read_pages<'a>(pdf: &'a Pdf) -> Vec<Vec<Line>> {
     let read_page = |page: &Page<'a>, fonts: &mut Fonts| {
         let (width, height) = page.render_dimensions();
         let bounds = Rect::new(0.0, 0.0, width.into(), height.into());
-        let upright = page.initial_transform(false).to_kurbo();
+        let has_area = page.intersected_crop_box().to_kurbo().area() > 0.0;
+        let upright = if has_area { page.initial_transform(false).to_kurbo() } else { Affine::IDENTITY };
         let mut context = Context::new(upright, bounds, &cache, pdf.xref(), settings.clone());
         let lines = LineBuilder::new(bounds.height());
         let mut device = TextDevice { bounds, fonts, lines, run_start: None, depth: 0, replacement: None };
@@ -55,7 +56,7 @@ struct TextDevice<'a> {
 }
 
 enum Replacement {
-    /// Marked as `Artifact`, such as a page header or table rules.
+    /// A header, footer or watermark. Other artifacts are kept, because they include hyphens and the labels of forms.
     Artifact,
     /// Replacement text (`ActualText`), which is emitted at the first glyph and is `None` afterwards.
     ActualText(Option<String>),
@@ -71,20 +72,23 @@ impl TextDevice<'_> {
         size_min: f64,
     ) -> Option<PlacedGlyph> {
         let from = transform * Point::ZERO;
-        let size = (transform * Point::new(0.0, 1000.0) - from).hypot();
+        let up = transform * Point::new(0.0, 1000.0) - from;
         let (em, width) = match (mode, glyph) {
             (WritingMode::Vertical, _) => (Point::new(0.0, -1000.0), Some(1000.0)),
             (_, Glyph::Outline(glyph)) => (Point::new(1000.0, 0.0), glyph.advance_width()),
             (_, Glyph::Type3(glyph)) => (Point::new(1000.0, 0.0), glyph.advance_width()),
         };
         let em = transform * em - from;
+        let to = from + em * (f64::from(width.unwrap_or(500.0)) / 1000.0);
+        let middle = from.midpoint(to) + 0.3 * up;
         // Glyphs outside the crop box are drawn but invisible.
-        (self.bounds.inflate(size, size).contains(from) && em.hypot().is_normal()).then(|| PlacedGlyph {
+        let is_visible = self.bounds.contains(from) || self.bounds.contains(middle);
+        (is_visible && em.hypot().is_normal()).then(|| PlacedGlyph {
             text: self.fonts.decode(glyph),
             from,
-            to: from + em * (f64::from(width.unwrap_or(500.0)) / 1000.0),
+            to,
             direction: em.normalize(),
-            size: size.max(size_min * em.hypot()),
+            size: up.hypot().max(size_min * em.hypot()),
         })
     }
 
@@ -138,10 +142,12 @@ impl Device<'_> for TextDevice<'_> {
 
     fn begin_marked_content(&mut self, tag: &[u8], properties: Option<&Dict<'_>>) {
         self.depth += 1;
+        let kind = properties.and_then(|properties| properties.get::<Name<'_>>("Type"));
+        let is_pagination = kind.is_some_and(|kind| kind.as_str() == "Pagination");
         let replacement =
             match properties.and_then(|properties| properties.get::<object::String<'_>>(b"ActualText")) {
                 Some(text) => Replacement::ActualText(Some(decode_string(text.as_bytes()))),
-                None if tag == b"Artifact" => Replacement::Artifact,
+                None if tag == b"Artifact" && is_pagination => Replacement::Artifact,
                 None => return,
             };
         self.replacement.get_or_insert((self.depth, replacement));

@@ -103,6 +103,10 @@ impl Fonts {
         match found.or(declared) {
             Some(BfString::String(text)) => text.replace(char::is_control, " "),
             Some(BfString::Char('\t' | '\n' | '\r')) => " ".to_owned(),
+            // Adobe's private characters for old-style digits and small capitals mirror Latin-1.
+            Some(BfString::Char(letter @ ('\u{F730}'..='\u{F77A}' | '\u{F7E0}'..='\u{F7FF}'))) => {
+                char::from(letter as u8).into()
+            }
             Some(BfString::Char(letter)) if !is_unusable(letter) => letter.into(),
             _ => char::REPLACEMENT_CHARACTER.into(),
         }
@@ -165,7 +169,7 @@ fn codes_of(font: &Dict<'_>) -> Codes {
         .get::<Stream<'_>>("ToUnicode")
         .map_or_else(|| name_in(font, "ToUnicode"), |map| name_in(map.dict(), "CMapName"));
     let is_identity = map_name.starts_with("Identity-");
-    // Some programs name a collection for fonts that they have renumbered. Those have a map of their own.
+    // Some programs name a collection for fonts that they have renumbered. Those have their own map.
     if let Some(collection @ ("Japan1" | "GB1" | "CNS1" | "Korea1")) = collection_of(font).as_deref()
         && (is_identity || !font.contains_key("ToUnicode"))
     {

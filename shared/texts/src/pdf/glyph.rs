@@ -22,7 +22,7 @@ impl PlacedGlyph {
         self.along(self.to)
     }
 
-    /// How far this glyph is above the baseline of `base`, in ems of the larger one.
+    /// The height of this glyph above the baseline of `base`, in ems of the larger one.
     pub fn rise(&self, base: &PlacedGlyph) -> f64 {
         base.direction.cross(self.from - base.from) / self.size.max(base.size)
     }

@@ -57,7 +57,7 @@ fn continuation(lines: &[&mut Line], at: usize) -> Option<usize> {
     let alike = following
         .find(|at| (lines[*at].size / line.size - 1.0).abs() < 0.04)
         .filter(|at| lines[*at].text.starts_with(char::is_lowercase));
-    alike.filter(is_below).or(next.filter(is_below)).or(alike).or(next)
+    alike.filter(|alike| is_below(alike) || !is_below(&(at + 1))).or(next)
 }
 
 /// Counts the parts and the wholes of split words, apart from the splits themselves.

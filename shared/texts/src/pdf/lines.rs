@@ -5,6 +5,7 @@
 use super::bidi::{is_right_to_left, to_logical_order};
 use super::glyph::PlacedGlyph;
 use super::{accents, scripts};
+use std::collections::BTreeMap;
 use unicode_normalization::char::is_combining_mark;
 
 /// A gap is a space if it exceeds the line's letter spacing by this many ems.
@@ -33,6 +34,8 @@ pub struct Line {
 pub struct LineBuilder {
     page_height: f64,
     lines: Vec<Line>,
+    /// The index of the latest line that starts at each point.
+    origins: BTreeMap<(i32, i32), usize>,
     /// The current line.
     glyphs: Vec<PlacedGlyph>,
     /// The gap before each of `glyphs`, in ems.
@@ -103,7 +106,7 @@ impl LineBuilder {
         let is_backwards =
             self.leftward * 2 < self.glyphs.len() && letters.iter().any(|letter| is_right_to_left(letter));
         let text = if is_backwards { to_logical_order(&letters) } else { letters.concat() };
-        if !text.trim().is_empty() {
+        if !text.trim().is_empty() && self.register(text.trim()) {
             self.lines.push(Line {
                 text: text.trim().to_owned(),
                 height: median(self.glyphs.iter().map(|glyph| glyph.from.y)) / self.page_height,
@@ -114,6 +117,16 @@ impl LineBuilder {
         self.glyphs.clear();
         self.gaps.clear();
         self.leftward = 0;
+    }
+
+    /// Records where the current line starts. Returns false if it only overprints the same text.
+    fn register(&mut self, text: &str) -> bool {
+        let origin = (self.glyphs[0].from.x as i32, self.glyphs[0].from.y as i32);
+        let is_new = self.origins.get(&origin).is_none_or(|at| self.lines[*at].text != text);
+        if is_new {
+            self.origins.insert(origin, self.lines.len());
+        }
+        is_new
     }
 
     /// The gap above which there is a space, in ems. It is smaller in a line so tight that its words would merge.

@@ -38,6 +38,8 @@ pub fn remove(pages: &mut [Vec<Line>]) {
             }
         }
     }
+    let table_rows = table_rows(pages);
+    removed.retain(|(page, line)| !table_rows.contains(&letters_of(&pages[*page][*line].text)));
     if removed.len() < pages.iter().map(Vec::len).sum() {
         for (page, line) in removed {
             pages[page][line].text.clear();
@@ -65,6 +67,17 @@ fn repeated_lines(pages: &[Vec<Line>]) -> BTreeSet<(usize, usize)> {
         times >= 3 && times * 5 > pages.len() * 2 && positions.len() <= times * 2
     });
     positions.into_values().flatten().collect()
+}
+
+/// The letters of lines that occur more than twice per page in the body, as in a log or a table of measurements.
+fn table_rows(pages: &[Vec<Line>]) -> BTreeSet<String> {
+    let mut times: BTreeMap<String, usize> = BTreeMap::new();
+    for line in pages.iter().flatten().filter(|line| (WIDE_MARGIN..1.0 - WIDE_MARGIN).contains(&line.height))
+    {
+        *times.entry(letters_of(&line.text)).or_default() += 1;
+    }
+    times.retain(|letters, times| !letters.is_empty() && *times > 2 * pages.len());
+    times.into_keys().collect()
 }
 
 /// Returns the row nearest to `edge`, which is 0 for the bottom and 1 for the top.

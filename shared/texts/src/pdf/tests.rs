@@ -93,6 +93,17 @@ fn spaces_without_width_are_kerning() {
 }
 
 #[test]
+fn overprinted_lines_are_read_once() {
+    assert_eq!(text(&block(12, 400, "again\nagain").repeat(2)), "again\nagain\n");
+}
+
+#[test]
+fn small_capitals_and_old_style_digits_are_ordinary_characters() {
+    let font = format!("{HELVETICA}/Encoding<</Differences[1/Asmall/Eacutesmall/oneoldstyle]>>");
+    assert_eq!(in_font(&font, "null", "<010203>").0, "aé1\n");
+}
+
+#[test]
 fn tight_lines_keep_their_spaces() {
     let shown = "(seventeen)-100(crowded)-100(sentences)";
     assert_eq!(in_font(HELVETICA, "null", shown).0, "seventeen crowded sentences\n");
@@ -100,8 +111,8 @@ fn tight_lines_keep_their_spaces() {
 
 #[test]
 fn marked_content_is_replaced_or_skipped() {
-    let drawn = "BT /F 12 Tf 50 400 Td /Artifact BMC /Span BMC (a) Tj EMC (b) Tj EMC \
-        /Span <</ActualText(o)>> BDC (xy) Tj EMC (ne) Tj ET";
+    let drawn = "BT /F 12 Tf 50 400 Td /Artifact <</Type/Pagination>> BDC /Span BMC (a) Tj EMC (b) Tj EMC \
+        /Span <</ActualText(o)>> BDC (xy) Tj EMC /Artifact BMC (ne) Tj EMC ET";
     assert_eq!(text(drawn), "one\n");
 }
 
@@ -145,6 +156,7 @@ fn bitmap_fonts_are_read_in_the_encodings_of_tex() {
         (r"(c\367ur)-400(\260eka)-400(ma\252y)", "cœur řeka mały\n"),
         (r"(\014nal)-400(caf\023)500(e)", "ﬁnal café\n"),
         (r"(peace)-400(\354\350\360)", "peace ���\n"),
+        (r"(q\377ra)", "q�ra\n"),
         (r"(\001\002!)", "���\n"),
     ] {
         assert_eq!(in_font(&font, &stream("", "500 0 d0"), shown).0, read);
@@ -229,6 +241,12 @@ fn running_heads_are_skipped_and_headings_are_kept() {
     assert_eq!(read(&|page| block(12, 140, &format!("- {page} -"))), "");
     assert_eq!(read(&|page| block(20, 680, &format!("Day {page}"))), "Day 8\nDay 9\nDay 10\nDay 11\n");
     assert_eq!(text(&block(12, 60, "7")), "7\n");
+}
+
+#[test]
+fn table_rows_in_the_margin_are_kept() {
+    let page = block(12, 400, "1 kg\n2 kg\n3 kg") + &block(12, 60, "4 kg");
+    assert_eq!(text_of_pages(&vec![page; 3]).matches("kg").count(), 12);
 }
 
 #[test]
