@@ -271,8 +271,18 @@ pub const ARCHIVE_DEPTH_MAX: usize = 3;
 /// Table rows imported as separate texts.
 pub const TABLE_TEXTS_MAX: usize = DOCUMENTS_MAX;
 
-/// One XML part of a document.
+/// What a document's reader holds in memory at once: one XML tag or text node, one row of a sheet, the styles, or an
+/// imported part. The body is streamed and has no limit.
 pub const XML_BYTES_MAX: u64 = 64 << 20;
+
+/// Length of the name of an XML element.
+pub const XML_NAME_BYTES_MAX: usize = 1024;
+
+/// Styles in a chain of inheritance. More distant ancestors are ignored.
+pub const STYLE_DEPTH_MAX: usize = 16;
+
+/// Columns of a worksheet, as in Excel and LibreOffice.
+pub const SHEET_COLUMNS_MAX: usize = 16_384;
 
 /// Nesting depth of XML elements. Real documents reach a few dozen.
 pub const XML_DEPTH_MAX: usize = 256;

@@ -1,20 +1,34 @@
 //! Files that contain other files: archives, and the documents that are stored as zip or compound files.
 
+#[cfg(test)]
+mod tests;
+mod unsupported;
+
 use crate::columns::Rows;
 use crate::package::Package;
+use crate::package::names::NameDecoder;
 use crate::unpack::ExactLength;
 use crate::writer::TextWriter;
-use crate::{Kind, Metadata, Note, Reader, Refusal, TextColumn, doc, epub, load, office, xlsx};
+use crate::xlsx::{Output, Table, biff, ods, ooxml};
+use crate::{Kind, Metadata, Note, Reader, Refusal, TextColumn, doc, epub, load, office};
 use base::limits;
 use std::cell::Cell;
-use std::io::{ErrorKind, Read};
+use std::io::{Cursor, ErrorKind, Read};
 
 impl Reader<'_> {
     pub(crate) fn compound(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
-        let file = load(file, &mut self.permit)?;
+        let file = doc::File::open(Cursor::new(load(file, &mut self.permit)?));
+        let mut file = file.map_err(|error| Refusal::damaged(doc::COMPOUND_FILE, error))?;
+        if !file.is_stream("WordDocument") {
+            let stream = ["Workbook", "Book"].into_iter().find(|stream| file.is_stream(stream));
+            let stream = stream.ok_or_else(|| unsupported::compound(name, &file))?;
+            let stream = doc::stream(&mut file, stream)?;
+            drop(file);
+            return self.sheets(name, |table| biff::read(&stream, table));
+        }
         self.texts.begin(name, Kind::OldWord)?;
         let mut out = TextWriter::new(self.texts);
-        doc::read(file, &mut out)?;
+        doc::read(file, &self.budget, &mut out)?;
         out.flush()?;
         Ok(self.texts.end(Metadata::default())?)
     }
@@ -22,24 +36,24 @@ impl Reader<'_> {
     /// Reads a zip file as a document if it has the parts of a known format, and otherwise as an archive.
     pub(crate) fn zip(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
         let mut package = Package::open_all(load(file, &mut self.permit)?, self.budget.clone())?;
-        if package.has("encrypted-package") {
-            return Err(Refusal::Locked);
-        }
-        if package.has("xl/workbook.bin") {
-            return Err(Refusal::Unread { what: "a binary workbook (.xlsb)", hint: "save it as .xlsx" });
-        }
         type Parts = fn(&mut Package, &mut TextWriter<'_>) -> Result<(), Refusal>;
         let (kind, parts): (Kind, Parts) = if package.has("word/document.xml") {
             (Kind::Word, office::word)
         } else if package.has("ppt/presentation.xml") {
             (Kind::Slides, office::slides)
         } else if package.has("xl/workbook.xml") {
-            return self.sheets(name, &mut package);
-        } else if package.has("META-INF/container.xml") {
+            return self.sheets(name, |table| ooxml::read(&mut package, table));
+        } else if package.has("META-INF/container.xml") && !package.has(unsupported::HWPX_INDEX) {
             (Kind::Book, epub::read)
         } else if package.has("content.xml") && package.has("META-INF/manifest.xml") {
+            if office::is_spreadsheet(&mut package)?
+                && let Some(content) = package.open("content.xml")?
+            {
+                return self.sheets(name, |table| ods::read(content, table));
+            }
             (Kind::OpenDocument, office::open_document)
         } else {
+            unsupported::check_zip(name, &package)?;
             return self.nested(|reader| reader.archive(name, package));
         };
         self.texts.begin(name, kind)?;
@@ -49,20 +63,25 @@ impl Reader<'_> {
         Ok(self.texts.end(Metadata::default())?)
     }
 
-    fn sheets(&mut self, name: &str, package: &mut Package) -> Result<(), Refusal> {
-        let column = self.options.column.as_ref();
+    /// Makes one text of the cells that `read` yields, or one of each row.
+    pub(crate) fn sheets(
+        &mut self,
+        name: &str,
+        read: impl FnOnce(&mut Table<'_, '_>) -> Result<(), Refusal>,
+    ) -> Result<(), Refusal> {
+        let (column, budget) = (self.options.column.as_ref(), self.budget.clone());
         if let Some(TextColumn { name: column, by_row: true }) = column {
             let encoding = Cell::new(None);
             let mut rows = Rows::new(name, Kind::Spreadsheet, &encoding, self.texts);
-            let read = xlsx::read_column(package, column, &mut rows);
+            let read = Table::fill(Output::Column(column, &mut rows), budget, read);
             return rows.finish(read);
         }
         self.texts.begin(name, Kind::Spreadsheet)?;
         let (mut out, mut metadata) = (TextWriter::new(self.texts), Metadata::default());
         match column {
-            Some(column) => xlsx::read_column(package, &column.name, &mut out)?,
+            Some(column) => Table::fill(Output::Column(&column.name, &mut out), budget, read)?,
             None => {
-                xlsx::read(package, &mut out)?;
+                Table::fill(Output::AllCells(&mut out), budget, read)?;
                 metadata.notes.push(Note::Table);
             }
         }
@@ -89,14 +108,15 @@ impl Reader<'_> {
 
     pub(crate) fn tar(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
         self.nested(|reader| {
-            let mut archive = tar::Archive::new(file);
+            let (mut archive, mut names) = (tar::Archive::new(file), NameDecoder::new());
             for (number, entry) in archive.entries()?.enumerate() {
                 if number >= limits::ARCHIVE_ENTRIES_MAX {
                     let max = format!("{} files", limits::ARCHIVE_ENTRIES_MAX);
                     return Err(Refusal::TooLarge { what: "tar archive", max });
                 }
                 let entry = entry.map_err(|error| Refusal::damaged("tar archive", error))?;
-                let path = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
+                names.observe(&entry.path_bytes());
+                let path = names.decode(&entry.path_bytes());
                 let inner = path.trim_start_matches("./");
                 if entry.header().entry_type().is_file() && is_user_file(inner) {
                     let full = format!("{name}/{inner}");

@@ -1,61 +1,71 @@
 //! Reader for Word 6 to 2003 (.doc), as specified in MS-DOC.
 //!
 //! The file is a Compound File Binary container. Its `WordDocument` stream holds the text in pieces, which a piece
-//! table puts in order. Formatting is stored separately and is not parsed.
+//! table puts in order. Formatting is stored separately, and determines which text is deleted or hidden.
+
+mod properties;
+#[cfg(test)]
+mod tests;
 
 use crate::encoding::{self, Evidence};
 use crate::kind::SAVE_AS_DOCX;
+use crate::office::fields::Instructions;
+use crate::office::styles::Formatting;
 use crate::refusal::Refusal;
+use crate::unpack::Budget;
 use crate::writer::TextWriter;
 use cfb::CompoundFile;
 use encoding_rs::{Encoding, MACINTOSH, UTF_16LE, WINDOWS_1252};
+use properties::{Properties, Runs};
+use std::borrow::Cow;
 use std::io::{Cursor, Read};
+use std::ops::Range;
 
 const WHAT: &str = "Word document of before 2007";
+pub const COMPOUND_FILE: &str = "Office 97-2003 file";
 
-type File = CompoundFile<Cursor<Vec<u8>>>;
+/// What a run costs in the decompression budget in addition to its text. Any number of pieces can repeat the same runs.
+const RUN_BYTES: usize = 16;
 
-pub fn read(file: Vec<u8>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
-    let mut file = CompoundFile::open(Cursor::new(file)).map_err(|error| Refusal::damaged(WHAT, error))?;
-    if file.is_stream("/EncryptedPackage") {
-        return Err(Refusal::Locked);
-    }
-    if !file.is_stream("/WordDocument") {
-        let (what, hint) = if file.is_stream("/Workbook") || file.is_stream("/Book") {
-            ("an Excel 97-2003 spreadsheet", "save it as .xlsx")
-        } else if file.is_stream("/PowerPoint Document") {
-            ("a PowerPoint 97-2003 presentation", "save it as .pptx")
-        } else {
-            ("a file in an unknown format", "export it as text from the program that created it")
-        };
-        return Err(Refusal::Unread { what, hint });
-    }
-    let main = stream(&mut file, "/WordDocument")?;
-    let header = Header::read(&main)?;
-    let pieces = match header.table {
-        None => pieces(&main, &header)?,
-        Some(name) => pieces(&stream(&mut file, name)?, &header)?,
+pub type File = CompoundFile<Cursor<Vec<u8>>>;
+
+pub fn read(mut file: File, budget: &Budget, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let main = &stream(&mut file, "/WordDocument")?;
+    let header = Header::read(main)?;
+    let table = header.table.map(|name| stream(&mut file, name)).transpose()?;
+    drop(file);
+    let (is_old, table) = (table.is_none(), table.as_ref().unwrap_or(main));
+    let (mut pieces, paragraphs) = (pieces(table, &header)?, Runs::of_paragraphs(main, table, is_old));
+    link_paragraphs(&mut pieces, &paragraphs);
+    let document = Document {
+        main,
+        budget,
+        code_page: is_old.then(|| encoding(main, &pieces)),
+        characters: Runs::of_characters(main, table, is_old),
+        paragraphs,
+        styles: properties::styles(main, table, is_old).unwrap_or_default(),
     };
-    let narrow = if header.table.is_some() { WINDOWS_1252 } else { encoding(&main, &pieces) };
-    let mut text = PieceDecoder { out, narrow, fields: Vec::new() };
-    let mut at = 0;
+    let mut at = 0u32;
     // Keep the body, footnotes, endnotes and text boxes. Skip headers and footers, macros and comments.
     for (part, is_shown) in header.parts.into_iter().zip([true, true, false, false, false, true, true]) {
         if is_shown {
-            text.read(&main, &pieces, at..at.saturating_add(part))?;
-            text.fields.clear();
-            text.out.end_line()?;
+            let mut text =
+                VisibleText { out, fields: 0, hiding_field: None, instructions: Instructions::default() };
+            for piece in &pieces {
+                document.read(piece, at..at.saturating_add(part), &mut text)?;
+            }
+            out.end_line()?;
         }
         at = at.saturating_add(part);
     }
     Ok(())
 }
 
-fn stream(file: &mut File, name: &str) -> Result<Vec<u8>, Refusal> {
+pub fn stream(file: &mut File, name: &str) -> Result<Vec<u8>, Refusal> {
     let mut bytes = Vec::new();
     file.open_stream(name)
         .and_then(|mut stream| stream.read_to_end(&mut bytes))
-        .map_err(|error| Refusal::damaged(WHAT, error))?;
+        .map_err(|error| Refusal::damaged(COMPOUND_FILE, error))?;
     Ok(bytes)
 }
 
@@ -69,6 +79,8 @@ struct Header {
     pieces: (u32, u32),
     /// The offset of the text if there is no piece table.
     text: u32,
+    /// Whether Word 6 or 95 stored two bytes per character, as its East Asian editions do.
+    is_wide: bool,
 }
 
 impl Header {
@@ -92,17 +104,51 @@ impl Header {
         for (at, part) in parts.iter_mut().enumerate() {
             *part = number(counts + 4 * at)?;
         }
-        Ok(Header { table, parts, pieces: (number(list)?, number(list + 4)?), text: number(0x18)? })
+        Ok(Header {
+            table,
+            parts,
+            pieces: (number(list)?, number(list + 4)?),
+            text: number(0x18)?,
+            is_wide: flags & 0x1000 != 0,
+        })
     }
 }
 
-/// The characters `from..to`, stored contiguously at a byte offset: one byte each if narrow, otherwise as UTF-16.
-#[derive(Clone, Copy)]
+/// The characters `from..to`, stored contiguously at a byte offset: one byte each if narrow, otherwise two.
+#[derive(Clone, Copy, Default)]
 struct Piece {
     from: u32,
     to: u32,
     offset: usize,
     is_narrow: bool,
+    /// Changes that a fast save has applied to the whole piece.
+    changes: Properties,
+    /// The properties of the paragraph that continues after the piece.
+    open_paragraph: Properties,
+}
+
+impl Piece {
+    fn width(&self) -> usize {
+        if self.is_narrow { 1 } else { 2 }
+    }
+
+    /// The byte offset of a character.
+    fn offset_of(&self, position: u32) -> usize {
+        let characters = position.saturating_sub(self.from) as usize;
+        self.offset.saturating_add(characters.saturating_mul(self.width()))
+    }
+}
+
+/// A paragraph's properties are stored with its last character, which may be in a later piece.
+fn link_paragraphs(pieces: &mut [Piece], paragraphs: &Runs) {
+    let mut next = Properties::default();
+    for piece in pieces.iter_mut().rev() {
+        piece.open_paragraph = next;
+        let (first, end) = paragraphs.at(piece.offset);
+        if end <= piece.offset_of(piece.to) {
+            next = first;
+        }
+    }
 }
 
 fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
@@ -111,12 +157,19 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
     let is_old = header.table.is_none();
     if is_old && length == 0 {
         let to = header.parts.into_iter().fold(0, u32::saturating_add);
-        return Ok(vec![Piece { from: 0, to, offset: header.text as usize, is_narrow: true }]);
+        return Ok(vec![Piece {
+            to,
+            offset: header.text as usize,
+            is_narrow: !header.is_wide,
+            ..Piece::default()
+        }]);
     }
     let mut list = table.get(start..start.saturating_add(length)).ok_or_else(missing)?;
-    // Skip the formatting records (Prc) that precede the piece table.
-    while let [1, low, high, rest @ ..] = list {
-        list = rest.get(usize::from(u16::from_le_bytes([*low, *high]))..).ok_or_else(missing)?;
+    // Formatting records (Prc) precede the piece table.
+    let mut records = Vec::new();
+    while let [1, rest @ ..] = list {
+        list = rest;
+        records.push(Properties::parse(properties::next_block(&mut list).ok_or_else(missing)?, is_old));
     }
     let list = list.strip_prefix(&[2]).and_then(|list| list.get(4..)).ok_or_else(missing)?;
     let count = list.len().saturating_sub(4) / 12;
@@ -126,8 +179,15 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
             let offset = u32_at(list, 4 * (count + 1) + 8 * at + 2)?;
             let is_halved = offset & 0x4000_0000 != 0;
             let offset = (offset & 0x3FFF_FFFF) as usize;
-            let is_narrow = is_old || is_halved;
-            Some(Piece { from, to, offset: if is_halved { offset / 2 } else { offset }, is_narrow })
+            let is_narrow = is_old && !header.is_wide || is_halved;
+            let offset = if is_halved { offset / 2 } else { offset };
+            // Either one modifier with its old code, or the index of a formatting record.
+            let mut changes = Properties::default();
+            match u16_at(list, 4 * (count + 1) + 8 * at + 6)? {
+                bits if bits & 1 == 0 => changes.apply(bits >> 1 & 0x7F, &[(bits >> 8) as u8]),
+                bits => changes = records.get(usize::from(bits >> 1)).copied().unwrap_or_default(),
+            }
+            Some(Piece { from, to, offset, is_narrow, changes, ..Piece::default() })
         })
         .collect::<Option<_>>()
         .ok_or_else(missing)
@@ -140,9 +200,12 @@ fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
     }
     let text: Vec<u8> = pieces
         .iter()
-        .filter_map(|piece| main.get(piece.offset..)?.get(..piece.to.saturating_sub(piece.from) as usize))
-        .flatten()
-        .copied()
+        .flat_map(|piece| {
+            main.get(piece.offset..piece.offset_of(piece.to)).unwrap_or_default().chunks(piece.width())
+        })
+        .take(crate::WINDOW_BYTES)
+        .filter(|unit| !is_western(unit))
+        .flat_map(|unit| unit.iter().rev().copied())
         .filter(|byte| *byte >= b' ')
         .collect();
     match encoding::find(&text, true, None) {
@@ -154,44 +217,113 @@ fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
     }
 }
 
-fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
+/// Whether a two-byte character of Word 95 is in Windows-1252. Others are in the code page, with the lead byte last.
+fn is_western(unit: &[u8]) -> bool {
+    matches!(unit, [_, 1..0x80])
+}
+
+pub fn u16_at(bytes: &[u8], at: usize) -> Option<u16> {
+    bytes.get(at..)?.first_chunk().map(|bytes| u16::from_le_bytes(*bytes))
+}
+
+pub fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
     bytes.get(at..)?.first_chunk().map(|bytes| u32::from_le_bytes(*bytes))
 }
 
-struct PieceDecoder<'a, 'b> {
-    out: &'a mut TextWriter<'b>,
-    /// The encoding of 8-bit pieces.
-    narrow: &'static Encoding,
-    /// The stack of open fields: `false` within a field's instructions, `true` within its visible result.
-    fields: Vec<bool>,
+struct Document<'a> {
+    main: &'a [u8],
+    budget: &'a Budget,
+    /// The encoding of Word 6 and 95.
+    code_page: Option<&'static Encoding>,
+    characters: Runs,
+    paragraphs: Runs,
+    styles: Vec<Formatting>,
 }
 
-impl PieceDecoder<'_, '_> {
-    fn read(&mut self, main: &[u8], pieces: &[Piece], part: std::ops::Range<u32>) -> Result<(), Refusal> {
-        for piece in pieces {
-            let (from, to) = (piece.from.max(part.start), piece.to.min(part.end));
-            if from >= to {
-                continue;
-            }
-            let width = if piece.is_narrow { 1 } else { 2 };
-            let start = piece.offset + (from - piece.from) as usize * width;
-            let bytes = main.get(start..start + (to - from) as usize * width);
+impl Document<'_> {
+    /// Reads the characters of `piece` that belong to `part`, in runs of equal formatting.
+    fn read(&self, piece: &Piece, part: Range<u32>, text: &mut VisibleText<'_, '_>) -> Result<(), Refusal> {
+        let (mut at, end) = (piece.offset_of(part.start), piece.offset_of(piece.to.min(part.end)));
+        let style = |number: Option<u16>| {
+            number.and_then(|number| self.styles.get(usize::from(number))).copied().unwrap_or_default()
+        };
+        while at < end {
+            let ((run, run_end), (paragraph, paragraph_end)) =
+                (self.characters.at(at), self.paragraphs.at(at));
+            let paragraph =
+                if paragraph_end <= piece.offset_of(piece.to) { paragraph } else { piece.open_paragraph };
+            let length = (end.min(run_end).min(paragraph_end) - at).checked_next_multiple_of(piece.width());
+            let bytes = length.and_then(|length| self.main.get(at..)?.get(..length));
             let bytes = bytes.ok_or_else(|| Refusal::damaged(WHAT, "a piece of its text is missing"))?;
-            let encoding = if piece.is_narrow { self.narrow } else { UTF_16LE };
-            for letter in encoding.decode_without_bom_handling(bytes).0.chars() {
-                self.letter(letter)?;
+            self.budget.charge(bytes.len() + RUN_BYTES)?;
+            at += bytes.len();
+            let inherited = style(piece.changes.style.or(run.style)).over(style(paragraph.style));
+            let formatting = piece.changes.formatting.over(run.formatting).over(inherited);
+            let properties =
+                Properties { formatting, deleted: piece.changes.deleted.or(run.deleted), ..paragraph };
+            for letter in formatting.script.unwrap_or_default().apply(&self.decode(bytes, piece)).chars() {
+                text.letter(letter, &properties)?;
             }
         }
         Ok(())
     }
 
-    fn letter(&mut self, letter: char) -> Result<(), Refusal> {
+    fn decode<'a>(&self, bytes: &'a [u8], piece: &Piece) -> Cow<'a, str> {
+        let decode = |encoding: &'static Encoding, bytes| encoding.decode_without_bom_handling(bytes).0;
+        match self.code_page {
+            code_page if piece.is_narrow => decode(code_page.unwrap_or(WINDOWS_1252), bytes),
+            None => decode(UTF_16LE, bytes),
+            Some(code_page) => {
+                let letters = bytes.chunks(2).map(|unit| match *unit {
+                    [trail, lead @ 0x80..=0xFF] => {
+                        code_page.decode_without_bom_handling(&[lead, trail]).0.into_owned().into()
+                    }
+                    _ => decode(if is_western(unit) { WINDOWS_1252 } else { code_page }, &unit[..1]),
+                });
+                Cow::Owned(letters.collect())
+            }
+        }
+    }
+}
+
+/// Interprets Word's control characters, and drops field instructions and deleted or hidden text.
+struct VisibleText<'a, 'b> {
+    out: &'a mut TextWriter<'b>,
+    /// The number of open fields.
+    fields: u64,
+    /// The depth of the outermost field whose instructions have not ended.
+    hiding_field: Option<u64>,
+    instructions: Instructions,
+}
+
+impl VisibleText<'_, '_> {
+    fn letter(&mut self, letter: char, properties: &Properties) -> Result<(), Refusal> {
+        let is_deleted = properties.deleted == Some(true);
+        let is_shown = !is_deleted && !properties.formatting.is_hidden();
         match letter {
-            '\u{13}' => self.fields.push(false),
-            '\u{14}' => self.fields.iter_mut().rev().take(1).for_each(|is_shown| *is_shown = true),
-            '\u{15}' => drop(self.fields.pop()),
-            _ if self.fields.contains(&false) => {}
-            '\r' | '\u{7}' | '\u{B}' | '\u{C}' | '\u{E}' => self.out.end_line()?,
+            '\u{13}' => {
+                self.fields += 1;
+                self.hiding_field.get_or_insert(self.fields);
+            }
+            // The end of a field's instructions, and the end of the field.
+            '\u{14}' | '\u{15}' => {
+                if self.hiding_field.take_if(|depth| *depth == self.fields).is_some() {
+                    self.out.push(&self.instructions.take_visible())?;
+                }
+                self.fields = self.fields.saturating_sub(u64::from(letter == '\u{15}'));
+            }
+            _ if is_shown && self.hiding_field == Some(self.fields) => {
+                self.instructions.push(letter.encode_utf8(&mut [0; 4]))
+            }
+            _ if self.hiding_field.is_some() => {}
+            _ if letter == '\u{7}' || letter == '\r' && properties.ends_cell => {
+                self.out.end_record();
+                self.out.end_line()?;
+            }
+            '\r' if is_deleted || properties.is_drop_cap => {}
+            '\r' | '\u{C}' => self.out.end_line()?,
+            _ if !is_shown => {}
+            '\u{B}' | '\u{E}' => self.out.end_line()?,
             '\u{1E}' => self.out.push("\u{2011}")?,
             '\u{1F}' => self.out.push("\u{AD}")?,
             // Placeholders for pictures, footnote references and the like.
@@ -199,53 +331,5 @@ impl PieceDecoder<'_, '_> {
             letter => self.out.push(letter.encode_utf8(&mut [0; 4]))?,
         }
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::testing::text_of;
-    use std::io::Write as _;
-
-    fn text(streams: &[(&str, Vec<u8>)]) -> Result<String, Refusal> {
-        let mut file = CompoundFile::create(Cursor::new(Vec::new())).unwrap();
-        for (name, bytes) in streams {
-            file.create_stream(name).unwrap().write_all(bytes).unwrap();
-        }
-        text_of(|out| read(file.into_inner().into_inner(), out))
-    }
-
-    /// Builds a main stream: a header with the given (offset, value) pairs, followed by `text`.
-    fn document(numbers: &[(usize, u32)], text: &[u8]) -> Vec<u8> {
-        let mut bytes = vec![0; 0x400];
-        for (at, number) in numbers {
-            bytes[*at..at + 4].copy_from_slice(&number.to_le_bytes());
-        }
-        [&bytes, text].concat()
-    }
-
-    #[test]
-    fn footnotes_and_text_boxes_are_read_but_headers_are_not() {
-        let main = document(
-            &[(0, 0x00C1_A5EC), (0x4C, 5), (0x50, 5), (0x54, 5), (0x64, 4), (0x01A6, 21)],
-            b"text\rnote\rhead\rbox\r",
-        );
-        let offset = 0x4000_0000u32 | 0x800;
-        let pieces =
-            [&[2, 16, 0, 0, 0][..], &[0; 4], &19u32.to_le_bytes(), &[0; 2], &offset.to_le_bytes(), &[0; 2]];
-        let streams = [("WordDocument", main), ("0Table", pieces.concat())];
-        assert_eq!(text(&streams).unwrap(), "text\nnote\nbox\n");
-    }
-
-    #[test]
-    fn the_code_page_of_word_95_is_detected() {
-        let russian = "В нашей деревне пекарня открывается в шесть утра, и хлеб ещё тёплый.\r";
-        let bytes = encoding_rs::WINDOWS_1251.encode(russian).0.into_owned();
-        let numbers = |magic| [(0, magic), (0x18, 0x400), (0x34, bytes.len() as u32)];
-        let read = text(&[("WordDocument", document(&numbers(0x0068_A5DC), &bytes))]);
-        assert_eq!(read.unwrap(), russian.replace('\r', "\n"));
-        let older = text(&[("WordDocument", document(&numbers(0x002D_A5DB), &bytes))]);
-        assert!(matches!(older, Err(Refusal::Unread { .. })));
     }
 }

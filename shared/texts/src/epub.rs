@@ -1,12 +1,11 @@
 //! Reader for EPUB: passes each chapter to the HTML reader, in spine (reading) order.
 
 use crate::html;
-use crate::package::Package;
+use crate::package::{Package, path};
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
-use crate::xml::{self, XmlEvent};
-use percent_encoding::percent_decode_str;
-use std::collections::BTreeMap;
+use crate::xml;
+use std::collections::{BTreeMap, BTreeSet};
 
 const WHAT: &str = "e-book";
 /// Substrings of the media types of chapters: XHTML, SVG, and the older OEB and DTBook.
@@ -32,25 +31,21 @@ pub fn read(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refus
 /// Returns the path of the package document (.opf), which holds the manifest and the spine.
 fn package_document(package: &mut Package) -> Result<String, Refusal> {
     let mut list = None;
-    if let Some(container) = package.open("META-INF/container.xml")? {
-        xml::for_each(WHAT, container, |event| {
-            if let XmlEvent::Begin(element) = event
-                && element.name() == "rootfile"
-                && list.is_none()
-            {
-                list = element.attribute("full-path").map(|path| path.into_owned());
-            }
-            Ok(true)
-        })?;
-    }
+    package.for_each_element(WHAT, "META-INF/container.xml", |element| {
+        if element.name() == "rootfile" && list.is_none() {
+            list = element.attribute("full-path").map(|path| path.into_owned());
+        }
+        true
+    })?;
     list.ok_or_else(|| Refusal::damaged(WHAT, "it does not list its chapters"))
 }
 
 fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
     let (mut parts, mut spine) = (BTreeMap::new(), Vec::new());
-    let source = package.open(list)?.ok_or_else(|| Refusal::damaged(WHAT, format!("{list} is missing")))?;
-    xml::for_each(WHAT, source, |event| {
-        let XmlEvent::Begin(element) = event else { return Ok(true) };
+    if !package.has(list) {
+        return Err(Refusal::damaged(WHAT, format!("{list} is missing")));
+    }
+    package.for_each_element(WHAT, list, |element| {
         let own = |name: &str| element.attribute(name).map(|value| value.into_owned()).unwrap_or_default();
         match element.name() {
             // The table of contents only repeats headings.
@@ -63,7 +58,7 @@ fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
             "itemref" => spine.push(own("idref")),
             _ => {}
         }
-        Ok(true)
+        true
     })?;
     Ok(spine.iter().filter_map(|id| parts.remove(id)).collect())
 }
@@ -71,21 +66,8 @@ fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
 /// Whether a chapter is encrypted. `encryption.xml` alone proves nothing: DRM-free books list obfuscated fonts in it.
 fn is_encrypted(package: &mut Package, chapters: &[String], folder: &str) -> Result<bool, Refusal> {
     let Some(list) = package.read("META-INF/encryption.xml")? else { return Ok(false) };
-    Ok(chapters.iter().any(|chapter| list.contains(&format!("\"{}\"", path(folder, chapter)))))
-}
-
-/// Resolves a relative URL, which may contain percent escapes and `..`, to the name of a zip entry.
-fn path(folder: &str, name: &str) -> String {
-    let name = percent_decode_str(name.split('#').next().unwrap_or_default()).decode_utf8_lossy();
-    let mut path: Vec<&str> = folder.split('/').filter(|part| !part.is_empty()).collect();
-    for part in name.split('/') {
-        match part {
-            "" | "." => {}
-            ".." => drop(path.pop()),
-            part => path.push(part),
-        }
-    }
-    path.join("/")
+    let chapters: BTreeSet<String> = chapters.iter().map(|chapter| path(folder, chapter)).collect();
+    Ok(String::from_utf8_lossy(&list).split('"').any(|value| chapters.contains(value)))
 }
 
 #[cfg(test)]

@@ -1,0 +1,119 @@
+//! The character formatting that affects words, and its inheritance through styles.
+
+use crate::refusal::Refusal;
+use crate::unpack::check_size;
+use base::limits;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+/// The vertical position of text.
+#[derive(Clone, Copy, Default)]
+pub enum Script {
+    #[default]
+    Baseline,
+    Super,
+    Sub,
+}
+
+impl Script {
+    /// Parses a distance above the baseline, such as `30000` or `-33%`.
+    pub fn from_offset(offset: &str) -> Script {
+        match offset.trim_end_matches('%').parse::<f32>() {
+            Ok(1.0..) => Script::Super,
+            Ok(..=-1.0) => Script::Sub,
+            _ => Script::Baseline,
+        }
+    }
+
+    /// Raises or lowers digits, so that the counter can recognise note marks. Letters stay as they are, as in "1st".
+    pub fn apply(self, text: &str) -> Cow<'_, str> {
+        let digits = match self {
+            Script::Baseline => return text.into(),
+            Script::Super => ['⁰', '¹', '²', '³', '⁴', '⁵', '⁶', '⁷', '⁸', '⁹'],
+            Script::Sub => ['₀', '₁', '₂', '₃', '₄', '₅', '₆', '₇', '₈', '₉'],
+        };
+        text.chars()
+            .map(|letter| letter.to_digit(10).map_or(letter, |digit| digits[digit as usize]))
+            .collect()
+    }
+}
+
+/// What a style or a run sets. `None` inherits.
+#[derive(Clone, Copy, Default)]
+pub struct Formatting {
+    pub hidden: Option<bool>,
+    /// Reverses the visibility that would otherwise apply. This is how .doc files usually hide text.
+    pub is_toggled: bool,
+    pub script: Option<Script>,
+}
+
+impl Formatting {
+    /// Applies this formatting on top of `base`.
+    pub fn over(self, base: Formatting) -> Formatting {
+        Formatting {
+            hidden: self.hidden.or(base.hidden),
+            is_toggled: self.is_toggled ^ (self.hidden.is_none() && base.is_toggled),
+            script: self.script.or(base.script),
+        }
+    }
+
+    pub fn is_hidden(self) -> bool {
+        self.hidden.unwrap_or_default() ^ self.is_toggled
+    }
+}
+
+#[derive(Default)]
+struct Style {
+    parent: Option<usize>,
+    formatting: Formatting,
+}
+
+/// A style sheet. A style may be defined before its parent.
+#[derive(Default)]
+pub struct Styles {
+    positions: BTreeMap<String, usize>,
+    styles: Vec<Style>,
+    /// The style being defined.
+    current: Option<usize>,
+    /// Their approximate size in memory. Once it is over the limit, no styles are added and [`Styles::check`] fails.
+    bytes: usize,
+}
+
+impl Styles {
+    /// Starts the definition of a style.
+    pub fn define(&mut self, name: &str) {
+        self.current = self.position(name);
+    }
+
+    pub fn set_parent(&mut self, name: &str) {
+        if let Some(at) = self.current {
+            self.styles[at].parent = self.position(name);
+        }
+    }
+
+    pub fn set(&mut self, formatting: Formatting) {
+        if let Some(at) = self.current {
+            self.styles[at].formatting = formatting.over(self.styles[at].formatting);
+        }
+    }
+
+    /// A style's formatting, including what it inherits.
+    pub fn get(&self, name: &str) -> Formatting {
+        std::iter::successors(self.positions.get(name).copied(), |at| self.styles[*at].parent)
+            .take(limits::STYLE_DEPTH_MAX)
+            .fold(Formatting::default(), |own, at| own.over(self.styles[at].formatting))
+    }
+
+    pub fn check(&self) -> Result<(), Refusal> {
+        check_size("style sheet", self.bytes, limits::XML_BYTES_MAX)
+    }
+
+    fn position(&mut self, name: &str) -> Option<usize> {
+        if !self.positions.contains_key(name) && self.check().is_ok() {
+            self.bytes += name.len() + size_of::<(String, usize, Style)>();
+            self.positions.insert(name.to_owned(), self.styles.len());
+            self.styles.push(Style::default());
+        }
+        self.positions.get(name).copied()
+    }
+}

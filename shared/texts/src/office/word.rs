@@ -1,0 +1,195 @@
+//! Reader for Word 2007 and later (.docx). It yields the visible text with all tracked changes accepted.
+
+use super::fields::Instructions;
+use super::imports::Imports;
+use super::styles::{Formatting, Script, Styles};
+use crate::package::Package;
+use crate::refusal::Refusal;
+use crate::writer::TextWriter;
+use crate::xml::{self, Element, XmlEvent};
+
+const WHAT: &str = "Word document";
+
+/// Reads the body, footnotes and endnotes. Headers and footers repeat on every page and are skipped.
+pub fn word(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    read(package, 0, out)
+}
+
+/// Like [`word`], for a document that `depth` others enclose.
+pub fn read(package: &mut Package, depth: usize, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let styles = &styles(package)?;
+    for name in ["word/document.xml", "word/footnotes.xml", "word/endnotes.xml"] {
+        let imports = Imports::of(package, name)?;
+        let Some(source) = package.open(name)? else { continue };
+        let (open, paragraph, field, is_joining) = Default::default();
+        let mut part = Part { out, styles, imports, depth, open, paragraph, field, is_joining };
+        xml::for_each(WHAT, source, |event| match event {
+            XmlEvent::Begin(element) => Ok(part.begin(element)?.map(|open| part.open.push(open)).is_some()),
+            XmlEvent::Text(text) => part.text(text).map(|()| true),
+            XmlEvent::End => part.end().map(|()| true),
+        })?;
+        out.end_line()?;
+    }
+    Ok(())
+}
+
+fn styles(package: &mut Package) -> Result<Styles, Refusal> {
+    let mut styles = Styles::default();
+    package.for_each_element(WHAT, "word/styles.xml", |element| {
+        match element.name() {
+            "style" => styles.define(&element.attribute("styleId").unwrap_or_default()),
+            "basedOn" => styles.set_parent(&element.attribute("val").unwrap_or_default()),
+            "vanish" | "vertAlign" => styles.set(formatting(element)),
+            "rPrChange" | "pPr" => return false,
+            _ => {}
+        }
+        true
+    })?;
+    styles.check().map(|()| styles)
+}
+
+/// Parses a `vanish` or `vertAlign` element.
+fn formatting(element: &Element<'_>) -> Formatting {
+    let mut formatting = Formatting::default();
+    match (element.name(), element.attribute("val").as_deref()) {
+        ("vanish", value) => formatting.hidden = Some(!matches!(value, Some("0" | "false" | "off"))),
+        (_, Some("superscript")) => formatting.script = Some(Script::Super),
+        (_, Some("subscript")) => formatting.script = Some(Script::Sub),
+        _ => formatting.script = Some(Script::Baseline),
+    }
+    formatting
+}
+
+#[derive(Clone, Copy, Default)]
+struct Paragraph {
+    style: Formatting,
+    /// The formatting of the current run, including what it inherits.
+    run: Formatting,
+    /// Whether it continues in the next paragraph: it is a drop cap, or its paragraph mark was deleted.
+    joins_next: bool,
+}
+
+enum OpenElement {
+    /// Text boxes nest paragraphs, so this holds the state to restore.
+    Paragraph(Paragraph),
+    /// A paragraph's properties, including those of its mark.
+    Properties,
+    Run,
+    Text,
+    Instructions,
+    /// Its text is on a line of its own.
+    Block,
+    Cell,
+    Other,
+}
+
+struct Part<'a, 'b> {
+    out: &'a mut TextWriter<'b>,
+    styles: &'a Styles,
+    imports: Imports,
+    depth: usize,
+    open: Vec<OpenElement>,
+    paragraph: Paragraph,
+    field: Instructions,
+    /// Whether the paragraph that just ended continues in the next one.
+    is_joining: bool,
+}
+
+impl Part<'_, '_> {
+    /// Returns `None` to skip the element's content.
+    fn begin(&mut self, element: &Element<'_>) -> Result<Option<OpenElement>, Refusal> {
+        let own = |name| element.attribute(name).unwrap_or_default();
+        let paragraph = &mut self.paragraph;
+        match (self.open.last(), element.name()) {
+            (Some(OpenElement::Properties), name) => match name {
+                "rPr" => return Ok(Some(OpenElement::Properties)),
+                "pStyle" => paragraph.style = self.styles.get(&own("val")),
+                "del" | "moveFrom" => paragraph.joins_next = true,
+                "framePr" => paragraph.joins_next |= matches!(&*own("dropCap"), "drop" | "margin"),
+                _ => {}
+            },
+            (Some(OpenElement::Run), name) if name != "rPr" && paragraph.run.is_hidden() => {}
+            (_, "rStyle") => paragraph.run = self.styles.get(&own("val")).over(paragraph.run),
+            (_, "vanish" | "vertAlign") => paragraph.run = formatting(element).over(paragraph.run),
+            (_, "tab" | "ptab") => self.out.push("\t")?,
+            (_, "br" | "cr") => self.out.push("\n")?,
+            (_, "noBreakHyphen") => self.out.push("\u{2011}")?,
+            (_, "softHyphen") => self.out.push("\u{AD}")?,
+            (_, "sym") => self.out.push(symbol(element).encode_utf8(&mut [0; 4]))?,
+            (_, "fldChar") => self.out.push(&self.field.take_visible())?,
+            (_, "relIds") => self.imports.diagram(&own("dm"), self.out)?,
+            (_, "altChunk") => self.imports.chunk(&own("id"), self.depth + 1, self.out)?,
+            // Footnote separators and continuation notices.
+            (_, "footnote" | "endnote") if !matches!(&*own("type"), "" | "normal") => {}
+            // Duplicate content for older readers, tracked changes and ruby annotations.
+            (_, "Fallback" | "moveFrom" | "del" | "rPrChange" | "rt") => {}
+            (_, name) => return self.enter(name).map(Some),
+        }
+        Ok(None)
+    }
+
+    fn enter(&mut self, name: &str) -> Result<OpenElement, Refusal> {
+        Ok(match name {
+            "p" => {
+                if !std::mem::take(&mut self.is_joining) {
+                    self.out.end_line()?;
+                }
+                OpenElement::Paragraph(std::mem::take(&mut self.paragraph))
+            }
+            "r" => {
+                self.paragraph.run = self.paragraph.style;
+                OpenElement::Run
+            }
+            // In equations, numerators, denominators and limits are separate words.
+            "num" | "den" | "lim" | "tbl" | "txbxContent" | "txBody" | "footnote" | "endnote" => {
+                self.out.end_line()?;
+                OpenElement::Block
+            }
+            "pPr" => OpenElement::Properties,
+            "t" => OpenElement::Text,
+            "instrText" => OpenElement::Instructions,
+            "tc" => OpenElement::Cell,
+            _ => OpenElement::Other,
+        })
+    }
+
+    fn text(&mut self, text: &str) -> Result<(), Refusal> {
+        match self.open.last() {
+            Some(OpenElement::Text) => {
+                self.out.push(&self.paragraph.run.script.unwrap_or_default().apply(text))?
+            }
+            Some(OpenElement::Instructions) => self.field.push(text),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn end(&mut self) -> Result<(), Refusal> {
+        match self.open.pop() {
+            Some(OpenElement::Paragraph(outer)) => {
+                self.is_joining = std::mem::replace(&mut self.paragraph, outer).joins_next
+            }
+            Some(OpenElement::Block) => self.out.end_line()?,
+            Some(OpenElement::Cell) => {
+                self.out.end_record();
+                self.out.end_line()?;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// The Greek letters that the Symbol font puts at A to Z and a to z.
+const GREEK: [&str; 2] = ["ΑΒΧΔΕΦΓΗΙϑΚΛΜΝΟΠΘΡΣΤΥςΩΞΨΖ", "αβχδεφγηιϕκλμνοπθρστυϖωξψζ"];
+
+/// Decodes a `sym` element. Anything but a Greek letter becomes a space.
+fn symbol(element: &Element<'_>) -> char {
+    let code = element.attribute("char").and_then(|code| u32::from_str_radix(&code, 16).ok());
+    let letter = match (element.attribute("font").as_deref(), code.unwrap_or_default() as u8) {
+        (Some("Symbol"), code @ b'A'..=b'Z') => GREEK[0].chars().nth(usize::from(code - b'A')),
+        (Some("Symbol"), code @ b'a'..=b'z') => GREEK[1].chars().nth(usize::from(code - b'a')),
+        _ => None,
+    };
+    letter.unwrap_or(' ')
+}
