@@ -5,7 +5,7 @@ use crate::decode::Decoded;
 use crate::package::{Package, path};
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
-use crate::{html, rtf, xml};
+use crate::{html, mail, rtf, xml};
 use base::limits;
 use std::collections::BTreeMap;
 
@@ -75,6 +75,7 @@ impl Imports {
                 rtf::read(file.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(&file), out)?
             }
             "text/html" | "application/xhtml+xml" => html::read(&mut xml::decoded(file.as_slice())?, out)?,
+            "message/rfc822" | "multipart/related" => mail::web_archive(&file, out)?,
             "text/plain" => {
                 let mut text = Decoded::new(file.as_slice(), None, None);
                 while let Some(piece) = text.next()? {

@@ -66,7 +66,7 @@ fn role(element: &Element<'_>, styles: &mut Styles) -> Role {
         name if name.ends_with("style") => Role::Hidden,
         name @ ("p" | "h" | "span") => match styles.get(&style(name == "span", "style-name")) {
             formatting if formatting.is_hidden() => Role::Hidden,
-            formatting if name == "span" => formatting.script.map_or(Role::Inline, Role::Script),
+            formatting if name == "span" => formatting.script.map_or(Role::Inline, Role::Text),
             _ => Role::Paragraph,
         },
         "table-cell" => Role::Cell,

@@ -40,7 +40,7 @@ pub fn drawing(
             "p" => return Role::Block,
             "tc" => return Role::Cell,
             // In a diagram, `dgm:t` encloses paragraphs.
-            "t" if !element.has_prefix("dgm") => return Role::Script(script),
+            "t" if !element.has_prefix("dgm") => return Role::Text(script),
             "br" => return Role::Replace(Cow::Borrowed("\n")),
             "Fallback" => return Role::Hidden,
             "txBody" if is_footer => return Role::Hidden,

@@ -169,9 +169,15 @@ fn word_text(file: Vec<u8>) -> Result<String, Refusal> {
 
 #[test]
 fn imported_files_are_read_in_place() {
-    for (media_type, file) in
-        [("text/html", "<b>caf&eacute;</b>"), ("application/rtf", r"{\rtf1 caf\'e9}"), ("text/plain", "café")]
-    {
+    let archive = "MIME-Version: 1.0\nContent-Type: multipart/related;\n    boundary=\"--=part\"\n\n\n----=part\n\
+        Content-Type: text/html;\n    charset=\"utf-8\"\nContent-Transfer-Encoding: quoted-printable\n\n\
+        <p class=3D\"a\">café</p>\n\n----=part--\n";
+    for (media_type, file) in [
+        ("text/html", "<b>caf&eacute;</b>"),
+        ("application/rtf", r"{\rtf1 caf\'e9}"),
+        ("text/plain", "café"),
+        ("message/rfc822", archive),
+    ] {
         assert_eq!(word_text(importing(media_type, file.as_bytes())).unwrap(), "a\ncafé\nz\n");
     }
     assert!(matches!(word_text(importing("application/msword", b"?")), Err(Refusal::Unread { .. })));

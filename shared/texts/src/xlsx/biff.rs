@@ -33,6 +33,12 @@ const BOF: u16 = 0x0809;
 /// Reads the `Workbook` or `Book` stream of a compound file.
 pub fn read(stream: &[u8], table: &mut Table<'_, '_>) -> Result<(), Refusal> {
     let mut book = Workbook::open(stream)?;
+    if book.sheets.is_empty() {
+        return Err(Refusal::Unread {
+            what: "a workbook with only charts or macros",
+            hint: "copy its text to a worksheet",
+        });
+    }
     // A sheet ends before the next one starts, so no record is read twice.
     book.sheets.push(stream.len());
     book.sheets.sort_unstable();

@@ -50,6 +50,7 @@ impl Formats {
 /// Rounds to 15 significant digits as Excel does: 0.1 + 0.2 is stored as 0.30000000000000004. Integers stay exact.
 pub fn number(stored: &str) -> String {
     match stored.trim().parse::<f64>() {
+        Ok(number) if !number.is_finite() => "#NUM!".to_owned(),
         Ok(number) if stored.contains(['.', 'e', 'E']) => {
             let number = format!("{number:.14e}").parse().unwrap_or(number);
             let is_short = number == 0.0 || (1e-5..1e15).contains(&number.abs());
@@ -173,6 +174,7 @@ mod tests {
             ("2958465", 1, "9999-12-31"),
             ("0.42372685185185183", 1, "10:10:10"),
             ("1.5", 2, "36:00"),
+            ("NaN", 0, "#NUM!"),
             ("-1", 1, "-1"),
             ("#N/A", 1, "#N/A"),
         ] {

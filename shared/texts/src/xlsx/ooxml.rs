@@ -25,7 +25,8 @@ fn sheets(package: &Package) -> Vec<String> {
         name.strip_prefix("xl/worksheets/").is_some_and(|name| name.ends_with(".xml") && !name.contains('/'))
     };
     let mut sheets: Vec<String> = package.names().filter(is_sheet).map(str::to_owned).collect();
-    sheets.sort_unstable_by(|one, other| (one.len(), one).cmp(&(other.len(), other)));
+    sheets.sort_by_cached_key(|name| (name.len(), name.to_ascii_lowercase()));
+    sheets.dedup_by(|one, other| one.eq_ignore_ascii_case(other));
     sheets
 }
 
