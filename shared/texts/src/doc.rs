@@ -261,7 +261,7 @@ impl Document<'_> {
             let formatting = piece.changes.formatting.over(run.formatting).over(inherited);
             let properties =
                 Properties { formatting, deleted: piece.changes.deleted.or(run.deleted), ..paragraph };
-            for letter in formatting.script.unwrap_or_default().apply(&self.decode(bytes, piece)).chars() {
+            for letter in formatting.apply(&self.decode(bytes, piece)).chars() {
                 text.letter(letter, &properties)?;
             }
         }

@@ -15,7 +15,7 @@ pub struct Properties {
     pub formatting: Formatting,
     pub deleted: Option<bool>,
     pub is_drop_cap: bool,
-    /// Whether the paragraph ends a cell of a nested table. Other cells end with a character of their own.
+    /// Whether the paragraph ends a cell of a nested table. Other cells end with U+0007.
     pub ends_cell: bool,
 }
 
@@ -45,6 +45,8 @@ impl Properties {
                 self.formatting.script =
                     [Script::Baseline, Script::Super, Script::Sub].get(usize::from(value)).copied()
             }
+            // sprmCHpsPos
+            0x4845 | 101 => self.formatting.rise_half_points = u16_at(operand, 0).map(u16::cast_signed),
             // sprmCIstd
             0x4A30 | 80 => self.style = u16_at(operand, 0),
             // sprmPDcs

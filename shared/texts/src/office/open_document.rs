@@ -105,6 +105,6 @@ fn formatting(properties: &Element<'_>) -> Formatting {
     Formatting {
         hidden: properties.attribute("display").map(|display| display == "none"),
         script: properties.attribute("text-position").map(script),
-        is_toggled: false,
+        ..Formatting::default()
     }
 }

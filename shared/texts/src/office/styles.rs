@@ -25,6 +25,16 @@ impl Script {
         }
     }
 
+    /// Treats a short number as a superscript if it is raised by at least 2.5 points. LibreOffice exports superscripts
+    /// of a custom size this way. Other shifts usually just align text.
+    pub fn with_rise(self, half_points: i32, text: &str) -> Script {
+        let is_mark = |mark: &str| mark.len() <= 3 && mark.bytes().all(|byte| byte.is_ascii_digit());
+        match self {
+            Script::Baseline if half_points >= 5 && text.split([',', ' ']).all(is_mark) => Script::Super,
+            script => script,
+        }
+    }
+
     /// Raises or lowers digits, so that the counter can recognise note marks. Letters stay as they are, as in "1st".
     pub fn apply(self, text: &str) -> Cow<'_, str> {
         let digits = match self {
@@ -45,6 +55,7 @@ pub struct Formatting {
     /// Reverses the visibility that would otherwise apply. This is how .doc files usually hide text.
     pub is_toggled: bool,
     pub script: Option<Script>,
+    pub rise_half_points: Option<i16>,
 }
 
 impl Formatting {
@@ -54,7 +65,14 @@ impl Formatting {
             hidden: self.hidden.or(base.hidden),
             is_toggled: self.is_toggled ^ (self.hidden.is_none() && base.is_toggled),
             script: self.script.or(base.script),
+            rise_half_points: self.rise_half_points.or(base.rise_half_points),
         }
+    }
+
+    /// Raises or lowers the digits of a run.
+    pub fn apply(self, text: &str) -> Cow<'_, str> {
+        let rise = self.rise_half_points.unwrap_or_default();
+        self.script.unwrap_or_default().with_rise(rise.into(), text).apply(text)
     }
 
     pub fn is_hidden(self) -> bool {

@@ -95,6 +95,13 @@ fn a_document_with_a_password_is_named_as_such() {
 }
 
 #[test]
+fn paragraphs_without_a_style_have_the_default_one() {
+    let styles = "<style type='paragraph' default='1' styleId='a'><vanish/><position val='8'/></style>";
+    let text = "<p><r><t>no</t></r><r><rPr><vanish val='0'/></rPr><t>1</t></r></p>";
+    assert_eq!(read(&[("word/styles.xml", styles), ("word/document.xml", text)], word).unwrap(), "¹\n");
+}
+
+#[test]
 fn tracked_changes_are_accepted() {
     check_word("<p><r><rPr><rPrChange><rPr><vanish/></rPr></rPrChange></rPr><t>yes</t></r></p>", "yes\n");
     let joined = "<p><pPr><rPr><del/></rPr></pPr><r><t>sun</t></r></p>";

@@ -9,6 +9,8 @@ use crate::writer::TextWriter;
 use crate::xml::{self, Element, XmlEvent};
 
 const WHAT: &str = "Word document";
+/// An alias for the style of paragraphs that name none.
+const DEFAULT_STYLE: &str = "";
 
 /// Reads the body, footnotes and endnotes. Headers and footers repeat on every page and are skipped.
 pub fn word(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
@@ -36,10 +38,18 @@ pub fn read(package: &mut Package, depth: usize, out: &mut TextWriter<'_>) -> Re
 fn styles(package: &mut Package) -> Result<Styles, Refusal> {
     let mut styles = Styles::default();
     package.for_each_element(WHAT, "word/styles.xml", |element| {
+        let own = |name| element.attribute(name).unwrap_or_default();
         match element.name() {
-            "style" => styles.define(&element.attribute("styleId").unwrap_or_default()),
-            "basedOn" => styles.set_parent(&element.attribute("val").unwrap_or_default()),
-            "vanish" | "vertAlign" => styles.set(formatting(element)),
+            "style" if own("styleId").is_empty() => return false,
+            "style" => {
+                if own("type") == "paragraph" && matches!(&*own("default"), "1" | "true" | "on") {
+                    styles.define(DEFAULT_STYLE);
+                    styles.set_parent(&own("styleId"));
+                }
+                styles.define(&own("styleId"));
+            }
+            "basedOn" => styles.set_parent(&own("val")),
+            "vanish" | "vertAlign" | "position" => styles.set(formatting(element)),
             "rPrChange" | "pPr" => return false,
             _ => {}
         }
@@ -48,11 +58,12 @@ fn styles(package: &mut Package) -> Result<Styles, Refusal> {
     styles.check().map(|()| styles)
 }
 
-/// Parses a `vanish` or `vertAlign` element.
+/// Parses a `vanish`, `position` or `vertAlign` element.
 fn formatting(element: &Element<'_>) -> Formatting {
     let mut formatting = Formatting::default();
     match (element.name(), element.attribute("val").as_deref()) {
         ("vanish", value) => formatting.hidden = Some(!matches!(value, Some("0" | "false" | "off"))),
+        ("position", value) => formatting.rise_half_points = value.and_then(|value| value.parse().ok()),
         (_, Some("superscript")) => formatting.script = Some(Script::Super),
         (_, Some("subscript")) => formatting.script = Some(Script::Sub),
         _ => formatting.script = Some(Script::Baseline),
@@ -77,7 +88,7 @@ enum OpenElement {
     Run,
     Text,
     Instructions,
-    /// Its text is on a line of its own.
+    /// Its text is on a separate line.
     Block,
     Cell,
     Other,
@@ -110,7 +121,9 @@ impl Part<'_, '_> {
             },
             (Some(OpenElement::Run), name) if name != "rPr" && paragraph.run.is_hidden() => {}
             (_, "rStyle") => paragraph.run = self.styles.get(&own("val")).over(paragraph.run),
-            (_, "vanish" | "vertAlign") => paragraph.run = formatting(element).over(paragraph.run),
+            (_, "vanish" | "vertAlign" | "position") => {
+                paragraph.run = formatting(element).over(paragraph.run)
+            }
             (_, "tab" | "ptab") => self.out.push("\t")?,
             (_, "br" | "cr") => self.out.push("\n")?,
             (_, "noBreakHyphen") => self.out.push("\u{2011}")?,
@@ -134,7 +147,8 @@ impl Part<'_, '_> {
                 if !std::mem::take(&mut self.is_joining) {
                     self.out.end_line()?;
                 }
-                OpenElement::Paragraph(std::mem::take(&mut self.paragraph))
+                let paragraph = Paragraph { style: self.styles.get(DEFAULT_STYLE), ..Paragraph::default() };
+                OpenElement::Paragraph(std::mem::replace(&mut self.paragraph, paragraph))
             }
             "r" => {
                 self.paragraph.run = self.paragraph.style;
@@ -155,9 +169,7 @@ impl Part<'_, '_> {
 
     fn text(&mut self, text: &str) -> Result<(), Refusal> {
         match self.open.last() {
-            Some(OpenElement::Text) => {
-                self.out.push(&self.paragraph.run.script.unwrap_or_default().apply(text))?
-            }
+            Some(OpenElement::Text) => self.out.push(&self.paragraph.run.apply(text))?,
             Some(OpenElement::Instructions) => self.field.push(text),
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! Writes the numbers and dates of spreadsheets in one notation, whatever the file's locale.
+//! Writes the numbers and dates of spreadsheets in one notation, regardless of the file's locale.
 
 use std::collections::BTreeMap;
 
