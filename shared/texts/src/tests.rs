@@ -66,7 +66,7 @@ fn documents_give_the_words_that_a_reader_sees() {
         ("xl/sharedStrings.xml", br#"<sst><si><t>name</t></si><si><r><t>rich </t></r><r><t>text</t></r></si></sst>"#),
         ("xl/worksheets/sheet1.xml", br#"<worksheet><row><c t="s"><v>1</v></c><c><f>1+1</f><v>2</v></c></row><row><c t="inlineStr"><is><t>in</t></is></c></row></worksheet>"#),
     ]);
-    check("table.xlsx", &xlsx, Kind::Spreadsheet, "rich text\t2\t\nin\t\n");
+    check("table.xlsx", &xlsx, Kind::Spreadsheet, "rich text\x0B\t2\x0B\t\nin\x0B\t\n");
 
     let epub = zipped(&[
         ("META-INF/container.xml", br#"<container><rootfiles><rootfile full-path="OEBPS/book.opf"/></rootfiles></container>"#),
@@ -158,7 +158,7 @@ fn shared_strings_count_against_the_decompression_budget() {
 fn distant_cells_and_long_integers_are_read_exactly() {
     let rows =
         "<row><c r='A1' t='s'><v>0</v></c></row><row><c r='XFD1048576'><v>1234567890123456789</v></c></row>";
-    let expected = format!("first\t\n{}1234567890123456789\t\n", "\t".repeat(16_383));
+    let expected = format!("first\x0B\t\n{}1234567890123456789\x0B\t\n", "\t".repeat(16_383));
     check("sparse.xlsx", &workbook("first", rows), Kind::Spreadsheet, &expected);
 }
 

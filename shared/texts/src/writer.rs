@@ -14,15 +14,13 @@ pub struct TextWriter<'a> {
     piece: String,
     /// Whether the current line has any text.
     is_open: bool,
-    /// Whether line breaks are suppressed until more text arrives.
-    is_joining: bool,
     /// Whether there is text since the last record boundary.
     has_record: bool,
 }
 
 impl<'a> TextWriter<'a> {
     pub fn new(texts: &'a mut dyn TextSink) -> TextWriter<'a> {
-        TextWriter { texts, piece: String::new(), is_open: false, is_joining: false, has_record: false }
+        TextWriter { texts, piece: String::new(), is_open: false, has_record: false }
     }
 
     /// Appends text without a separator, so it may continue the previous word.
@@ -30,7 +28,6 @@ impl<'a> TextWriter<'a> {
         if !text.is_empty() {
             self.is_open = true;
             self.has_record = true;
-            self.is_joining = false;
         }
         // In a source document, a vertical tab is only a line break.
         if text.as_bytes().contains(&base::RECORD_BOUNDARY) {
@@ -57,7 +54,7 @@ impl<'a> TextWriter<'a> {
 
     /// Ends the current line, unless it is empty.
     pub fn end_line(&mut self) -> io::Result<()> {
-        if !self.is_joining && std::mem::take(&mut self.is_open) {
+        if std::mem::take(&mut self.is_open) {
             self.piece.push('\n');
         }
         Ok(())
@@ -65,15 +62,9 @@ impl<'a> TextWriter<'a> {
 
     /// Ends a cell, a message or a speaker's turn, unless it is empty. No phrase continues into the next one.
     pub fn end_record(&mut self) {
-        self.is_joining = false;
         if std::mem::take(&mut self.has_record) {
             self.piece.push(char::from(base::RECORD_BOUNDARY));
         }
-    }
-
-    /// Joins the next text to the current word, even across a paragraph break. Used for drop caps.
-    pub fn join_next(&mut self) {
-        self.is_joining = self.is_open;
     }
 
     pub fn flush(&mut self) -> io::Result<()> {

@@ -53,7 +53,7 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
     } else if begins(root, "<!doctype html|<html") {
         Kind::WebPage
     } else if begins(root, "<office:document") {
-        Kind::OpenDocument
+        if has(text, b"vnd.oasis.opendocument.spreadsheet") { Kind::Spreadsheet } else { Kind::OpenDocument }
     } else if is("mht mhtml") && !text.starts_with(b"<") || is("doc xls htm html") && is_mail(text) {
         Kind::WebArchive
     } else if let Some((_, kind)) = EXTENSIONS.iter().find(|(extensions, _)| is(extensions)) {
