@@ -3,7 +3,7 @@
 
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
 use js_sys::{Array, Uint8Array};
-use node::state_machine::{Job, JobState, Origin};
+use node::state_machine::{Job, JobState, Origin, TextFields, check_fields};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
 use tables::{Cell, Format, Sheet};
@@ -72,6 +72,8 @@ pub struct TextOfFile {
     pub notes: Vec<String>,
     /// Sample words that would differ in another encoding.
     pub foreign: Vec<String>,
+    /// Such as the sender of an e-mail.
+    pub fields: TextFields,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -207,8 +209,12 @@ impl TextSink for PageSink<'_> {
         text.hand_over()?;
         let blob = blob_of(&text.parts)?;
         // The page counts whole tables, and has no way to name a column.
-        let notes =
-            about.notes.iter().filter(|note| **note != Note::Table).map(ToString::to_string).collect();
+        let notes = about
+            .notes
+            .iter()
+            .filter(|note| !matches!(note, Note::Table | Note::Annotations))
+            .map(ToString::to_string)
+            .collect();
         let origin = Origin {
             kind: text.kind.to_string(),
             encoding: about.encoding.map(|found| found.encoding.name().to_owned()),
@@ -217,7 +223,9 @@ impl TextSink for PageSink<'_> {
             words_by_space: None,
             characters: None,
         };
-        let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign };
+        let fields =
+            about.fields.into_iter().filter(|field| check_fields(&[field.clone()].into()).is_ok()).collect();
+        let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields };
         post_with(self.target, &FromFiles::Text(extracted), Attachment::Blob(blob)).map_err(failure)
     }
 

@@ -4,6 +4,7 @@
 mod tests;
 mod unsupported;
 
+use crate::clutter::{SavedPages, is_system_file};
 use crate::columns::Rows;
 use crate::package::Package;
 use crate::package::names::NameDecoder;
@@ -91,7 +92,11 @@ impl Reader<'_> {
 
     fn archive(&mut self, name: &str, mut package: Package) -> Result<(), Refusal> {
         let names: Vec<String> = package.names().map(str::to_owned).collect();
-        for (at, inner) in names.iter().enumerate().filter(|(_, inner)| is_user_file(inner)) {
+        let mut pages = SavedPages::default();
+        names.iter().for_each(|name| pages.add(name));
+        for (at, inner) in
+            names.iter().enumerate().filter(|(_, inner)| is_user_file(inner) && !pages.is_part(inner))
+        {
             let full = format!("{name}/{inner}");
             let read = package.open_at(at).and_then(|mut file| self.read(&full, &mut file));
             // Zip entries are compressed independently, so a corrupt one does not affect the rest.
@@ -109,6 +114,8 @@ impl Reader<'_> {
     pub(crate) fn tar(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
         self.nested(|reader| {
             let (mut archive, mut names) = (tar::Archive::new(file), NameDecoder::new());
+            // A stream shows only the pages so far.
+            let mut pages = SavedPages::default();
             for (number, entry) in archive.entries()?.enumerate() {
                 if number >= limits::ARCHIVE_ENTRIES_MAX {
                     let max = format!("{} files", limits::ARCHIVE_ENTRIES_MAX);
@@ -118,7 +125,8 @@ impl Reader<'_> {
                 names.observe(&entry.path_bytes());
                 let path = names.decode(&entry.path_bytes());
                 let inner = path.trim_start_matches("./");
-                if entry.header().entry_type().is_file() && is_user_file(inner) {
+                if entry.header().entry_type().is_file() && is_user_file(inner) && !pages.is_part(inner) {
+                    pages.add(inner);
                     let full = format!("{name}/{inner}");
                     let read = reader.read(&full, &mut ExactLength { missing: entry.size(), source: entry });
                     reader.finish_entry(&full, read)?;
@@ -138,8 +146,8 @@ impl Reader<'_> {
     }
 }
 
-/// Whether an archive entry is a user's file, rather than a folder, a hidden file or macOS metadata.
+/// Whether an archive entry is a user's file, rather than a folder, a hidden file or a system file.
 fn is_user_file(name: &str) -> bool {
     !name.ends_with('/')
-        && !name.split('/').any(|part| part == "__MACOSX" || part.starts_with('.') && part.len() > 2)
+        && !name.split('/').any(|part| is_system_file(part) || part.starts_with('.') && part.len() > 2)
 }

@@ -54,7 +54,7 @@ impl Dropped {
         Dropped { files: files.map(brought).collect(), entries }
     }
 
-    /// Walks folders in name order, skipping hidden files. Files that cannot be opened are included, with their error.
+    /// Walks folders in name order, skipping hidden and system files. Files that cannot be opened are included, with their error.
     pub async fn into_files(self) -> Vec<BroughtFile> {
         let Dropped { entries: mut waiting, mut files } = self;
         waiting.reverse();
@@ -63,7 +63,9 @@ impl Dropped {
             let blob = if entry.is_directory() {
                 match entries_of(entry.unchecked_ref()).await {
                     Ok(mut inner) => {
-                        inner.retain(|entry| !entry.name().starts_with('.'));
+                        inner.retain(|entry| {
+                            !entry.name().starts_with('.') && !texts::is_system_file(&entry.name())
+                        });
                         inner.sort_by_key(|entry| std::cmp::Reverse(entry.name()));
                         waiting.extend(inner);
                         continue;

@@ -132,7 +132,13 @@ async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, J
         words_by_space: None,
         characters: None,
     };
-    let text = TextOfFile { name: name.clone(), origin, notes: Vec::new(), foreign: Vec::new() };
+    let text = TextOfFile {
+        name: name.clone(),
+        origin,
+        notes: Vec::new(),
+        foreign: Vec::new(),
+        fields: Default::default(),
+    };
     let without_mark = match content {
         Attachment::Bytes(bytes) => Attachment::Bytes(bytes.subarray(mark as u32, bytes.length())),
         _ => Attachment::Blob(blob.slice_with_f64(mark as f64)?),

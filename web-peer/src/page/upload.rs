@@ -14,6 +14,7 @@ use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Retention, TextFields};
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use texts::SavedPages;
 use words::Mode;
 use words::sample::{Sample, SampleOptions};
 use yew::platform::spawn_local;
@@ -33,13 +34,19 @@ const ATTEMPT_INTERVAL_MS: u32 = 500;
 const NAMED_MAX: usize = 20;
 
 enum Taken {
-    Stored { document: DocumentId, file: usize, guess: Option<(String, Vec<String>)> },
+    Stored { document: DocumentId, file: usize, fields: TextFields, guess: Option<(String, Vec<String>)> },
     Refused { why: RefusedFile, file: usize },
 }
 
 impl Controller {
     /// Stores the texts of files, and counts them together.
-    pub fn count(&self, files: Vec<BroughtFile>, mode: Mode) {
+    pub fn count(&self, mut files: Vec<BroughtFile>, mode: Mode) {
+        let mut pages = SavedPages::default();
+        files.iter().for_each(|file| pages.add(&file.name));
+        let parts: Vec<BroughtFile> = files.extract_if(.., |file| pages.is_part(&file.name)).collect();
+        if let Some(first) = parts.first() {
+            self.report(SavedPages::note(&first.name, parts.len()) + ".");
+        }
         let controller = self.clone();
         spawn_local(async move { controller.count_with_fields(files, Vec::new(), mode).await });
     }
@@ -61,10 +68,12 @@ impl Controller {
             Err(error) => return self.complain(&error),
         };
         let described = taken.iter().filter_map(|text| match text {
-            Taken::Stored { document, file, .. } => Some((*document, fields.get(*file)?.clone())),
+            Taken::Stored { document, file, fields: own, .. } => {
+                Some((*document, fields.get(*file).unwrap_or(own).clone()))
+            }
             Taken::Refused { .. } => None,
         });
-        self.set_fields(described.collect()).await;
+        self.set_fields(described.filter(|(_, fields)| !fields.is_empty()).collect()).await;
         self.count_taken(files, taken, mode).await;
     }
 
@@ -145,7 +154,7 @@ impl Controller {
         if !text.notes.is_empty() {
             self.dispatch(Action::Noted { document, notes: text.notes });
         }
-        Ok(Taken::Stored { document, file, guess })
+        Ok(Taken::Stored { document, file, fields: text.fields, guess })
     }
 
     async fn count_taken(&self, files: Vec<BroughtFile>, taken: Vec<Taken>, mode: Mode) {
@@ -154,7 +163,7 @@ impl Controller {
         let mut questions: BTreeMap<Option<String>, (Vec<usize>, Vec<String>)> = BTreeMap::new();
         for text in taken {
             let (file, encoding, words) = match text {
-                Taken::Stored { document, file, guess } => {
+                Taken::Stored { document, file, guess, .. } => {
                     documents.push(document);
                     let Some((encoding, foreign)) = guess else { continue };
                     (file, Some(encoding), foreign)

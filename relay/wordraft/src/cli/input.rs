@@ -1,11 +1,14 @@
 //! Expands a command's file arguments: files, directories, glob patterns and standard input.
 
 use super::failure::{Failure, Kind};
+use super::output::printable;
 use glob::{MatchOptions, Pattern};
 use server::service::by_name;
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
+use texts::{SavedPages, decode_path, is_system_file};
 use walkdir::{DirEntry, WalkDir};
 
 /// A file, or `-` for the standard input.
@@ -21,7 +24,7 @@ impl Input {
         if path.as_os_str() == "-" {
             return Input { path: None, name: "standard input".to_owned() };
         }
-        let name = path.to_string_lossy().into_owned();
+        let name = decoded(&path);
         Input { path: Some(path), name }
     }
 
@@ -54,10 +57,18 @@ impl Input {
     }
 }
 
+fn decoded(path: impl AsRef<OsStr>) -> String {
+    decode_path(path.as_ref().as_encoded_bytes())
+}
+
 /// Expands arguments into inputs. Fails early on unreadable files, or if standard input is given twice.
 pub fn all(paths: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
     let mut inputs = Vec::with_capacity(paths.len());
-    for path in paths {
+    // A shell expands `*.docx` to the lock files of open documents, too.
+    let is_lock =
+        |path: &PathBuf| path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"~$"));
+    let has_others = !paths.iter().all(is_lock);
+    for path in paths.into_iter().filter(|path| !(has_others && is_lock(path))) {
         match pattern_of(&path) {
             Some((directory, pattern)) => inputs.extend(matching(&path, &directory, &pattern)?),
             None => inputs.push(Input::new(path)),
@@ -86,7 +97,7 @@ fn pattern_of(path: &Path) -> Option<(PathBuf, String)> {
     (!pattern.is_empty() && !path.exists()).then(|| (directory, pattern.into_owned()))
 }
 
-/// The matching files, sorted by name. Wildcards skip hidden files, and symlinks to directories are not followed.
+/// The matching files, sorted by name. Wildcards skip hidden and system files, and symlinks to directories are not followed.
 fn matching(path: &Path, directory: &Path, pattern: &str) -> Result<Vec<Input>, Failure> {
     let name = path.display();
     let options = MatchOptions {
@@ -107,21 +118,35 @@ fn matching(path: &Path, directory: &Path, pattern: &str) -> Result<Vec<Input>, 
         by_name(&one, &other).then_with(|| one.cmp(&other))
     };
     let entries = WalkDir::new(root).min_depth(1).max_depth(depth).sort_by(by_name).into_iter();
-    for entry in entries.filter_entry(|entry| names_hidden || !is_hidden(entry)) {
+    let is_system =
+        |entry: &DirEntry| is_system_file(&entry.file_name().to_string_lossy()) && !is_system_file(pattern);
+    for entry in entries.filter_entry(|entry| (names_hidden || !is_hidden(entry)) && !is_system(entry)) {
         let entry = entry.map_err(|error| {
             let place = error.path().unwrap_or(root).to_string_lossy().into_owned();
             Failure::input(&place, &error.into())
         })?;
         let found = entry.path().strip_prefix(root).unwrap_or(entry.path());
-        if matches.matches_path_with(found, options) && entry.path().is_file() {
+        if matches.matches_with(&decoded(found), options) && entry.path().is_file() {
             inputs.push(Input::new(directory.join(found)));
         }
+    }
+    if path.is_dir() {
+        skip_page_parts(&mut inputs);
     }
     if inputs.is_empty() {
         return Err(Failure::new(Kind::NotFound, format!("{name} matches no files"))
             .hint("check the path. Patterns do not match hidden files"));
     }
     Ok(inputs)
+}
+
+fn skip_page_parts(inputs: &mut Vec<Input>) {
+    let mut pages = SavedPages::default();
+    inputs.iter().for_each(|input| pages.add(&input.name));
+    let parts: Vec<Input> = inputs.extract_if(.., |input| pages.is_part(&input.name)).collect();
+    if let Some(first) = parts.first() {
+        print_message!("wordraft: {}", SavedPages::note(&printable(&first.name), parts.len()));
+    }
 }
 
 /// Names for the stored documents: their paths without the common parent directory.
@@ -133,7 +158,7 @@ pub fn document_names(inputs: &[Input]) -> Vec<String> {
     });
     let name = |input: &Input| {
         let path = input.path.as_deref()?.strip_prefix(shared?).ok()?;
-        Some(path.to_string_lossy().into_owned())
+        Some(decoded(path))
     };
     inputs.iter().map(|input| name(input).unwrap_or_else(|| input.name.clone())).collect()
 }
@@ -145,7 +170,7 @@ impl Input {
     }
 
     pub fn folder(&self) -> Option<String> {
-        Some(self.path.as_deref()?.parent()?.file_name()?.to_string_lossy().into_owned())
+        self.path.as_deref()?.parent()?.file_name().map(decoded)
     }
 
     /// Does not open the input: a named pipe can be opened only once.

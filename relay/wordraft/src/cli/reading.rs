@@ -12,7 +12,7 @@ pub struct Reading {
     /// Encoding of plain texts, such as windows-1251, if it is not detected correctly
     #[arg(long, value_name = "NAME", value_parser = encoding, conflicts_with = "taken_as")]
     encoding: Option<&'static Encoding>,
-    /// Read only this column of tables (CSV, Excel, JSON Lines), one line per cell
+    /// Read only this column, by name or number, of tables (CSV, spreadsheets, JSON) and annotated corpora; "speech" for plays in TEI
     #[arg(long, value_name = "NAME", conflicts_with = "taken_as")]
     column: Option<String>,
     /// Read all files as plain text, without detecting their kind

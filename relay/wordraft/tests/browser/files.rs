@@ -86,3 +86,27 @@ async fn tabs_count_a_text_without_spaces() {
         assert_eq!(tab.run(total).await, local["total"].to_string());
     }
 }
+
+#[tokio::test]
+async fn each_message_of_a_mailbox_is_a_text_with_fields() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("letters.mbox");
+    let message = |sender: &str, body: &str| {
+        format!(
+            "From x Mon Jan  5 10:00:00 2026\nFrom: {sender} <x@example.org>\nTo: y@example.org\nMIME-Version: 1.0\n\n{body}\n\n"
+        )
+    };
+    std::fs::write(&path, message("Anna", "warm bread") + &message("Ben", "cold water, please")).unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    relay.cluster().see("a level with fields", |view| view["level"].as_u64() >= Some(3)).await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    tab.drop_files("#drop", &[&path]).await;
+    counted(&tab, 5).await;
+    tab.until(
+        "[...document.querySelectorAll('#documents input')].some((cell) => cell.value.includes('Ben'))",
+        PATIENCE,
+    )
+    .await;
+    tab.screenshot("mailbox").await;
+}

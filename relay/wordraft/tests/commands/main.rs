@@ -5,6 +5,7 @@ mod count_cluster;
 mod count_local;
 mod everyday;
 mod files;
+mod folders;
 mod links;
 mod logs;
 mod nasty;

@@ -36,6 +36,14 @@ impl NameDecoder {
     }
 }
 
+/// Decodes a path whose names may be in a legacy encoding, as on old disks. Each name is guessed separately.
+pub fn decode_path(path: &[u8]) -> String {
+    let decode = |name: &[u8]| {
+        String::from_utf8(name.to_vec()).unwrap_or_else(|error| decode_zip(&[error.into_bytes()]).concat())
+    };
+    path.split(|byte| *byte == b'/').map(decode).collect::<Vec<_>>().join("/")
+}
+
 /// Decodes all names of a zip file, with `/` as the separator.
 pub fn decode_zip(names: &[Vec<u8>]) -> Vec<String> {
     let mut decoder = NameDecoder::new();

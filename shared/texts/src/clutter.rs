@@ -1,0 +1,131 @@
+//! Recognises the files in a folder or archive that are not the user's texts.
+
+use std::collections::BTreeSet;
+
+/// Files and folders that operating systems create, in lower case. Hidden ones start with a dot.
+const SYSTEM_NAMES: [&str; 12] = [
+    "$recycle.bin",
+    "@eadir",
+    "__macosx",
+    "autorun.inf",
+    "desktop.ini",
+    "ehthumbs.db",
+    "found.000",
+    "icon\r",
+    "lost+found",
+    "recycler",
+    "system volume information",
+    "thumbs.db",
+];
+/// Editors' backups, temporary files, shortcuts, and the origins of downloads.
+const SYSTEM_ENDINGS: [&str; 8] = ["~", ".asd", ".wbk", ".tmp", ".lnk", ".url", ".webloc", "zone.identifier"];
+
+const PAGE_ENDINGS: [&str; 3] = [".html", ".htm", ".xhtml"];
+/// What browsers append to a page's name for the folder of its parts, in their user's language.
+const FOLDER_ENDINGS: [&str; 20] = [
+    "files",
+    "archivos",
+    "arquivos",
+    "bestanden",
+    "bylos",
+    "dateien",
+    "datoteke",
+    "dosyalar",
+    "elemei",
+    "failid",
+    "fails",
+    "fajlovi",
+    "ficheiros",
+    "fichiers",
+    "file",
+    "filer",
+    "fitxers",
+    "pliki",
+    "soubory",
+    "tiedostot",
+];
+
+/// Whether a system or an open program has left this file, such as `Thumbs.db` or Word's `~$letter.docx`. `name` has no folders.
+pub fn is_system_file(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    name.starts_with("~$")
+        || name.starts_with('#') && name.ends_with('#')
+        || SYSTEM_NAMES.contains(&name.as_str())
+        || SYSTEM_ENDINGS.iter().any(|ending| name.ends_with(ending))
+}
+
+/// The web pages in a folder. A browser saves `Bread.html` with a folder `Bread_files` of scripts, styles and advertisements.
+#[derive(Debug, Default)]
+pub struct SavedPages {
+    /// Their paths without the extension.
+    stems: BTreeSet<String>,
+}
+
+impl SavedPages {
+    /// Notes the path of a file, which may be a page.
+    pub fn add(&mut self, path: &str) {
+        let path = path.to_ascii_lowercase();
+        self.stems
+            .extend(PAGE_ENDINGS.iter().find_map(|ending| path.strip_suffix(ending)).map(str::to_owned));
+    }
+
+    /// Whether a file is in the folder of a page, or is a script or style sheet among pages.
+    pub fn is_part(&self, path: &str) -> bool {
+        if self.stems.is_empty() {
+            return false;
+        }
+        let path = path.to_ascii_lowercase();
+        let mut folders = path
+            .match_indices(['/', '\\'])
+            .filter_map(|(end, _)| path[..end].rsplit_once(['_', '-', '.', ' ']));
+        path.ends_with(".css")
+            || path.ends_with(".js")
+            || folders.any(|(stem, ending)| FOLDER_ENDINGS.contains(&ending) && self.stems.contains(stem))
+    }
+
+    /// Tells the user about such files. `first` is the name of one.
+    pub fn note(first: &str, files: usize) -> String {
+        match files {
+            1 => format!("{first} was skipped: it is part of a saved web page"),
+            _ => format!("{first} and {} more were skipped: they are parts of saved web pages", files - 1),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_systems_and_editors_leave_is_recognised() {
+        for name in [
+            "Thumbs.db",
+            "desktop.ini",
+            "~$letter.docx",
+            "~WRL0001.tmp",
+            "notes.txt~",
+            "#notes.txt#",
+            "$RECYCLE.BIN",
+        ] {
+            assert!(is_system_file(name), "{name}");
+        }
+        for name in ["letter.docx", "~1900 diary.txt", "#1 hit.txt", "desktop.txt"] {
+            assert!(!is_system_file(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn only_the_folder_of_a_page_is_part_of_it() {
+        let mut pages = SavedPages::default();
+        assert!(!pages.is_part("code/main.js"));
+        ["web/Bread.HTML", "web/Brot und Salz.htm", "web/case.txt"].iter().for_each(|path| pages.add(path));
+        for path in ["web/Bread_files/frame.html", "web/Brot und Salz-Dateien/a/b.txt", "web/site.css"] {
+            assert!(pages.is_part(path), "{path}");
+        }
+        for path in
+            ["web/Bread.HTML", "web/Bread_recipes/rye.txt", "web/case_files/one.txt", "Bread_files/a.txt"]
+        {
+            assert!(!pages.is_part(path), "{path}");
+        }
+    }
+}
