@@ -7,7 +7,7 @@ use crate::{RECORD_BYTES_MAX, Refusal};
 /// Columns further right cannot be selected.
 const COLUMNS_MAX: usize = 1024;
 
-/// What has ended.
+/// The unit that has ended.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Break {
     Line,

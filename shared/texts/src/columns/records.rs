@@ -2,13 +2,14 @@
 
 use super::{CellSink, is_same, named, number_of, unwrapped};
 use crate::refusal::Refusal;
+use base::limits;
 use serde::de::{self, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize as _, Deserializer as _};
 use serde_json::Value;
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::fmt;
-use std::io::{BufRead as _, BufReader, Read};
+use std::io::{self, BufRead as _, BufReader, Read};
 
 /// Sets `row_bytes` to 0 after each record.
 pub fn read(
@@ -45,6 +46,30 @@ pub fn key_at(head: &str, at: usize) -> Option<String> {
     keys.into_iter().nth(at)
 }
 
+/// Adds an estimate of the memory for parsed values to a record's size. Small values take far more than their text.
+struct Metered<'a, R> {
+    text: R,
+    row_bytes: &'a Cell<u64>,
+}
+
+impl<R: Read> Read for Metered<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.row_bytes.get() > limits::FILE_BYTES_MAX {
+            let max = format!("{} MB of memory", limits::FILE_BYTES_MAX >> 20);
+            return Err(io::Error::other(Refusal::TooLarge { what: "JSON record", max }));
+        }
+        let read = self.text.read(buffer)?;
+        let memory = buffer[..read].iter().map(|byte| match byte {
+            b'{' => 640,
+            b'[' => 128,
+            b',' => 64,
+            _ => 0,
+        });
+        self.row_bytes.set(self.row_bytes.get() + memory.sum::<u64>());
+        Ok(read)
+    }
+}
+
 struct Records<'a> {
     name: &'a str,
     cells: &'a mut dyn CellSink,
@@ -59,7 +84,7 @@ struct Records<'a> {
 
 impl Records<'_> {
     fn read(mut self, text: impl Read) -> Result<(), Refusal> {
-        let mut text = BufReader::new(text);
+        let mut text = BufReader::new(Metered { text, row_bytes: self.row_bytes });
         while let Some(&first) = text.fill_buf().map_err(unwrapped)?.first() {
             if first.is_ascii_whitespace() {
                 text.consume(1);

@@ -193,6 +193,8 @@ fn only_files_without_markup_are_plain() {
 
 #[test]
 fn refusals_name_their_cause() {
+    let record = format!("{{\"a\":[{}1]}}", "{},".repeat(400_000));
+    assert!(column("a.json", &record, "a").contains("256 MB of memory"));
     let over = |limit: usize| "x".repeat(limit + 1);
     for (name, file, cause) in [
         ("a.xml", "<a>".repeat(base::limits::XML_DEPTH_MAX + 1), "nested"),

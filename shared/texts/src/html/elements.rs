@@ -1,4 +1,4 @@
-//! What browsers know about each HTML element.
+//! The default display and parsing rules of HTML elements.
 
 use html5ever::tokenizer::states::RawKind;
 use html5ever::{LocalName, local_name as name};

@@ -22,7 +22,7 @@ pub trait Outline: Layout {
 
 impl Outline for TextWriter<'_> {}
 
-/// What separates the next text from the last. The greatest applies.
+/// The separator before the next text. The greatest applies.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Gap {
     #[default]
