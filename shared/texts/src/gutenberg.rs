@@ -41,6 +41,9 @@ impl Book {
         let mut start = 0;
         while let Some(at) = self.held.get(self.searched..end).and_then(|rest| memchr::memchr(b'*', rest)) {
             let at = self.searched + at;
+            // Only the last three asterisks of a run can start a marker.
+            let at =
+                at + self.held[at..end].iter().take_while(|byte| **byte == b'*').count().saturating_sub(3);
             self.searched = at + 1;
             let Some((is_start, length)) = marker(&self.held[at..]) else { continue };
             if self.is_inside || !is_start && !self.has_marker || at - start > LICENCE_BYTES_MAX {
