@@ -5,7 +5,7 @@
 
 mod commands;
 
-use crate::html::{Script, shift_digits};
+use crate::script::Script;
 use crate::unpack::Budget;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal};
@@ -119,10 +119,11 @@ impl<'a> Source<'a> {
             }
             name @ ("textsuperscript" | "textsubscript") => {
                 let end = self.rest.find(|letter: char| letter != '{' && !letter.is_ascii_digit())?;
-                self.text.push_str(&shift_digits(
-                    self.rest[..end].trim_start_matches('{'),
-                    Script::of(&name[4..]),
-                ));
+                self.text.push_str(
+                    &Script::of(&name[4..])
+                        .unwrap_or_default()
+                        .apply(self.rest[..end].trim_start_matches('{')),
+                );
                 self.rest = &self.rest[end..];
             }
             "item" | "par" => self.print('\n'),
@@ -163,10 +164,8 @@ impl<'a> Source<'a> {
         if is_display && self.eat("$") || !start.starts_with(['^', '_']) || digits.parse::<u8>().is_err() {
             return self.print(' ');
         }
-        self.text.push_str(&shift_digits(
-            digits,
-            Some(if start.starts_with('^') { Script::Super } else { Script::Sub }),
-        ));
+        let script = if start.starts_with('^') { Script::Super } else { Script::Sub };
+        self.text.push_str(&script.apply(digits));
     }
 
     fn print(&mut self, letter: char) {

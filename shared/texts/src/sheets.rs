@@ -30,7 +30,6 @@ use crate::columns::{CellSink, Column};
 use crate::refusal::Refusal;
 use crate::unpack::{Budget, check_size};
 use crate::writer::TextWriter;
-use crate::xml::without_boundaries;
 use base::limits;
 
 const WHAT: &str = "spreadsheet";
@@ -91,7 +90,7 @@ impl<'a, 'b> Table<'a, 'b> {
         self.row_bytes += text.len();
         check_size("row", self.row_bytes, limits::XML_BYTES_MAX)?;
         self.row.resize(self.row.len().max(column + 1), String::new());
-        self.row[column] = without_boundaries(text).into_owned();
+        self.row[column] = text.replace(char::from(base::RECORD_BOUNDARY), "\n");
         Ok(())
     }
 

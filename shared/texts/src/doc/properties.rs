@@ -4,7 +4,8 @@
 //! that assign them to byte ranges of the text. Damaged ones are ignored, since the text is still readable.
 
 use super::{u16_at, u32_at};
-use crate::office::styles::{Formatting, Script, Styles};
+use crate::office::styles::{Formatting, Styles};
+use crate::script::Script;
 use std::collections::BTreeSet;
 
 const PAGE_BYTES: usize = 512;

@@ -198,7 +198,7 @@ fn refusals_name_their_cause() {
     let over = |limit: usize| "x".repeat(limit + 1);
     for (name, file, cause) in [
         ("a.xml", "<a>".repeat(base::limits::XML_DEPTH_MAX + 1), "nested"),
-        ("a.xml", format!("<{}/>", over(crate::NAME_BYTES_MAX)), "too long"),
+        ("a.xml", format!("<{}/>", over(base::limits::XML_NAME_BYTES_MAX)), "too long"),
         ("a.xml", "<a>text".to_owned(), "truncated"),
         ("a.xml", format!("<a>{}</a>", over(RECORD_BYTES_MAX)), "32 MB"),
         ("a.xml", format!("<!DOCTYPE a [<!ENTITY a '{}'><!ENTITY b '&a;&a;'>]><a/>", over(512)), "entities"),

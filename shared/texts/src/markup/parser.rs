@@ -3,17 +3,15 @@
 //! Unlike the parts of office documents, these files use HTML's entities and declare their own. Declared entities are short
 //! and count against the decompression budget. External ones are never loaded.
 
-use crate::columns::unwrapped;
 use crate::html::resolve_entity;
 use crate::unpack::Budget;
-use crate::{RECORD_BYTES_MAX, Refusal};
-use base::limits;
+use crate::{RECORD_BYTES_MAX, Refusal, xml};
 use quick_xml::escape::unescape;
 use quick_xml::events::{BytesStart, Event};
 use std::collections::BTreeMap;
-use std::io::{self, BufReader, Read, Take};
-use std::sync::Arc;
+use std::io::{BufReader, Read, Take};
 
+const WHAT: &str = "XML file";
 /// The text of one declared entity.
 const ENTITY_BYTES_MAX: usize = 1024;
 const ENTITIES_MAX: usize = 10_000;
@@ -48,7 +46,7 @@ pub struct Parser<'a> {
 }
 
 pub fn damaged(why: impl ToString) -> Refusal {
-    Refusal::damaged("XML file", why)
+    Refusal::damaged(WHAT, why)
 }
 
 impl<'a> Parser<'a> {
@@ -61,25 +59,14 @@ impl<'a> Parser<'a> {
 
     pub fn next(&mut self) -> Result<Option<Node>, Refusal> {
         loop {
-            self.buffer.clear();
-            self.reader.get_mut().set_limit(RECORD_BYTES_MAX as u64 + 1);
-            let event = self.reader.read_event_into(&mut self.buffer);
-            if self.reader.get_ref().limit() == 0 {
-                return Err(crate::record_too_large("XML element"));
-            }
-            let event = event.map_err(|error| match error {
-                quick_xml::Error::Io(error) => {
-                    unwrapped(Arc::try_unwrap(error).unwrap_or_else(io::Error::other))
-                }
-                error => damaged(error),
-            })?;
+            let event = xml::next_event(
+                WHAT,
+                &mut self.reader,
+                &mut self.buffer,
+                self.depth,
+                RECORD_BYTES_MAX as u64,
+            )?;
             return Ok(Some(match event {
-                Event::Start(_) if self.depth == limits::XML_DEPTH_MAX => {
-                    return Err(damaged("its elements are nested too deeply"));
-                }
-                Event::Start(tag) if tag.name().into_inner().len() > crate::NAME_BYTES_MAX => {
-                    return Err(damaged("an element's name is too long"));
-                }
                 Event::Start(tag) => {
                     self.depth += 1;
                     Node::Start(Element {
@@ -102,7 +89,6 @@ impl<'a> Parser<'a> {
                     declare(&mut self.entities, &doctype)?;
                     continue;
                 }
-                Event::Eof if self.depth > 0 => return Err(damaged("it is truncated")),
                 Event::Eof => return Ok(None),
                 _ => continue,
             }));
@@ -162,7 +148,7 @@ fn declare(entities: &mut BTreeMap<String, String>, doctype: &str) -> Result<(),
             }
             if text.len() > ENTITY_BYTES_MAX || entities.len() == ENTITIES_MAX {
                 let max = format!("{ENTITIES_MAX} entities of {ENTITY_BYTES_MAX} bytes each");
-                return Err(Refusal::TooLarge { what: "XML file", max });
+                return Err(Refusal::TooLarge { what: WHAT, max });
             }
         }
         entities.insert(name.to_owned(), text);

@@ -8,7 +8,8 @@ use super::dialect::{Dialect, Role};
 use super::parser::{Element, Node, Parser};
 use crate::columns::{Break, Layout};
 use crate::decode::Decoded;
-use crate::html::{self, Script, shift_digits};
+use crate::html;
+use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal};
 
@@ -197,7 +198,7 @@ impl Prose<'_> {
             self.out.text(" ")?;
         }
         self.last.clear();
-        self.last.push_str(&shift_digits(words, parent.and_then(|parent| parent.script)));
+        self.last.push_str(&parent.and_then(|parent| parent.script).unwrap_or_default().apply(words));
         self.gap = if text.ends_with(is_space) { Gap::Space } else { Gap::None };
         Ok(())
     }

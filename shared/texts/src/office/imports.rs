@@ -79,7 +79,7 @@ impl Imports {
             "text/plain" => {
                 let mut text = Decoded::new(file.as_slice(), None, None);
                 while let Some(piece) = text.next()? {
-                    out.push(&xml::without_boundaries(&String::from_utf8_lossy(piece)))?;
+                    out.push(&String::from_utf8_lossy(piece))?;
                 }
             }
             _ => {

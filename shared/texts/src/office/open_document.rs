@@ -1,9 +1,10 @@
 //! Reader for OpenDocument texts and presentations. It assigns a [`Role`] to each element, and [`xml::read`] does the
 //! rest.
 
-use super::styles::{Formatting, Script, Styles};
+use super::styles::{Formatting, Styles};
 use crate::package::Package;
 use crate::refusal::Refusal;
+use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::xml::{self, Element, Role};
 use std::borrow::Cow;

@@ -1,9 +1,9 @@
 //! Reader for PowerPoint (.pptx), and for DrawingML text in general, which SmartArt also uses.
 
 use super::imports::Imports;
-use super::styles::Script;
 use crate::package::Package;
 use crate::refusal::Refusal;
+use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::xml::{self, Role};
 use std::borrow::Cow;

@@ -1,52 +1,11 @@
 //! The character formatting that affects words, and its inheritance through styles.
 
 use crate::refusal::Refusal;
+use crate::script::Script;
 use crate::unpack::check_size;
 use base::limits;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-
-/// The vertical position of text.
-#[derive(Clone, Copy, Default)]
-pub enum Script {
-    #[default]
-    Baseline,
-    Super,
-    Sub,
-}
-
-impl Script {
-    /// Parses a distance above the baseline, such as `30000` or `-33%`.
-    pub fn from_offset(offset: &str) -> Script {
-        match offset.trim_end_matches('%').parse::<f32>() {
-            Ok(1.0..) => Script::Super,
-            Ok(..=-1.0) => Script::Sub,
-            _ => Script::Baseline,
-        }
-    }
-
-    /// Treats a short number as a superscript if it is raised by at least 2.5 points. LibreOffice exports superscripts
-    /// of a custom size this way. Other shifts usually just align text.
-    pub fn with_rise(self, half_points: i32, text: &str) -> Script {
-        let is_mark = |mark: &str| mark.len() <= 3 && mark.bytes().all(|byte| byte.is_ascii_digit());
-        match self {
-            Script::Baseline if half_points >= 5 && text.split([',', ' ']).all(is_mark) => Script::Super,
-            script => script,
-        }
-    }
-
-    /// Raises or lowers digits, so that the counter can recognise note marks. Letters stay as they are, as in "1st".
-    pub fn apply(self, text: &str) -> Cow<'_, str> {
-        let digits = match self {
-            Script::Baseline => return text.into(),
-            Script::Super => ['⁰', '¹', '²', '³', '⁴', '⁵', '⁶', '⁷', '⁸', '⁹'],
-            Script::Sub => ['₀', '₁', '₂', '₃', '₄', '₅', '₆', '₇', '₈', '₉'],
-        };
-        text.chars()
-            .map(|letter| letter.to_digit(10).map_or(letter, |digit| digits[digit as usize]))
-            .collect()
-    }
-}
 
 /// What a style or a run sets. `None` inherits.
 #[derive(Clone, Copy, Default)]

@@ -2,9 +2,10 @@
 
 use super::fields::Instructions;
 use super::imports::Imports;
-use super::styles::{Formatting, Script, Styles};
+use super::styles::{Formatting, Styles};
 use crate::package::Package;
 use crate::refusal::Refusal;
+use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::xml::{self, Element, XmlEvent};
 

@@ -4,16 +4,16 @@
 //! so that the counter treats `CO₂` and `claim¹` as it does in plain text.
 
 use super::glyph::PlacedGlyph;
-
-const SUPERSCRIPTS: [char; 10] = ['⁰', '¹', '²', '³', '⁴', '⁵', '⁶', '⁷', '⁸', '⁹'];
-const SUBSCRIPTS: [char; 10] = ['₀', '₁', '₂', '₃', '₄', '₅', '₆', '₇', '₈', '₉'];
+use crate::script::Script;
 
 /// Converts the raised and lowered digits of a line.
 pub fn convert(line: &mut [PlacedGlyph]) {
     let mut start = 0;
     while start < line.len() {
         let (before, rest) = line.split_at_mut(start);
-        let is_part = |glyph: &&PlacedGlyph| digit(glyph).is_some() && glyph.rise(&rest[0]).abs() < 0.05;
+        let is_part = |glyph: &&PlacedGlyph| {
+            matches!(glyph.text.as_bytes(), [b'0'..=b'9']) && glyph.rise(&rest[0]).abs() < 0.05
+        };
         let length = rest.iter().take_while(is_part).count();
         let (number, after) = rest.split_at_mut(length);
         convert_number(before, number, after.first());
@@ -26,24 +26,17 @@ fn convert_number(before: &[PlacedGlyph], number: &mut [PlacedGlyph], next: Opti
     let is_base = |base: &&PlacedGlyph| base.text != " " && first.size < 0.86 * base.size;
     let previous = before.last().filter(is_base).filter(|base| base.gap(first) < 0.25);
     let Some(base) = previous.or(next.filter(is_base).filter(|base| last.gap(base) < 0.25)) else { return };
-    let digits = match first.rise(base) {
-        0.15.. => SUPERSCRIPTS,
-        ..-0.05 => SUBSCRIPTS,
+    let script = match first.rise(base) {
+        0.15.. => Script::Super,
+        ..-0.05 => Script::Sub,
         _ => return,
     };
     let begins_note =
         previous.is_none() && next.is_some_and(|next| next.text.starts_with(char::is_alphabetic));
     for glyph in &mut *number {
-        glyph.text = digit(glyph).map(|digit| digits[digit]).into_iter().collect();
+        glyph.text = script.apply(&glyph.text).into_owned();
     }
-    if begins_note && digits == SUPERSCRIPTS {
+    if begins_note && script == Script::Super {
         number[number.len() - 1].text.push(' ');
-    }
-}
-
-fn digit(glyph: &PlacedGlyph) -> Option<usize> {
-    match glyph.text.as_bytes() {
-        [digit @ b'0'..=b'9'] => Some(usize::from(digit - b'0')),
-        _ => None,
     }
 }
