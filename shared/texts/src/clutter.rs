@@ -75,9 +75,12 @@ impl SavedPages {
             return false;
         }
         let path = path.to_ascii_lowercase();
-        let mut folders = path
-            .match_indices(['/', '\\'])
-            .filter_map(|(end, _)| path[..end].rsplit_once(['_', '-', '.', ' ']));
+        let mut end = 0;
+        let mut folders = path.split_inclusive(['/', '\\']).filter_map(|folder| {
+            end += folder.len();
+            let (_, ending) = folder.strip_suffix(['/', '\\'])?.rsplit_once(['_', '-', '.', ' '])?;
+            Some((&path[..end - ending.len() - 2], ending))
+        });
         path.ends_with(".css")
             || path.ends_with(".js")
             || folders.any(|(stem, ending)| FOLDER_ENDINGS.contains(&ending) && self.stems.contains(stem))
@@ -127,5 +130,12 @@ mod tests {
         {
             assert!(!pages.is_part(path), "{path}");
         }
+    }
+
+    #[test]
+    fn a_deep_path_is_scanned_once() {
+        let (mut pages, folders) = (SavedPages::default(), "a/".repeat(200_000));
+        pages.add(&format!("{folders}b.html"));
+        assert!(pages.is_part(&format!("{folders}b_files/c")));
     }
 }

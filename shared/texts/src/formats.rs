@@ -55,7 +55,7 @@ impl Reader<'_> {
                     Vec::from_iter(matches!(kind, Kind::WebTable | Kind::Json).then_some(Note::Table));
                 match kind {
                     Kind::WebPage | Kind::WebTable => html::read(&mut text, out)?,
-                    Kind::Json => json::read(&mut text, out)?,
+                    Kind::Json => json::read(&mut text, columns::is_table(name), out)?,
                     Kind::Conllu | Kind::Vertical => notes = tokens::read(kind, &mut text, column, out)?,
                     Kind::Subtitles => {
                         notes = subtitles::read(&normalize_newlines(&load(&mut text, permit)?), out)?

@@ -8,6 +8,7 @@ use std::io;
 
 /// The licence of one book and the header of the next take about 20 KB.
 pub const LICENCE_BYTES_MAX: usize = 32 << 10;
+const LICENCE_END: &[u8] = b"about new eBooks.";
 /// A marker, including the book's title.
 const MARKER_BYTES_MAX: usize = 400;
 
@@ -25,6 +26,10 @@ struct Book {
     searched: usize,
     is_inside: bool,
     has_marker: bool,
+    /// Whether a marker must start its line. A web page has lost its line ends.
+    has_lines: bool,
+    /// The last byte before `held`, other than spaces and asterisks.
+    previous: Option<u8>,
 }
 
 impl<'a> WithoutLicence<'a> {
@@ -34,6 +39,26 @@ impl<'a> WithoutLicence<'a> {
 }
 
 impl Book {
+    fn byte_before(&self, at: usize) -> Option<u8> {
+        self.held[..at].iter().rfind(|byte| !b" \t*".contains(byte)).copied().or(self.previous)
+    }
+
+    /// Whether a sentence only quotes the marker at `at`.
+    fn is_quoted(&self, at: usize) -> bool {
+        let has_quote = ["\"", "'", "“", "‘"].iter().any(|quote| self.held[..at].ends_with(quote.as_bytes()));
+        has_quote || self.has_lines && !matches!(self.byte_before(at), None | Some(b'\n' | b'\r'))
+    }
+
+    /// The part of the text outside a book that follows its licence, as when files are concatenated.
+    fn after_licence<'a>(&self, outside: &'a [u8]) -> &'a [u8] {
+        match find(&outside[..outside.len().min(LICENCE_BYTES_MAX)], LICENCE_END) {
+            _ if !self.has_marker => outside,
+            Some(at) => &outside[at + LICENCE_END.len()..],
+            None if outside.len() > LICENCE_BYTES_MAX => outside,
+            None => &[],
+        }
+    }
+
     fn pass_on(&mut self, is_end: bool, texts: &mut dyn TextSink) -> io::Result<()> {
         let mut end = self.held.len().saturating_sub(if is_end { 0 } else { MARKER_BYTES_MAX });
         // Do not cut a character in two.
@@ -45,23 +70,38 @@ impl Book {
             let at =
                 at + self.held[at..end].iter().take_while(|byte| **byte == b'*').count().saturating_sub(3);
             self.searched = at + 1;
-            let Some((is_start, length)) = marker(&self.held[at..]) else { continue };
-            if self.is_inside || !is_start && !self.has_marker || at - start > LICENCE_BYTES_MAX {
-                texts.text(&self.held[start..at])?;
-            }
+            let Some((is_start, length)) = marker(&self.held[at..]).filter(|_| !self.is_quoted(at)) else {
+                continue;
+            };
+            let before = &self.held[start..at];
+            texts.text(if self.is_inside {
+                before
+            } else if is_start && before.len() <= LICENCE_BYTES_MAX {
+                before_header(self.after_licence(before))
+            } else {
+                self.after_licence(before)
+            })?;
             start = at + length;
             (self.searched, self.is_inside, self.has_marker) = (start, is_start, true);
         }
         self.searched = self.searched.max(end);
-        self.is_inside |= self.searched - start > LICENCE_BYTES_MAX || is_end && !self.has_marker;
-        if self.is_inside {
-            texts.text(&self.held[start..self.searched])?;
+        let rest = &self.held[start..self.searched];
+        if self.is_inside || is_end || rest.len() > LICENCE_BYTES_MAX {
+            texts.text(if self.is_inside { rest } else { self.after_licence(rest) })?;
+            self.is_inside = true;
             start = self.searched;
         }
+        self.previous = self.byte_before(start);
         self.held.drain(..start);
         self.searched -= start;
         Ok(())
     }
+}
+
+/// The part of the text before a book that precedes its header, whose first line names the project.
+fn before_header(outside: &[u8]) -> &[u8] {
+    let name = find(&outside.to_ascii_lowercase(), b"project gutenberg").unwrap_or(0);
+    &outside[..memchr::memrchr(b'\n', &outside[..name]).map_or(0, |at| at + 1)]
 }
 
 /// If `text` starts with a marker: whether the book starts there, and the marker's length.
@@ -80,7 +120,8 @@ fn marker(text: &[u8]) -> Option<(bool, usize)> {
 
 impl TextSink for WithoutLicence<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
-        self.book = self.kinds.contains(&kind).then(Book::default);
+        self.book =
+            self.kinds.contains(&kind).then(|| Book { has_lines: kind == Kind::Plain, ..Book::default() });
         self.texts.begin(name, kind)
     }
 

@@ -15,6 +15,8 @@ enum State {
     Outside,
     Quoted,
     Escape,
+    /// In a line of ordinary text between two records, as in a log.
+    Prose,
     /// In `\uXXXX`: the number of digits read, and their value.
     Unit(u8, u16),
 }
@@ -25,12 +27,14 @@ struct Lexer {
     /// The open brackets.
     open: Vec<char>,
     is_key: bool,
+    may_be_cut: bool,
     previous_unit: u16,
     value: String,
 }
 
-pub fn read(text: &mut Decoded<impl Read>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
-    let mut lexer = Lexer::default();
+/// A log or a pipe may end within a record, so only a file that `is_named` as JSON must be complete.
+pub fn read(text: &mut Decoded<impl Read>, is_named: bool, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    let mut lexer = Lexer { may_be_cut: !is_named, ..Lexer::default() };
     while let Some(piece) = text.next()? {
         for letter in String::from_utf8_lossy(piece).chars() {
             lexer.take(letter, out)?;
@@ -39,9 +43,9 @@ pub fn read(text: &mut Decoded<impl Read>, out: &mut TextWriter<'_>) -> Result<(
             lexer.flush(out)?;
         }
     }
-    lexer.take(' ', out)?;
-    if lexer.state == State::Outside && lexer.open.is_empty() {
-        Ok(())
+    lexer.take('\n', out)?;
+    if !is_named || lexer.state == State::Outside && lexer.open.is_empty() {
+        Ok(lexer.end_value(out)?)
     } else {
         Err(Refusal::damaged("JSON file", "a quote or bracket is never closed"))
     }
@@ -50,6 +54,15 @@ pub fn read(text: &mut Decoded<impl Read>, out: &mut TextWriter<'_>) -> Result<(
 impl Lexer {
     fn take(&mut self, letter: char, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
         match (self.state, letter) {
+            (State::Prose, '\n') if self.value.trim_end() == "null" => {
+                (self.state, self.value) = (State::Outside, String::new())
+            }
+            (State::Prose, '\n') => self.end_value(out)?,
+            // A line of a log was cut off. Start afresh, or the rest of the file would be misread.
+            (State::Quoted, '\n') if self.may_be_cut => {
+                self.end_value(out)?;
+                (self.open, self.is_key) = (Vec::new(), false);
+            }
             (State::Quoted, '\\') => self.state = State::Escape,
             (State::Quoted, '"') => self.end_value(out)?,
             (State::Escape, 'u') => self.state = State::Unit(0, 0),
@@ -89,6 +102,10 @@ impl Lexer {
                 if letter > '"' {
                     self.is_key = letter != ':' && self.open.last() == Some(&'{');
                 }
+            }
+            (State::Outside, _) if self.open.is_empty() && letter.is_alphanumeric() => {
+                self.state = State::Prose;
+                self.value.push(letter);
             }
             _ => self.value.push(letter),
         }

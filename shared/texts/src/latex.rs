@@ -95,14 +95,31 @@ impl<'a> Source<'a> {
             "begin" => self.environment(),
             "end" => {
                 if self.group() == "document" {
-                    self.rest = "";
+                    // Another document may follow, if files were concatenated.
+                    self.until("\\documentclass");
+                    self.is_preamble = !self.rest.is_empty();
                 }
                 self.print('\n');
             }
-            "(" => drop(self.until("\\)")),
-            "[" => drop(self.until("\\]")),
+            "(" => self.skip_formula("\\)"),
+            "[" => self.skip_formula("\\]"),
             "endinput" => self.rest = "",
-            "iffalse" => drop(self.until("\\fi")),
+            "iffalse" => {
+                while self
+                    .next()
+                    .is_some_and(|letter| letter != '\\' || !matches!(self.name(), "fi" | "else"))
+                {
+                }
+            }
+            // Both commands are only named, as in `\let\ifdraft\iffalse`.
+            "let" => {
+                for _ in 0..2 {
+                    self.rest = self.rest.trim_start_matches(['=', ' ']);
+                    if self.eat("\\") {
+                        self.name();
+                    }
+                }
+            }
             "verb" => {
                 let delimiter = self.next()?.to_string();
                 let code = self.until(&delimiter);
@@ -143,10 +160,19 @@ impl<'a> Source<'a> {
         self.is_preamble &= name != "document";
         let arguments = commands::environment(name);
         self.skip(arguments.unwrap_or(0));
-        if arguments.is_none() || matches!(name, "verbatim" | "Verbatim" | "lstlisting" | "minted") {
+        if arguments.is_none()
+            && matches!(name.trim_end_matches('*'), "equation" | "eqnarray" | "align" | "displaymath")
+        {
+            self.skip_formula(&format!("\\end{{{name}}}"));
+        } else if arguments.is_none() || matches!(name, "verbatim" | "Verbatim" | "lstlisting" | "minted") {
             let content = self.until(&format!("\\end{{{name}}}"));
             self.text.extend(arguments.map(|_| content));
         }
+    }
+
+    /// Skips past `end`, but not beyond the paragraph: a macro such as `\ee` may have ended the formula.
+    fn skip_formula(&mut self, end: &str) {
+        while !self.eat(end) && !self.rest.starts_with("\n\n") && self.next().is_some() {}
     }
 
     /// Skips to the closing `$`, but not beyond the paragraph. Keeps the digit of `CO$_2$`.

@@ -117,7 +117,7 @@ impl Corpus<'_, '_> {
 
     fn token(&mut self, token: &str) -> io::Result<()> {
         if std::mem::replace(&mut self.needs_space, true) {
-            self.out.push(" ")?;
+            self.out.push_collapsed(" ")?;
         }
         self.out.push(token)
     }

@@ -8,25 +8,27 @@ use std::io;
 
 /// The buffer is flushed when it reaches this size.
 const PIECE_BYTES: usize = 64 << 10;
+/// A longer line of collapsed text ends at its next space.
+const LINE_BYTES: usize = 16 << 10;
 
 pub struct TextWriter<'a> {
     texts: &'a mut dyn TextSink,
     piece: String,
-    /// Whether the current line has any text.
-    is_open: bool,
+    /// The text since the last call to `end_line`.
+    line_bytes: usize,
     /// Whether there is text since the last record boundary.
     has_record: bool,
 }
 
 impl<'a> TextWriter<'a> {
     pub fn new(texts: &'a mut dyn TextSink) -> TextWriter<'a> {
-        TextWriter { texts, piece: String::new(), is_open: false, has_record: false }
+        TextWriter { texts, piece: String::new(), line_bytes: 0, has_record: false }
     }
 
     /// Appends text without a separator, so it may continue the previous word.
     pub fn push(&mut self, text: &str) -> io::Result<()> {
         if !text.is_empty() {
-            self.is_open = true;
+            self.line_bytes = self.line_bytes.saturating_add(text.len());
             self.has_record = true;
         }
         // In a source document, a vertical tab is only a line break.
@@ -44,7 +46,9 @@ impl<'a> TextWriter<'a> {
     /// Appends text, collapsing whitespace as HTML does.
     pub fn push_collapsed(&mut self, text: &str) -> io::Result<()> {
         for (at, word) in text.split(|letter: char| letter.is_ascii_whitespace()).enumerate() {
-            if at > 0 && self.is_open && !self.piece.ends_with(' ') {
+            if at > 0 && self.line_bytes > LINE_BYTES {
+                self.end_line()?;
+            } else if at > 0 && self.line_bytes > 0 && !self.piece.ends_with(' ') {
                 self.piece.push(' ');
             }
             self.push(word)?;
@@ -54,7 +58,7 @@ impl<'a> TextWriter<'a> {
 
     /// Ends the current line, unless it is empty.
     pub fn end_line(&mut self) -> io::Result<()> {
-        if std::mem::take(&mut self.is_open) {
+        if std::mem::take(&mut self.line_bytes) > 0 {
             self.piece.push('\n');
         }
         Ok(())

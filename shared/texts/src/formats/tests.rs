@@ -220,3 +220,67 @@ fn refusals_name_their_cause() {
         assert!(refusal.contains(cause), "{refusal}");
     }
 }
+
+#[test]
+fn texts_that_only_resemble_a_format_are_unchanged() {
+    for text in [
+        "From: ann@b.example\nSubject: tea\nAnn: hello\nBen: hi\n",
+        "From: Ann\nTo: Ben\n\nSent: three boxes",
+        "<Teiko> hi\n<Ben> hello",
+        "<bodyguard> hi",
+        "<?xml version='1.0'?> starts a file",
+        "Ann\twe met\n.\tlong pause\nBen\twe did\n.\tpause\n",
+        "<Table of contents>\nOne",
+        "<svg> is an element",
+        "WebVTT has times:\n00:01 --> 00:02\n",
+        "{\"a\": 1} is true of a 5\" disk",
+        "Books follow *** START OF THE PROJECT GUTENBERG EBOOK ***, and\n\"*** END OF THE PROJECT GUTENBERG EBOOK ***\" ends them.",
+    ] {
+        let texts = extract("-", text.as_bytes(), None, false).unwrap();
+        assert_eq!((texts.all().as_str(), texts.notes), (text, vec![]));
+    }
+}
+
+#[test]
+fn concatenated_files_keep_their_text() {
+    let book = "The Project Gutenberg eBook\n*** START OF THE PROJECT GUTENBERG EBOOK ***\nbook\n\
+        *** END OF THE PROJECT GUTENBERG EBOOK ***\nProject Gutenberg tells about new eBooks.\n";
+    check("-", &format!("one\n{book}{book}two\n{book}three"), "one book book two book three");
+    let long = "x".repeat(gutenberg::LICENCE_BYTES_MAX);
+    check("-", &format!("{book}{long}"), &format!("book {long}"));
+    check("-", &"\\documentclass{no}\\begin{document}yes\\end{document}\n".repeat(2), "yes yes");
+    let mail = "To: a\nContent-Type: multipart/mixed; boundary=b\n\n--b\n\nyes\n--b--\n".repeat(2);
+    assert_eq!(records(&extract("-", mail.as_bytes(), None, false).unwrap()), "yes|yes");
+}
+
+#[test]
+fn irregular_markup_loses_no_text() {
+    let log = "{\"a\": null}\n".repeat(400) + "null\n{\"a\": \"cut\n{\"a\": \"whole\"}\n{\"a\": \"end";
+    assert_eq!(records(&extract("a.log", log.as_bytes(), None, false).unwrap()), "cut|whole|end");
+    check("a.conll", "1\tThe\tDT\n2\tcat\tN\n", "The cat");
+    check("a.xml", "<r><a>yes</a><a>no</a></r>", "yes no");
+    check("a.tex", r"\let\ifdraft\iffalse a \iffalse \fill no \else b \fi c", "a b c");
+    check("a.jsonl", "{\"a\": 1}\nerror: 5\" is null\n{\"a\": 2}", "1|error: 5\" is null|2");
+    check("a.tex", "a \\begin{equation}x\\ee\n\nb \\[x\n\nc", "a b c");
+    check("a.md", "5%% or 6%%\n\n    a %% b %% c", "5%% or 6%% a %% b %% c");
+    check("a.md", "m<sup>2\n\n3 [[4]](no)", "m² 3 [4]");
+    check("a.xml", "<feed><title>a</title><post>b</post></feed>", "a|b");
+    let mail = extract("a.eml", b"To: a\nDear Ben\nPS: call", None, false).unwrap();
+    assert_eq!(records(&mail), "Dear Ben PS: call");
+}
+
+#[test]
+fn text_without_paragraphs_is_split_into_lines() {
+    for (name, word) in [("a.xml", "<w>word</w>"), ("a.html", "word\n"), ("a.vert", "word\tN\n")] {
+        let file = format!("<pre>\n{}</pre>", word.repeat(10_000));
+        let text = extract(name, file.as_bytes(), None, false).unwrap().all();
+        assert_eq!(text.split_whitespace().count(), 10_000);
+        assert!(text.lines().all(|line| line.len() < 25_000), "{name}");
+    }
+}
+
+#[test]
+fn a_long_message_is_decoded_across_reads() {
+    let mail = format!("Content-Type: text/plain; delsp=yes\r\n\r\n{}", "wo \r\nrd\r\n".repeat(30_000));
+    assert!(extract("a.eml", mail.as_bytes(), None, false).unwrap().all() == "word\n".repeat(30_000));
+}

@@ -62,18 +62,19 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
         Kind::Plain
     } else if is_mail(text) {
         Kind::Mail
-    } else if is_conllu(text) {
+    } else if is_conllu(text) || is("conll") && is_numbered(text) {
         Kind::Conllu
     } else if is("vert conll") || is_vertical(text) {
         Kind::Vertical
-    } else if begins(text, "<?xml")
-        || begins(root, "<tei|<fictionbook|<svg|<tt xmlns")
+    } else if begins(text, "<?xml") && matches!(root, [] | [b'<', ..])
+        || opens(root, "tei tei.2 teicorpus teicorpus.2 fictionbook svg")
+        || begins(root, "<tt xmlns")
         || text.starts_with(b"<") && is("xml tei fb2 svg ttml dfxp rss atom xls")
     {
         Kind::Xml
-    } else if begins(root, "<head>|<body|<meta |<table") {
+    } else if opens(root, "head body meta table") {
         Kind::WebPage
-    } else if begins(text, "webvtt|[script info]") || is("sub") || is_subrip(text) {
+    } else if text.starts_with(b"WEBVTT") || begins(text, "[script info]") || is("sub") || is_subrip(text) {
         Kind::Subtitles
     } else if is("json jsonl ndjson") || is_json(text) {
         Kind::Json
@@ -113,6 +114,15 @@ fn begins(text: &[u8], starts: &str) -> bool {
     starts.any(|start| text.get(..start.len()).is_some_and(|own| own.eq_ignore_ascii_case(start)))
 }
 
+/// Whether `text` starts with one of these elements and another tag, unlike the line `<Teiko> hello` of a chat.
+fn opens(text: &[u8], names: &str) -> bool {
+    let Some(tag) = text.strip_prefix(b"<") else { return false };
+    let name = tag.split(|byte| b"> \t\r\n:".contains(byte)).next().unwrap_or_default();
+    let rest = tag.splitn(2, |byte| *byte == b'>').nth(1);
+    names.split(' ').any(|other| name.eq_ignore_ascii_case(other.as_bytes()))
+        && rest.is_none_or(|rest| rest.trim_ascii_start().starts_with(b"<"))
+}
+
 fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end)
 }
@@ -127,19 +137,28 @@ fn skip_prolog(mut text: &[u8]) -> &[u8] {
     text
 }
 
-/// A typed memo also starts with "From:" and "Subject:", so this requires an address or a header that programs write.
+/// A typed memo also starts with "From:" and "Subject:", so this requires a line that programs write.
 fn is_mail(text: &[u8]) -> bool {
     let headers = || {
         let lines = lines(text).skip(usize::from(text.starts_with(b"From ")));
         lines.take_while(|line| is_header_line(line) || begins(line, " |\t"))
     };
+    let is_sent = text.starts_with(b"From ")
+        || headers().any(|line| begins(line, "content-|x-|newsgroups:|lines:|in-reply-to:"));
     let is_evidence = |line| {
         begins(
             line,
             "mime-version:|message-id:|return-path:|received: from|received: by|content-type: multipart/",
-        ) || begins(line, "from:") && (line.contains(&b'@') || has(text, b"\nSent:"))
+        ) || begins(line, "from:")
+            && (is_sent && line.contains(&b'@') || headers().any(|line| begins(line, "sent:")))
     };
     headers().count() > 1 && headers().any(is_evidence)
+}
+
+/// Whether the first column numbers the tokens, as in most versions of CoNLL.
+fn is_numbered(text: &[u8]) -> bool {
+    let mut tokens = lines(text).filter(|line| !line.is_empty() && line[0] != b'#');
+    ["1\t", "1\t|2\t"].iter().all(|number| tokens.next().is_some_and(|line| begins(line, number)))
 }
 
 fn is_conllu(text: &[u8]) -> bool {
@@ -149,12 +168,13 @@ fn is_conllu(text: &[u8]) -> bool {
     })
 }
 
-/// One token per line. Tags or punctuation distinguish it from a word list.
+/// One token per line. Tags or punctuation distinguish it from a word list, and few spaces from a transcript.
 fn is_vertical(text: &[u8]) -> bool {
     let is_token =
         |line: &[u8]| line[0] != b'\t' && line.iter().find(|byte| b" \t<".contains(byte)) == Some(&b'\t');
     let tokens = || lines(text).filter(|line| !line.is_empty() && line[0] != b'<');
     tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
+        && (has(text, b"</s>") || tokens().filter(|line| line.contains(&b' ')).count() * 2 < tokens().count())
         && lines(text).filter(|line| begins(line, "<s>|<s |</s>|.\t")).count() > 1
 }
 
@@ -166,4 +186,19 @@ fn is_subrip(text: &[u8]) -> bool {
 fn is_json(text: &[u8]) -> bool {
     let object = text.strip_prefix(b"[").unwrap_or(text).trim_ascii_start().strip_prefix(b"{");
     object.is_some_and(|object| object.trim_ascii_start().starts_with(b"\"") && has(object, b"\":"))
+        && !has_bare_words(text)
+}
+
+/// Whether there are words outside quotes, as in a log or an essay that only starts with JSON.
+fn has_bare_words(text: &[u8]) -> bool {
+    let (mut bytes, mut is_quoted) = (text.iter(), false);
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'"' => is_quoted = !is_quoted,
+            b'\\' => drop(bytes.next()),
+            b'A'.. if !is_quoted && !b"[]{} true false null NaN Infinity E".contains(byte) => return true,
+            _ => {}
+        }
+    }
+    false
 }

@@ -41,11 +41,18 @@ struct Body<'a> {
 impl<'a> Content<'a> {
     pub fn of(message: &'a [u8]) -> Result<Content<'a>, Refusal> {
         let mut content = Content::default();
-        let message = message.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(message).trim_ascii_start();
-        content.add(message, "text/plain", 0).map(|()| content)
+        let mut message = message.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(message).trim_ascii_start();
+        // If files were concatenated, the next message follows the last part.
+        loop {
+            message = content.add(message, "text/plain", 0)?.trim_ascii_start();
+            if !is_header_line(message) {
+                return Ok(content);
+            }
+        }
     }
 
-    fn add(&mut self, part: &'a [u8], default_type: &str, depth: usize) -> Result<(), Refusal> {
+    /// Returns what follows the part's closing boundary.
+    fn add(&mut self, part: &'a [u8], default_type: &str, depth: usize) -> Result<&'a [u8], Refusal> {
         self.parts += 1;
         if self.parts > PARTS_MAX {
             return Err(Refusal::TooLarge { what: "e-mail", max: format!("{PARTS_MAX} parts") });
@@ -56,7 +63,7 @@ impl<'a> Content<'a> {
         let (head, body) = split_headers(part)?;
         let headers = MessageParser::new().parse_headers(&head);
         let headers = headers.as_ref();
-        if depth == 0 {
+        if self.parts == 1 {
             self.fields = headers.map(fields).unwrap_or_default();
         }
         let declared = headers.and_then(|headers| headers.content_type());
@@ -68,7 +75,10 @@ impl<'a> Content<'a> {
                 .is_some_and(|how| how.is_attachment());
         let transfer = headers.and_then(|headers| headers.content_transfer_encoding()).unwrap_or_default();
         let transfer = transfer.trim().to_ascii_lowercase();
-        let parts = parameter("boundary").map(|boundary| split_parts(body, boundary)).unwrap_or_default();
+        let (parts, rest) = parameter("boundary")
+            .filter(|_| matches!(media_type, Some(("multipart", _))))
+            .map(|boundary| split_parts(body, boundary))
+            .unwrap_or_default();
         match media_type.or(default_type.split_once('/')).unwrap_or_default() {
             (_, "encrypted" | "pkcs7-mime" | "x-pkcs7-mime") if depth == 0 => {
                 let hint = "open it in your mail program, and save it as text";
@@ -91,7 +101,7 @@ impl<'a> Content<'a> {
             (_, subtype) if subtype.ends_with("-signature") => {}
             _ if is_attached || transfer.contains("uue") => self.attachments += 1,
             ("message", "rfc822" | "global") if transfer != "base64" => {
-                self.add(body, "text/plain", depth + 1)?
+                self.add(body, "text/plain", depth + 1)?;
             }
             ("text", subtype @ ("plain" | "html" | "enriched" | "markdown")) | ("multipart", subtype) => {
                 let bytes = match transfer.as_str() {
@@ -111,7 +121,7 @@ impl<'a> Content<'a> {
             }
             _ => self.attachments += 1,
         }
-        Ok(())
+        Ok(rest)
     }
 
     /// Returns the encoding of the first part. `specified` applies to the parts that declare none.
@@ -155,12 +165,18 @@ impl Body<'_> {
             html::read(&mut text, out)?;
             return Ok(text.found());
         }
-        let mut whole = Vec::new();
+        // Whitespace waits for the next text, so that no line end is cut in two.
+        let mut held = Vec::new();
         while let Some(piece) = text.next()? {
-            whole.extend_from_slice(piece);
-        }
-        for line in normalize_newlines(whole.trim_ascii_end()).split_inclusive('\n') {
-            out.push(line.strip_suffix(" \n").filter(|_| self.joins_lines).unwrap_or(line))?;
+            let (words, space) = piece.split_at(piece.trim_ascii_end().len());
+            if !words.is_empty() {
+                held.extend_from_slice(words);
+                for line in normalize_newlines(&held).split_inclusive('\n') {
+                    out.push(line.strip_suffix(" \n").filter(|_| self.joins_lines).unwrap_or(line))?;
+                }
+                held.clear();
+            }
+            held.extend_from_slice(space);
         }
         out.end_line()?;
         Ok(text.found())
@@ -193,7 +209,7 @@ fn split_headers(part: &[u8]) -> Result<(Vec<u8>, &[u8]), Refusal> {
         if matches!(line, b"\n" | b"\r\n") || line.starts_with(b"--") || at > HEADER_BYTES_MAX {
             break;
         }
-        if is_header_line(line) || at == end && matches!(line[0], b' ' | b'\t') {
+        if at == end && (is_header_line(line) || matches!(line[0], b' ' | b'\t')) || is_usual_header(line) {
             end = at + line.len();
         }
         at += line.len();
@@ -208,7 +224,15 @@ fn split_headers(part: &[u8]) -> Result<(Vec<u8>, &[u8]), Refusal> {
     Ok(([head, b"\n\n"].concat(), body.strip_prefix(b"\n").or(body.strip_prefix(b"\r\n")).unwrap_or(body)))
 }
 
-fn split_parts<'a>(body: &'a [u8], boundary: &str) -> Vec<&'a [u8]> {
+/// Distinguishes a header from a line such as `PS: call me`.
+fn is_usual_header(line: &[u8]) -> bool {
+    let name = line.split(|byte| *byte == b':').next().unwrap_or_default();
+    let is_named = |usual: &str| name.eq_ignore_ascii_case(usual.as_bytes());
+    is_header_line(line)
+        && (name.contains(&b'-') || "from to cc date subject received references".split(' ').any(is_named))
+}
+
+fn split_parts<'a>(body: &'a [u8], boundary: &str) -> (Vec<&'a [u8]>, &'a [u8]) {
     let (mut parts, mut start, mut at) = (Vec::new(), None, 0);
     let boundary = boundary.trim_end().as_bytes();
     for line in lines(body) {
@@ -216,14 +240,14 @@ fn split_parts<'a>(body: &'a [u8], boundary: &str) -> Vec<&'a [u8]> {
         if let Some(rest @ (b"" | b"--")) = rest.map(<[u8]>::trim_ascii) {
             parts.extend(start.or((rest == b"--").then_some(0)).map(|start| &body[start..at]));
             if rest == b"--" || parts.len() > PARTS_MAX {
-                return parts;
+                return (parts, &body[at + line.len()..]);
             }
             start = Some(at + line.len());
         }
         at += line.len();
     }
     parts.extend(start.map(|start| &body[start..]));
-    parts
+    (parts, &[])
 }
 
 /// Keeps any plain text after the encoded lines, such as the footer of a mailing list.

@@ -51,13 +51,18 @@ impl Dialect {
             | (Dialect::FictionBook, "description" | "binary" | "stylesheet")
             | (Dialect::Svg, "title" | "desc" | "metadata" | "style" | "script" | "pgf")
             | (_, "teiheader") => Role::Hidden,
-            (Dialect::FictionBook, "a") => Role::Word,
+            (Dialect::FictionBook, "a") | (Dialect::Other, "a" | "seg" | "m" | "app") => Role::Word,
             (Dialect::Svg, "text") => Role::Line,
             (
                 Dialect::Feed,
                 "channel" | "item" | "entry" | "title" | "description" | "summary" | "content" | "encoded",
             ) => Role::Record,
-            (Dialect::Feed, _) if matches!(parent, "channel" | "item" | "entry" | "feed") => Role::Hidden,
+            (Dialect::Feed, _)
+                if matches!(parent, "channel" | "item" | "entry" | "feed")
+                    && common_role(name) != Role::Record =>
+            {
+                Role::Hidden
+            }
             _ => common_role(name),
         }
     }
