@@ -232,7 +232,13 @@ impl Runner {
         tokio::select! {
             Some(completion) = self.completed.recv() => self.complete(completion),
             event = self.transport.next() => self.on_transport(event),
-            command = self.commands.recv() => self.on_command(command),
+            command = self.commands.recv() => {
+                // Tokio runs a woken task next, so under load each batch would have one request. Let other connections add theirs first.
+                if !self.answers.is_empty() {
+                    tokio::task::yield_now().await;
+                }
+                self.on_command(command)
+            }
             () = sleep_until(self.clock.instant_of(due)) => {
                 let passed = self.deadline.take_if(|deadline| deadline.at <= due);
                 Ok(passed.map(|_| Input::Deadline))
