@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use tables::Sheet;
 use words::as_counted;
 
-/// Find words that are unusually frequent in one text compared with another (keywords)
+/// Find words that are unusually frequent in one text compared with another (keyness)
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
 #[cfg_attr(feature = "describe", into_params(parameter_in = Query))]

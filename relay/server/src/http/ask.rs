@@ -182,7 +182,7 @@ fn top() -> u32 {
     50
 }
 
-/// Find words that are unusually frequent in some texts compared with others (keywords)
+/// Find words that are unusually frequent in some texts compared with others (keyness)
 ///
 /// Texts that have not been counted together are counted first.
 #[utoipa::path(

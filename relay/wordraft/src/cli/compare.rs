@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use tables::Sheet;
 use words::{Mode, Table};
 
-/// Find words that are unusually frequent in one text compared with another (keywords)
+/// Find words that are unusually frequent in one text compared with another (keyness)
 ///
 /// Each side is a file, a directory or a pattern such as 'novels/*.txt', counted in this process; or, with --stored, a selection of stored
 /// texts.
