@@ -5,8 +5,7 @@ use base::ids::Hash;
 use base::rng::Rng;
 use words::{InstructionSet, Mode, Partial, Table, count_by, load_dictionaries, reference};
 
-/// Expected digests by number of texts, on every platform. If the word rules change, also change `Mode::recipe` and the
-/// mode's byte. The test prints the new values.
+/// The digests of the released rules by number of texts, on every platform. They must never change: new rules need a new mode byte.
 pub const DIGESTS: [(u64, &str); 2] = [
     (500, "b5505b06aa91a8db0940eed8e0b15313c3949b9a37b8dd1dd99ee0ec6a193c95"),
     (10_000, "18d5ea93b3da61de5451404bff03fb30ee54dad3d3f1456edadcf7c0d8616ef6"),
@@ -21,15 +20,16 @@ pub fn check_digest(texts: u64) {
     assert!(pinned.is_none_or(|(_, pinned)| pinned == digest), "{texts} texts come to {digest}");
 }
 
-/// The hash of all tables.
+/// The hash of all tables with released rules.
 fn digest(texts: u64) -> Hash {
     let mut tables = Vec::new();
     for seed in 0..texts {
         let mut rng = Rng::from_u64(seed);
         let text = texts::text(&mut rng);
-        for mode in Mode::ALL {
+        for mode in Mode::ALL.into_iter().filter_map(Mode::legacy) {
             tables.extend_from_slice(Hash::of(check(mode, &text, &mut rng).as_bytes()).as_bytes());
         }
+        check(Mode::Words, &text, &mut rng);
     }
     Hash::of(&tables)
 }

@@ -6,7 +6,10 @@ use icu_properties::props::Script;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
-use words::reference::FRAGMENTS;
+use words::reference;
+
+/// Further fragments would change the texts, and with them the pinned digests.
+const FRAGMENTS: &[&[u8]] = reference::FRAGMENTS.split_at(57).0;
 
 /// Where the characters of each script are.
 static SCRIPTS: LazyLock<Vec<Vec<RangeInclusive<u32>>>> = LazyLock::new(|| {

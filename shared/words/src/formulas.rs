@@ -9,6 +9,8 @@ use std::ops::Range;
 
 /// A longer number, such as a year, is followed by a note mark rather than an exponent.
 const BASE_DIGITS_MAX: usize = 3;
+/// Latin, Cyrillic and Greek vowels.
+const VOWELS: &str = "aeiouyæøаеиоуыэюяієαεηιουω";
 /// Units and products of two letters that have a vowel, and so look like words.
 const BASES_WITH_VOWEL: [&str; 6] = ["ax", "dy", "in", "mi", "xy", "yd"];
 
@@ -86,7 +88,8 @@ impl Formulas {
 /// Whether a superscript after this word is an exponent: of a short number, of a variable, or the square or cube of a unit.
 fn takes_exponent(word: &str, digit: char, rest: &str) -> bool {
     let is_spelling = |letter: &char| !letter.is_ascii_digit() && !is_script_digit(*letter) && *letter != '_';
-    let mut base: Vec<char> = word.chars().rev().take_while(is_spelling).take(3).map(lowercase_of).collect();
+    let mut base: Vec<char> =
+        word.chars().rev().take_while(is_spelling).filter_map(plain_letter).take(3).collect();
     base.reverse();
     let is_symbol = base.iter().all(|letter| is_lowercase(*letter) || PLACEHOLDERS.contains(letter));
     match base.len() {
@@ -96,14 +99,15 @@ fn takes_exponent(word: &str, digit: char, rest: &str) -> bool {
         }
         1 => is_symbol,
         2 if is_symbol && matches!(digit, '²' | '³') && !rest.starts_with(is_superscript) => {
-            !base.iter().any(is_vowel) || BASES_WITH_VOWEL.contains(&String::from_iter(base).as_str())
+            !base.iter().any(|letter| VOWELS.contains(*letter))
+                || BASES_WITH_VOWEL.contains(&String::from_iter(base).as_str())
         }
         _ => false,
     }
 }
 
-/// Matches Latin, Cyrillic and Greek vowels, with or without accents.
-fn is_vowel(letter: &char) -> bool {
-    let base = first_base(letter.encode_utf8(&mut [0; 4]).as_bytes());
-    base.is_some_and(|base| "aeiouyıæøаеиоуыэюяієαεηιουω".contains(base))
+/// Removes case, accents and the Turkish distinction of ı and i, so that no option changes the decision. `None` for a combining mark.
+fn plain_letter(letter: char) -> Option<char> {
+    let base = first_base(letter.encode_utf8(&mut [0; 4]).as_bytes())?;
+    Some(if base == 'ı' { 'i' } else { lowercase_of(base) })
 }

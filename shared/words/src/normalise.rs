@@ -69,7 +69,8 @@ fn for_each_part(
         are_themselves &= matches!(letter, Letter::Itself | Letter::Lowercase);
         may_be_several |= letter == Letter::Alone;
     }
-    if are_themselves {
+    // Some capitals are not in NFC although their lower case is, such as the kelvin sign.
+    if are_themselves && !(keeps_case && has_uppercase(segment.as_bytes())) {
         let raw = segment.as_bytes();
         let is_cased = has_uppercase(raw) || raw.iter().any(u8::is_ascii_uppercase);
         return word(if is_cased && !keeps_case { lowercase(segment, scratch) } else { raw }, 0..raw.len());

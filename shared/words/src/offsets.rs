@@ -238,7 +238,7 @@ mod tests {
             for (word, at) in found {
                 prop_assert!(last <= at.start && at.start < at.end && at.end <= text.len());
                 last = at.end;
-                prop_assert!(!is_plain || text[at].eq_ignore_ascii_case(&word));
+                prop_assert!(!is_plain || trimmed(mode, &text[at]).eq_ignore_ascii_case(&word));
             }
         }
     }

@@ -281,7 +281,7 @@ pub(super) mod tests {
         assert_eq!(find("emma.txt", Stored::AsChosen), Ok(vec![1]));
         assert_eq!(find("GPL-2.txt", Stored::AsChosen), Ok(vec![5]), "this is its whole name");
         assert_eq!(find("GPL-2.txt", Stored::WithCopies), Ok(vec![5, 3]));
-        assert_eq!(find("", Stored::Once), Ok(vec![5, 7, 9, 1]), "copies in other folders are one text");
+        assert_eq!(find("", Stored::Once), Ok(vec![7, 9, 5, 1]), "copies in other folders are one text");
         let described = AllFields::from([(texts[1].id, TextFields::new())]);
         let first = &list(texts.to_vec(), &described, "", Stored::Once).unwrap()[2];
         assert_eq!(first.name, "licences/GPL-2.txt", "the copy that somebody described");

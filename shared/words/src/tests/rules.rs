@@ -38,6 +38,7 @@ fn outer_underscores_are_ignored() {
 fn a_formula_is_one_word() {
     check(Mode::Words, "H₂O, CO₂ and C₆H₁₂O₆", "h₂o co₂ and c₆h₁₂o₆");
     check(Mode::Words, "km² 50m³ см² in² 10⁶ 10¹² x²y mc²", "km² 50m³ см² in² 10⁶ 10¹² x²y mc²");
+    check(mode("words,turkish"), "İ²R IN²", "i²r ın²");
 }
 
 #[test]
@@ -82,10 +83,11 @@ proptest! {
 
     #[test]
     fn dense_mixtures_count_as_the_reference_says(
-        text in "([abI1²₂_.' 字\u{ad}\u{301}-]|-\n|ab){0,24}",
+        text in "([abIİ1²₂_.' 字\u{ad}\u{301}-]|-\n|ab){0,24}",
         bits in prop_oneof![Just(0), Just(WordOptions::HYPHENS.bits()), 1..=WordOptions::BITS_MAX],
     ) {
         let mode = WordOptions::from_bits(bits).map_or(Mode::Words, Mode::WordsWith);
+        prop_assert_eq!(as_counted(mode, &text), reference::words(mode, text.as_bytes()).join(&b' '));
         prop_assert_eq!(plain(&table_of(mode, text.as_bytes())), plain(&reference::table(mode, text.as_bytes())));
     }
 }
