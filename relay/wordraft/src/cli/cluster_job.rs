@@ -136,12 +136,7 @@ async fn run_on_cluster(
         return Err(Failure::failed("the relay runs an earlier version, which counted single words")
             .hint("update it, or count with --local"));
     }
-    if view.result.as_ref().is_some_and(|report| report.rules() != report.mode) {
-        print_message!(
-            "wordraft: counted with the word rules of wordraft 0.2, since the cluster is below level 4\n  \
-             `wordraft status` shows the program of each member"
-        );
-    }
+    warn_of_other_rules(&view, arguments.mode);
     let min = (arguments.min > 1).then_some(("min", arguments.min));
     let csv = client.request(Method::GET, &format!("jobs/{id}/words"));
     let csv = csv.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
@@ -160,14 +155,22 @@ async fn run_on_cluster(
         }
         write_report(&report, &hidden, output)?;
     }
-    if view.mode != arguments.mode {
-        let (mode, wanted) = (view.mode, arguments.mode);
+    reading::check_refused(&refused)
+}
+
+fn warn_of_other_rules(view: &JobView, wanted: words::Mode) {
+    if view.mode != wanted {
+        let mode = view.mode;
         print_message!(
             "wordraft: counted in the mode {mode}: not all members are known to support {wanted}\n  \
              `wordraft status` shows the program of each; in a new cluster, wait some seconds"
         );
+    } else if view.result.as_ref().is_some_and(|report| report.rules() != report.mode) {
+        print_message!(
+            "wordraft: counted with the word rules of wordraft 0.2, since the cluster is below level 4\n  \
+             `wordraft status` shows the program of each member"
+        );
     }
-    reading::check_refused(&refused)
 }
 
 /// Writes the CSV of `response` to the file, row by row.
