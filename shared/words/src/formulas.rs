@@ -2,7 +2,7 @@
 //! mark, which is no word (claim¹).
 
 use super::letters::first_base;
-use super::offsets::{PLACEHOLDERS, within};
+use super::offsets::{PLACEHOLDERS, Visitor, within};
 use super::unicode::{is_alphanumeric, is_lowercase, lowercase_of};
 use super::unspaced::{is_unspaced, runs};
 use std::ops::Range;
@@ -49,13 +49,7 @@ pub(super) struct Formulas {
 
 impl Formulas {
     /// `rest` is the text that follows `next`.
-    pub fn push(
-        &mut self,
-        next: &str,
-        at: Range<usize>,
-        rest: &str,
-        each: &mut impl FnMut(&[u8], Range<usize>),
-    ) {
+    pub fn push(&mut self, next: &str, at: Range<usize>, rest: &str, each: Visitor<'_>) {
         let is_adjacent = !self.word.is_empty() && self.at.end == at.start;
         let continues = is_adjacent
             && match next.chars().next() {
@@ -77,7 +71,7 @@ impl Formulas {
         }
     }
 
-    pub fn finish(&mut self, each: &mut impl FnMut(&[u8], Range<usize>)) {
+    pub fn finish(&mut self, each: Visitor<'_>) {
         if !self.word.is_empty() {
             each(self.word.as_bytes(), self.at.clone());
             self.word.clear();

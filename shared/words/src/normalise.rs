@@ -6,7 +6,7 @@
 use super::engine::{Class, Kind};
 use super::formulas::{Formulas, is_script_digit};
 use super::mode::Mode;
-use super::offsets::within;
+use super::offsets::{Visitor, within};
 use super::options::WordOptions;
 use super::tokens::{has_uppercase, lowercase};
 use super::unicode::push_lowercase;
@@ -81,12 +81,12 @@ fn for_each_part(
         }
         return runs(segment, |run| {
             let start = within(segment, run).start;
-            for_each_in_run(run, keeps_case, scratch, |normalised, at| {
+            for_each_in_run(run, keeps_case, scratch, &mut |normalised, at| {
                 word(normalised, start + at.start..start + at.end)
             });
         });
     }
-    for_each_in_run(segment, keeps_case, scratch, word);
+    for_each_in_run(segment, keeps_case, scratch, &mut word);
 }
 
 /// A quick check that a segment, with its ASCII letters already lower-cased, needs only to be [`trimmed`]. It does not
@@ -165,12 +165,7 @@ impl Letter {
     }
 }
 
-fn for_each_in_run(
-    run: &str,
-    keeps_case: bool,
-    scratch: &mut Vec<u8>,
-    mut word: impl FnMut(&[u8], Range<usize>),
-) {
+fn for_each_in_run(run: &str, keeps_case: bool, scratch: &mut Vec<u8>, word: Visitor<'_>) {
     let mut spelled = |part: &str, at: Range<usize>| {
         scratch.clear();
         match keeps_case {
@@ -344,7 +339,7 @@ mod tests {
     fn most_letters_are_themselves() {
         let slow = |segment: &str| {
             let mut words = Vec::new();
-            for_each_in_run(segment, false, &mut Vec::new(), |word, _| {
+            for_each_in_run(segment, false, &mut Vec::new(), &mut |word, _| {
                 words.push(String::from_utf8(trimmed(Mode::Words, word).to_vec()).unwrap());
             });
             words

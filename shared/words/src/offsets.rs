@@ -15,6 +15,11 @@ use std::ops::{Range, RangeInclusive};
 /// Calls `each` with the normalised form and byte range of every word. The text must be complete or cut at [safe
 /// cuts](crate::is_cut). A word hyphenated at a line end is reported as two words.
 pub fn for_each_token(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
+    tokenize(mode, text, &mut each);
+}
+
+/// Not generic, because a copy of the tokenizer for each caller would add to the page's download.
+fn tokenize(mode: Mode, text: &[u8], each: Visitor<'_>) {
     let Some(options) = mode.options() else { return for_each_plain(mode, text, each) };
     let mut each = |word: &[u8], at| {
         if let Some(word) = options.word(word) {
@@ -29,12 +34,12 @@ pub fn for_each_token(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range
     compounds.finish();
 }
 
-type Visitor<'a> = &'a mut dyn FnMut(&[u8], Range<usize>);
+pub(super) type Visitor<'a> = &'a mut dyn FnMut(&[u8], Range<usize>);
 
 /// Tokenizes with the casing that the options ask for.
 fn for_each_cased(mode: Mode, options: WordOptions, text: &[u8], each: Visitor<'_>) {
     let mut scratch = Vec::new();
-    for_each_plain(mode, text, |word, at| match options.text(&text[at.clone()]) {
+    for_each_plain(mode, text, &mut |word, at| match options.text(&text[at.clone()]) {
         Cow::Borrowed(_) => each(word, at),
         // A word that contains an I is never split further.
         Cow::Owned(raw) => {
@@ -71,7 +76,7 @@ pub fn prefix_as_counted(mode: Mode, written: &str) -> Vec<u8> {
 }
 
 /// Tokenizes, ignoring all options but `case`.
-fn for_each_plain(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
+fn for_each_plain(mode: Mode, text: &[u8], each: Visitor<'_>) {
     let scratch = &mut Vec::new();
     if mode == Mode::Ascii {
         return split_at_ascii_space(text, |raw| {
@@ -80,23 +85,17 @@ fn for_each_plain(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range<usi
     }
     for line in text.split_inclusive(|&byte| byte == b'\n') {
         if line.is_ascii() {
-            in_part(mode, text, line, scratch, &mut each);
+            in_part(mode, text, line, scratch, each);
             continue;
         }
         // Even in a non-ASCII line, most words can take the ASCII fast path.
         for part in line.chunk_by(|before, after| !is_cut_in_every_mode(*before, *after)) {
-            in_part(mode, text, part, scratch, &mut each);
+            in_part(mode, text, part, scratch, each);
         }
     }
 }
 
-fn in_part(
-    mode: Mode,
-    text: &[u8],
-    part: &[u8],
-    scratch: &mut Vec<u8>,
-    each: &mut impl FnMut(&[u8], Range<usize>),
-) {
+fn in_part(mode: Mode, text: &[u8], part: &[u8], scratch: &mut Vec<u8>, each: Visitor<'_>) {
     if part.is_ascii() {
         let keeps_case = mode.has(WordOptions::CASE);
         let word = |raw| {
