@@ -142,7 +142,7 @@ fn Row(props: &RowProps) -> Html {
                 </th>
                 { for columns.iter().map(cell) }
             </tr>
-            { for notes.iter().map(|note| html! { <tr><td class="warning" colspan={span.clone()}>{ note }</td></tr> }) }
+            { for notes.iter().map(|note| html! { <tr><td class="warning" colspan={span.clone()}><div>{ note }</div></td></tr> }) }
             <tr hidden={!open}>
                 <td class="about" colspan={span}>
                     { about(document, *words, *is_own) }
