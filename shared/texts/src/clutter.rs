@@ -21,7 +21,7 @@ const SYSTEM_NAMES: [&str; 12] = [
 const SYSTEM_ENDINGS: [&str; 8] = ["~", ".asd", ".wbk", ".tmp", ".lnk", ".url", ".webloc", "zone.identifier"];
 
 const PAGE_ENDINGS: [&str; 3] = [".html", ".htm", ".xhtml"];
-/// What browsers append to a page's name for the folder of its parts, in their user's language.
+/// The endings that browsers append to a page's name for the folder of its parts, in their user's language.
 const FOLDER_ENDINGS: [&str; 20] = [
     "files",
     "archivos",

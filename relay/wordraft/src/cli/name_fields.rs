@@ -10,7 +10,7 @@ pub const HELP: &str = "Take fields from file names: 'author year' for Birch 190
 const YEAR: &str = "year";
 const SKIP: &str = "*";
 
-/// What separates the parts of a name. The first kind that occurs is used, so `Jane Austen - Emma` has two parts.
+/// The separators between the parts of a name. The first kind that occurs is used, so `Jane Austen - Emma` has two parts.
 const SEPARATORS: [&[&str]; 5] =
     [&[" - ", " – ", " — "], &["_", "(", ")", "[", "]"], &[","], &[" "], &["-", "."]];
 

@@ -5,14 +5,15 @@ use super::input::Input;
 use node::storage::{READ_BYTES, ReadBuffer};
 use parking_lot::Mutex;
 #[cfg(unix)]
-use server::intake::{HEAD_BYTES, WINDOW_BYTES, is_plain};
-#[cfg(unix)]
 use std::fs::File;
 use std::io::{self, Read};
 #[cfg(unix)]
 use std::os::unix::fs::FileExt;
 #[cfg(unix)]
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use texts::Note;
+#[cfg(unix)]
+use texts::{HEAD_BYTES, WINDOW_BYTES, notes_if_plain};
 
 pub enum Pieces {
     /// A regular file, up to its length when opened. Threads read concurrently, because taking turns costs a third of
@@ -48,7 +49,7 @@ const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
 
 impl Pieces {
     /// Opens a file that looks like plain UTF-8. Confirm with [`Pieces::were_utf_8`] after reading it.
-    pub fn of_utf_8(input: &Input) -> Result<Option<Pieces>, Failure> {
+    pub fn of_utf_8(input: &Input) -> Result<Option<(Pieces, Vec<Note>)>, Failure> {
         #[cfg(unix)]
         if let Some(bytes) = input.bytes()
             && let Some(mut file) = input.open_file()?
@@ -58,18 +59,13 @@ impl Pieces {
                 let mut text = Vec::with_capacity(bytes as usize + 1);
                 file.read_to_end(&mut text).map_err(failure)?;
                 let head = &text[..text.len().min(HEAD_BYTES)];
-                let is_text = is_plain(input.name(), head) && std::str::from_utf8(&text).is_ok();
-                return Ok(is_text.then(|| Pieces::stream(Box::new(io::Cursor::new(text)))));
+                let notes = notes_if_plain(input.name(), head).filter(|_| str::from_utf8(&text).is_ok());
+                return Ok(notes.map(|notes| (Pieces::stream(Box::new(io::Cursor::new(text))), notes)));
             }
             let mut head = [0; HEAD_BYTES];
             file.read_exact_at(&mut head, 0).map_err(failure)?;
-            let utf_8 = Utf8::new(true);
-            return Ok(is_plain(input.name(), &head).then_some(Pieces::File {
-                file,
-                bytes,
-                next: AtomicU64::new(0),
-                utf_8,
-            }));
+            let pieces = Pieces::File { file, bytes, next: AtomicU64::new(0), utf_8: Utf8::new(true) };
+            return Ok(notes_if_plain(input.name(), &head).map(|notes| (pieces, notes)));
         }
         Ok(None)
     }
@@ -217,7 +213,7 @@ mod tests {
         let is_utf_8 = |text: &[u8]| {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), text).unwrap();
-            let Some(pieces) = Pieces::of_utf_8(&Input::new(file.path().to_owned())).unwrap() else {
+            let Some((pieces, _)) = Pieces::of_utf_8(&Input::new(file.path().to_owned())).unwrap() else {
                 return false;
             };
             let (mut buffer, mut bytes) = (ReadBuffer::new(), 0);

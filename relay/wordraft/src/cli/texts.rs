@@ -45,11 +45,11 @@ pub fn for_each<M, T>(
     // The fast path: all threads can read plain UTF-8 in parallel.
     if options.encoding.is_none()
         && options.column.is_none()
-        && let Some(pieces) = Pieces::of_utf_8(input)?
+        && let Some((pieces, notes)) = Pieces::of_utf_8(input)?
     {
         let made = make(&pieces);
         if pieces.were_utf_8() {
-            return Ok(InputResults::one(input, end(made?), intake::notes_on(input.name())));
+            return Ok(InputResults::one(input, end(made?), notes));
         }
     }
     let events = intake::read(input.name().to_owned(), input.open()?, options);

@@ -105,3 +105,9 @@ async fn names_give_fields_and_lists_are_in_alphabetical_order() {
     let early = run(&["words", "--order", "word", "--documents", "year>1000 & year<1800"]).await;
     assert_eq!(column(&early["words"], "word"), ["école", "la"]);
 }
+
+#[tokio::test]
+async fn unknown_markup_is_counted_with_a_note() {
+    let folder = Folder::with(&[(b"guide.rst", ".. note:: bread")]).await;
+    folder.check(&["count"], ["top", "word"], &["bread", "note"], "reStructuredText").await;
+}
