@@ -93,10 +93,10 @@ async fn each_message_of_a_mailbox_is_a_text_with_fields() {
     let path = folder.path().join("letters.mbox");
     let message = |sender: &str, body: &str| {
         format!(
-            "From x Mon Jan  5 10:00:00 2026\nFrom: {sender} <x@example.org>\nTo: y@example.org\nMIME-Version: 1.0\n\n{body}\n\n"
+            "From x Mon Jan  5 10:00:00 2026\nFrom: {sender}@example.org\nTo: y@example.org\nMIME-Version: 1.0\n\n{body}\n\n"
         )
     };
-    std::fs::write(&path, message("Anna", "warm bread") + &message("Ben", "cold water, please")).unwrap();
+    std::fs::write(&path, message("anna", "warm bread") + &message("ben", "cold water, please")).unwrap();
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     relay.cluster().see("a level with fields", |view| view["level"].as_u64() >= Some(3)).await;
     let tab = browser.open(&relay.link()).await;
@@ -104,7 +104,7 @@ async fn each_message_of_a_mailbox_is_a_text_with_fields() {
     tab.drop_files("#drop", &[&path]).await;
     counted(&tab, 5).await;
     tab.until(
-        "[...document.querySelectorAll('#documents input')].some((cell) => cell.value.includes('Ben'))",
+        "[...document.querySelectorAll('#documents input')].some((cell) => cell.value == 'ben@example.org')",
         PATIENCE,
     )
     .await;

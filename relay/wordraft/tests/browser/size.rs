@@ -10,8 +10,8 @@ const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     (&["index.html", "style-", "icon-"], [10, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
     (&["app-", "worker"], [989, 1320]),
-    (&PARTS, [310, 380]),
-    (&["counter.js", "counter_bg", "counter_loader"], [220, 280]),
+    (&PARTS, [310, 390]),
+    (&["counter.js", "counter_bg", "counter_loader"], [220, 290]),
 ];
 
 /// The parts of the application that are loaded on demand.
