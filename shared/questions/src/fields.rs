@@ -63,7 +63,7 @@ fn plain_number(value: &str) -> Option<f64> {
     value.trim().parse().ok().filter(|number: &f64| number.is_finite())
 }
 
-/// Identifies a value whatever its case or the spelling of its number. Values with a number come first, by that number.
+/// Identifies a value, ignoring its case and the spelling of its number. Values with a number come first, by that number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ValueKey {
     /// An integer that sorts like the number, or the maximum.

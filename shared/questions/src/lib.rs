@@ -106,7 +106,7 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     /// What the command prints.
     fn report<'a>(&self, answer: &'a Self::Answer) -> Result<Vec<Block<'a>>, Error>;
 
-    /// A remark for standard error, whatever the format of the output.
+    /// A remark for standard error, in every output format.
     fn warning(&self, _answer: &Self::Answer) -> Option<&'static str> {
         None
     }

@@ -85,14 +85,18 @@ impl SavedPages {
             || path.ends_with(".js")
             || folders.any(|(stem, ending)| FOLDER_ENDINGS.contains(&ending) && self.stems.contains(stem))
     }
+}
 
-    /// Tells the user about such files. `first` is the name of one.
-    pub fn note(first: &str, files: usize) -> String {
-        match files {
-            1 => format!("{first} was skipped: it is part of a saved web page"),
-            _ => format!("{first} and {} more were skipped: they are parts of saved web pages", files - 1),
-        }
-    }
+/// Removes the parts of saved web pages from `files`. Returns a note for the user if there were any.
+pub fn remove_page_parts<T>(files: &mut Vec<T>, path: fn(&T) -> &str) -> Option<String> {
+    let mut pages = SavedPages::default();
+    files.iter().for_each(|file| pages.add(path(file)));
+    let parts: Vec<T> = files.extract_if(.., |file| pages.is_part(path(file))).collect();
+    let first = path(parts.first()?);
+    Some(match parts.len() - 1 {
+        0 => format!("{first} was skipped: it is part of a saved web page"),
+        others => format!("{first} and {others} more were skipped: they are parts of saved web pages"),
+    })
 }
 
 #[cfg(test)]

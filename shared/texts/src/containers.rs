@@ -5,13 +5,13 @@ mod tests;
 mod unsupported;
 
 use crate::clutter::{SavedPages, is_system_file};
-use crate::columns::Rows;
+use crate::formats::FileTexts;
 use crate::package::Package;
 use crate::package::names::NameDecoder;
 use crate::sheets::{Output, Table, biff, ods, ooxml};
 use crate::unpack::ExactLength;
 use crate::writer::TextWriter;
-use crate::{Kind, Metadata, Note, Reader, Refusal, TextColumn, doc, epub, load, office};
+use crate::{Kind, Note, Reader, Refusal, doc, epub, load, office};
 use base::limits;
 use std::cell::Cell;
 use std::io::{Cursor, ErrorKind, Read};
@@ -27,11 +27,8 @@ impl Reader<'_> {
             drop(file);
             return self.sheets(name, |table| biff::read(&stream, table));
         }
-        self.texts.begin(name, Kind::OldWord)?;
-        let mut out = TextWriter::new(self.texts);
-        doc::read(file, &self.budget, &mut out)?;
-        out.flush()?;
-        Ok(self.texts.end(Metadata::default())?)
+        let output = FileTexts { name, kind: Kind::OldWord, encoding: &Cell::new(None), texts: self.texts };
+        output.whole(|out| doc::read(file, &self.budget, out).map(|()| Vec::new()))
     }
 
     /// Reads a zip file as a document if it has the parts of a known format, and otherwise as an archive.
@@ -57,11 +54,8 @@ impl Reader<'_> {
             unsupported::check_zip(name, &package)?;
             return self.nested(|reader| reader.archive(name, package));
         };
-        self.texts.begin(name, kind)?;
-        let mut out = TextWriter::new(self.texts);
-        parts(&mut package, &mut out)?;
-        out.flush()?;
-        Ok(self.texts.end(Metadata::default())?)
+        let output = FileTexts { name, kind, encoding: &Cell::new(None), texts: self.texts };
+        output.whole(|out| parts(&mut package, out).map(|()| Vec::new()))
     }
 
     /// Makes one text of the cells that `read` yields, or one of each row.
@@ -70,24 +64,16 @@ impl Reader<'_> {
         name: &str,
         read: impl FnOnce(&mut Table<'_, '_>) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
-        let (column, budget) = (self.options.column.as_ref(), self.budget.clone());
-        if let Some(TextColumn { name: column, by_row: true }) = column {
-            let encoding = Cell::new(None);
-            let mut rows = Rows::new(name, Kind::Spreadsheet, &encoding, self.texts);
-            let read = Table::fill(Output::Column(column, &mut rows), budget, read);
-            return rows.finish(read);
-        }
-        self.texts.begin(name, Kind::Spreadsheet)?;
-        let (mut out, mut metadata) = (TextWriter::new(self.texts), Metadata::default());
-        match column {
-            Some(column) => Table::fill(Output::Column(&column.name, &mut out), budget, read)?,
-            None => {
-                Table::fill(Output::AllCells(&mut out), budget, read)?;
-                metadata.notes.push(Note::Table);
+        let output =
+            FileTexts { name, kind: Kind::Spreadsheet, encoding: &Cell::new(None), texts: self.texts };
+        let budget = self.budget.clone();
+        match &self.options.column {
+            Some(column) => {
+                output.column(column, |cells| Table::fill(Output::Column(&column.name, cells), budget, read))
             }
+            None => output
+                .whole(|out| Table::fill(Output::AllCells(out), budget, read).map(|()| vec![Note::Table])),
         }
-        out.flush()?;
-        Ok(self.texts.end(metadata)?)
     }
 
     fn archive(&mut self, name: &str, mut package: Package) -> Result<(), Refusal> {

@@ -24,7 +24,7 @@ impl Reader<'_> {
     ) -> Result<(), Refusal> {
         let Reader { options, texts, permit, budget, .. } = self;
         let encoding = Cell::new(None);
-        let output = Output { name, kind, encoding: &encoding, texts: *texts };
+        let output = FileTexts { name, kind, encoding: &encoding, texts: *texts };
         let may_declare = matches!(kind, Kind::WebPage | Kind::WebTable | Kind::Xml);
         let declared = if may_declare { html::declared_encoding(head) } else { None };
         let mut text = Decoded::new(file, options.encoding, declared);
@@ -86,15 +86,15 @@ fn without_bom(file: Vec<u8>) -> Vec<u8> {
 }
 
 /// Begins and ends the texts of one file.
-struct Output<'a> {
-    name: &'a str,
-    kind: Kind,
-    encoding: &'a Cell<Option<DetectedEncoding>>,
-    texts: &'a mut dyn TextSink,
+pub struct FileTexts<'a> {
+    pub name: &'a str,
+    pub kind: Kind,
+    pub encoding: &'a Cell<Option<DetectedEncoding>>,
+    pub texts: &'a mut dyn TextSink,
 }
 
-impl Output<'_> {
-    fn whole(
+impl FileTexts<'_> {
+    pub fn whole(
         self,
         read: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
     ) -> Result<(), Refusal> {
@@ -105,7 +105,7 @@ impl Output<'_> {
         Ok(self.texts.end(Metadata { encoding: self.encoding.get(), notes, fields: Vec::new() })?)
     }
 
-    fn column(
+    pub fn column(
         self,
         column: &TextColumn,
         read: impl FnOnce(&mut dyn CellSink) -> Result<(), Refusal>,

@@ -5,7 +5,7 @@
 mod mime;
 
 use crate::kind::is_header_line;
-use crate::unpack::LargeFilePermit;
+use crate::unpack::{LargeFilePermit, check_size};
 use crate::writer::TextWriter;
 use crate::{Kind, Metadata, Note, Reader, Refusal};
 use base::limits;
@@ -75,12 +75,8 @@ impl<R: BufRead> Mailbox<R> {
         let (mut message, mut separator) = (std::mem::take(&mut self.next), None);
         loop {
             let start = message.len();
-            let Some(left) = MESSAGE_BYTES_MAX.checked_sub(start) else {
-                return Err(Refusal::TooLarge {
-                    what: "e-mail",
-                    max: format!("{} MB", MESSAGE_BYTES_MAX >> 20),
-                });
-            };
+            check_size("e-mail", start, MESSAGE_BYTES_MAX as u64)?;
+            let left = MESSAGE_BYTES_MAX - start;
             if start as u64 > limits::SMALL_FILE_BYTES {
                 permit.get_or_insert_with(LargeFilePermit::acquire);
             }

@@ -1,5 +1,6 @@
 //! Reader for Jupyter notebooks: extracts the Markdown cells, without code and its output.
 
+use crate::unpack::check_size;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal, markdown};
 use serde::Deserialize;
@@ -44,12 +45,8 @@ pub fn read(text: &[u8], out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>
     for cell in notebook.cells.iter().chain(notebook.worksheets.iter().flat_map(|sheet| &sheet.cells)) {
         if cell.cell_type == CellType::Other {
             note = Some(Note::NotebookCode);
-        } else if cell.source.len() > CELL_BYTES_MAX {
-            return Err(Refusal::TooLarge {
-                what: "notebook cell",
-                max: format!("{} MB", CELL_BYTES_MAX >> 20),
-            });
         } else {
+            check_size("notebook cell", cell.source.len(), CELL_BYTES_MAX as u64)?;
             markdown::read_without_formulas(&cell.source, out)?;
             out.end_record();
         }

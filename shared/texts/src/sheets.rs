@@ -16,7 +16,7 @@
 //! | .ods | 545 bytes | one cell, repeated over 90 columns and a million rows |
 //!
 //! Version 0.37 fails on all but the first, and earlier ones need older versions of zip and quick-xml. Guarding
-//! against such files takes a parser of our own for each format. calamine also changes the text: it rounds the ID
+//! against such files takes a separate parser for each format. calamine also changes the text: it rounds the ID
 //! 1234567890123456789 to 1234567890123456800, and joins the runs "rich " and "text" unless they have `xml:space`.
 
 pub mod biff;

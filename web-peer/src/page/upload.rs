@@ -14,7 +14,6 @@ use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Retention, TextFields};
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use texts::SavedPages;
 use words::Mode;
 use words::sample::{Sample, SampleOptions};
 use yew::platform::spawn_local;
@@ -41,11 +40,8 @@ enum Taken {
 impl Controller {
     /// Stores the texts of files, and counts them together.
     pub fn count(&self, mut files: Vec<BroughtFile>, mode: Mode) {
-        let mut pages = SavedPages::default();
-        files.iter().for_each(|file| pages.add(&file.name));
-        let parts: Vec<BroughtFile> = files.extract_if(.., |file| pages.is_part(&file.name)).collect();
-        if let Some(first) = parts.first() {
-            self.report(SavedPages::note(&first.name, parts.len()) + ".");
+        if let Some(note) = texts::remove_page_parts(&mut files, |file| &file.name) {
+            self.report(note + ".");
         }
         let controller = self.clone();
         spawn_local(async move { controller.count_with_fields(files, Vec::new(), mode).await });

@@ -148,7 +148,7 @@ async fn ask<Q: Question>(
     let work = async move {
         // A count can take long, so wait for it before taking a thread.
         if Q::NEEDS_COUNT && texts.job.is_none() && !texts.documents.is_empty() {
-            let job = access.node.count_together(&texts.documents, mode, access.may_count()).await?;
+            let job = access.node.count_together(&texts.documents, texts.mode, access.may_count()).await?;
             // A cluster that does not know the mode yet counts in another.
             options.hidden = hiding.read(job.options.mode)?;
             texts.job = Some(job);

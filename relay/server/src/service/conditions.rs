@@ -84,7 +84,8 @@ impl Condition {
         let order = match (number, than.parse::<f64>()) {
             (Some(number), Ok(than)) => number.total_cmp(&than),
             (None, Ok(_)) if is_range => return false,
-            _ => compare_names(&text, &than).then_with(|| text.cmp(&than)),
+            _ if is_range => compare_names(&text, &than).then_with(|| text.cmp(&than)),
+            _ => text.cmp(&than),
         };
         match self.wanted {
             Operator::Equal => order == Ordering::Equal,

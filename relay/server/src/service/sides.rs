@@ -78,8 +78,7 @@ impl NodeHandle {
         may_count: bool,
     ) -> ServiceResult<Arc<Job>> {
         let texts = Counted::Texts(texts.iter().map(|text| text.id).collect());
-        self.finished(texts, &self.jobs().await?, (self.mode_in_use(mode).await?, JobKind::Words), may_count)
-            .await
+        self.finished(texts, &self.jobs().await?, (mode, JobKind::Words), may_count).await
     }
 
     async fn finished(

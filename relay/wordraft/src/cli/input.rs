@@ -8,7 +8,7 @@ use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
-use texts::{SavedPages, decode_path, is_system_file};
+use texts::{decode_path, is_system_file, remove_page_parts};
 use walkdir::{DirEntry, WalkDir};
 
 /// A file, or `-` for the standard input.
@@ -141,11 +141,8 @@ fn matching(path: &Path, directory: &Path, pattern: &str) -> Result<Vec<Input>, 
 }
 
 fn skip_page_parts(inputs: &mut Vec<Input>) {
-    let mut pages = SavedPages::default();
-    inputs.iter().for_each(|input| pages.add(&input.name));
-    let parts: Vec<Input> = inputs.extract_if(.., |input| pages.is_part(&input.name)).collect();
-    if let Some(first) = parts.first() {
-        print_message!("wordraft: {}", SavedPages::note(&printable(&first.name), parts.len()));
+    if let Some(note) = remove_page_parts(inputs, |input| &input.name) {
+        print_message!("wordraft: {}", printable(&note));
     }
 }
 
