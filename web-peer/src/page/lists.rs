@@ -50,9 +50,11 @@ mod tests {
     use super::*;
     use crate::bridge::Notice;
     use base::time::Time;
+    use node::program::Level;
     use node::state_machine::Document;
     use std::rc::Rc;
     use wasm_bindgen_test::wasm_bindgen_test;
+    use words::Mode;
     use yew::Reducible as _;
 
     fn text(number: u8, name: &str) -> Document {
@@ -77,7 +79,12 @@ mod tests {
     }
 
     fn loaded(documents: Vec<Document>) -> Action {
-        Action::Loaded { documents, jobs: Vec::new(), fields: BTreeMap::new() }
+        Action::Loaded { documents, jobs: Vec::new(), fields: BTreeMap::new(), level: Level::NEWEST }
+    }
+
+    #[wasm_bindgen_test]
+    fn word_rules_are_current_once_the_lists_are_loaded() {
+        assert_eq!(after([Action::Loading, loaded(Vec::new())]).mode_in_use(Mode::Words), Mode::Words);
     }
 
     #[wasm_bindgen_test]

@@ -10,6 +10,7 @@ use crate::bridge::{Connection, Notice, Relays, SelfView, StorageView, UploadPro
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
+use node::program::Level;
 use node::state_machine::{Document, Job, JobKind, JobState, mode_at};
 use node::wire::peer::JobProgress;
 use std::cell::OnceCell;
@@ -45,6 +46,8 @@ pub struct Model {
     pub changed: Option<Changed>,
     /// Whether the full lists of texts and jobs have been loaded.
     pub is_loaded: bool,
+    /// The protocol level at that time. The cluster view is rate-limited, so it may still show a joining node's level.
+    pub loaded_level: Level,
     /// The names of deleted texts that this tab had added.
     pub own_deleted: BTreeMap<DocumentId, String>,
     pub fields: AllFields,
@@ -148,6 +151,7 @@ pub enum Action {
         documents: Vec<Document>,
         jobs: Vec<Job>,
         fields: AllFields,
+        level: Level,
     },
     ReadingStarted {
         key: u32,
@@ -287,7 +291,8 @@ impl Model {
 
     /// Returns the mode in which the cluster counts when asked for this one.
     pub fn mode_in_use(&self, wanted: Mode) -> Mode {
-        self.cluster.as_ref().map_or(wanted, |view| mode_at(view.level, wanted))
+        let level = self.cluster.as_ref().map_or(Level::FIRST, |view| view.level);
+        mode_at(level.max(self.loaded_level), wanted)
     }
 
     /// Returns the newest count of exactly these texts with these rules, preferring a finished one.
@@ -464,7 +469,7 @@ impl Reducible for Model {
             Action::Batch(actions) => return actions.into_iter().fold(Rc::new(model), Model::reduce),
             Action::Erased => model = Model { end: Some(End::Erased), ..Model::default() },
             Action::Loading => model.changed = Some(Changed::default()),
-            Action::Loaded { documents, jobs, fields } => {
+            Action::Loaded { documents, jobs, fields, level } => {
                 let changed = model.changed.take().unwrap_or_default();
                 let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
                 merge(&mut model.documents, documents, &changed.documents);
@@ -472,7 +477,7 @@ impl Reducible for Model {
                 let jobs = jobs.into_iter().map(|job| (job.id, Rc::new(job)));
                 merge(&mut model.jobs, jobs, &changed.jobs);
                 model.common = model.jobs.values().filter(|job| job.is_common()).map(|job| job.id).collect();
-                (model.is_loaded, model.corpus) = (true, Corpus::default());
+                (model.is_loaded, model.loaded_level, model.corpus) = (true, level, Corpus::default());
             }
             Action::ReadingStarted { key, name } => {
                 model.uploads.push(Upload { key, name, progress: None });

@@ -71,8 +71,8 @@ async fn every_view_answers_and_a_link_shows_the_same() {
 
 /// Three texts of three years.
 async fn store(room: &Http) {
-    // What is said about texts has to be known to all members, which a new cluster takes a moment to find out.
-    Cluster::new(room.clone()).see("level 3", |view| view["level"].as_u64() >= Some(3)).await;
+    // Fields and word rules depend on the level, which a new cluster takes a moment to raise.
+    Cluster::new(room.clone()).see("level 4", |view| view["level"].as_u64() >= Some(4)).await;
     let texts = [
         ("voyage", "1815", "The old ship left, and the deep sea was calm. ".repeat(30)),
         ("garden", "1820", "A rose is a rose; roses are red. The sea is far. ".repeat(40)),

@@ -52,7 +52,9 @@ pub fn Phrases(props: &Props) -> Html {
     let job = documents.as_ref().and_then(|documents| model.count_of(documents, (*mode, kind))).cloned();
     let state = job.as_ref().map(|job| &job.state);
     let is_wanted = !matches!(state, Some(JobState::Running | JobState::Done(_))) && !place::only_watches();
-    use_effect_with((documents.clone(), model.mode_in_use(*mode), kind, *attempts), {
+    // The relay may name the texts before this tab's node knows the cluster's counts and word rules.
+    let to_count = documents.clone().filter(|_| model.is_loaded);
+    use_effect_with((to_count, model.mode_in_use(*mode), kind, *attempts), {
         // A failed or cancelled job keeps its id.
         let (trouble, is_first) = (trouble.clone(), job.is_none());
         move |(documents, mode, kind, _)| {
