@@ -6,7 +6,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 pub const MANIFEST: &str = "proofs/fuzz/Cargo.toml";
-const TARGETS: [&str; 15] = [
+const TARGETS: [&str; 16] = [
     "frames",
     "commands",
     "partials",
@@ -18,6 +18,7 @@ const TARGETS: [&str; 15] = [
     "pdf",
     "packed",
     "documents",
+    "compound",
     "mail",
     "xml",
     "latex",

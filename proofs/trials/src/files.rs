@@ -104,7 +104,7 @@ pub fn packed(bytes: &[u8]) {
 }
 
 /// For each document format, the part with the text and the other required parts.
-const PACKAGES: [(&str, &[(&str, &str)]); 5] = [
+const PACKAGES: [(&str, &[(&str, &str)]); 8] = [
     ("word/document.xml", &[]),
     ("content.xml", &[("META-INF/manifest.xml", "<x/>")]),
     ("ppt/slides/slide1.xml", &[("ppt/presentation.xml", "<x/>")]),
@@ -119,6 +119,22 @@ const PACKAGES: [(&str, &[(&str, &str)]); 5] = [
             ),
         ],
     ),
+    (
+        "content.xml",
+        &[("mimetype", "application/vnd.oasis.opendocument.spreadsheet"), ("META-INF/manifest.xml", "<x/>")],
+    ),
+    ("word/data.xml", IMPORTING),
+    ("word/styles.xml", IMPORTING),
+];
+
+/// A Word document that imports one part, both as SmartArt and as a web archive.
+const IMPORTING: &[(&str, &str)] = &[
+    (
+        "word/document.xml",
+        "<p><r><rPr><rStyle val='a'/></rPr><t>a</t></r><relIds dm='a'/><altChunk id='a'/></p>",
+    ),
+    ("word/_rels/document.xml.rels", "<Relationship Id='a' Type='diagramData' Target='data.xml'/>"),
+    ("[Content_Types].xml", "<Default Extension='xml' ContentType='message/rfc822'/>"),
 ];
 
 /// The first byte selects the format. The rest is wrapped in a valid package, so that it reaches the parser.
@@ -127,6 +143,22 @@ pub fn documents(bytes: &[u8]) {
     let (part, others) = PACKAGES[usize::from(*kind) % PACKAGES.len()];
     let others = others.iter().map(|(name, content)| (*name, content.as_bytes()));
     read("a", &zipped(others.chain([(part, text)])));
+}
+
+/// The first byte selects .xls or .doc. The rest is the content of each stream of a valid compound file.
+pub fn compound(bytes: &[u8]) {
+    let Some((kind, content)) = bytes.split_first() else { return };
+    let names: &[&str] = if kind % 2 == 0 { &["Workbook"] } else { &["WordDocument", "0Table"] };
+    read("a", &compound_file(names, content));
+}
+
+fn compound_file(streams: &[&str], content: &[u8]) -> Vec<u8> {
+    let file = cfb::CompoundFile::create_with_version(cfb::Version::V3, Cursor::new(Vec::new()));
+    let mut file = file.expect("it is in memory");
+    for name in streams {
+        file.create_stream(name).and_then(|mut stream| stream.write_all(content)).expect("it is in memory");
+    }
+    file.into_inner().into_inner()
 }
 
 fn zipped<'a>(parts: impl Iterator<Item = (&'a str, &'a [u8])>) -> Vec<u8> {
@@ -224,15 +256,11 @@ pub fn pdf_seeds() -> Vec<Vec<u8>> {
 pub fn packed_seeds() -> Vec<Vec<u8>> {
     let inner = zipped([("a.txt", &b"a text"[..]), ("b/c.html", b"<p>another")].into_iter());
     let nested = zipped([("inner.zip", inner.as_slice())].into_iter());
-    let mut old = cfb::CompoundFile::create(Cursor::new(Vec::new())).expect("it is in memory");
-    for (name, content) in [("WordDocument", &b"\xec\xa5\xc1\0"[..]), ("1Table", b"\0\0\0\0")] {
-        let mut stream = old.create_stream(name).expect("it is in memory");
-        stream.write_all(&content.repeat(400)).expect("it is in memory");
-    }
+    let old = compound_file(&["WordDocument", "1Table"], &b"\xec\xa5\xc1\0".repeat(200));
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     gzip.write_all(b"packed text\n").expect("it is in memory");
     let gzip = gzip.finish().expect("it is in memory");
-    some(&[&inner, &nested, &old.into_inner().into_inner(), &gzip])
+    some(&[&inner, &nested, &old, &gzip])
 }
 
 pub fn document_seeds() -> Vec<Vec<u8>> {
@@ -242,5 +270,55 @@ pub fn document_seeds() -> Vec<Vec<u8>> {
         b"\x02<p:sld><a:p><a:r><a:t>a slide</a:t></a:r></a:p></p:sld>",
         b"\x03<worksheet><row><c t='inlineStr'><is><t>a cell</t></is></c><c><v>1</v></c></row></worksheet>",
         b"\x04<html><body><p>a <i>book</i></p></body></html>",
+        b"\x05<table><table-row number-rows-repeated='2'><table-cell number-columns-repeated='2'><p>a</p></table-cell>\
+          <table-cell value-type='date' date-value='2021-01-01'/></table-row></table>",
+        b"\x06Content-Type: text/html\n\n<pt><t><p><r><t>a diagram</t></r></p></t></pt>",
+        b"\x07<style styleId='a'><basedOn val='b'/></style><style styleId='b'><rPr><vanish/></rPr></style>",
     ])
+}
+
+pub fn compound_seeds() -> Vec<Vec<u8>> {
+    // A date style and a continued shared string, then a sheet with a label, that string and two numbers.
+    let workbook = b"\0\x09\x08\x02\0\0\x06\xe0\0\x04\0\0\0\x0e\0\xfc\0\x0d\0\0\0\0\0\0\0\0\0\x03\0\0ab\x3c\0\x03\0\x01\x36\x04\
+        \x85\0\x08\0\x36\0\0\0\0\0\0\0\x0a\0\0\0\x09\x08\x02\0\0\x06\x04\x02\x0d\0\0\0\0\0\0\0\x04\0\0text\
+        \xfd\0\x0a\0\x02\0\0\0\0\0\0\0\0\0\xbd\0\x12\0\x02\0\x01\0\x01\0\0\0\xf8\x3f\0\0\x96\xb2\x02\0\x02\0\x0a\0\0\0";
+    let parts: [(usize, &[u8]); 12] = [
+        // The header: magic number, length of the text, and where the three tables are.
+        (0, b"\xec\xa5\xc1"),
+        (0x4c, b"\x04"),
+        (0xa2, b"\0\x03\0\0\x16"),
+        (0xfa, b"\xe0\x01\0\0\x0c"),
+        (0x1a2, b"\xc0\x01\0\0\x15"),
+        // The tables of pieces, formatting pages and styles.
+        (0x1c0, b"\x02\x10\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\x04"),
+        (0x1e0, b"\0\x04\0\0\x08\x04\0\0\x01"),
+        (0x300, b"\x04\0\x01\0\x04\0\x0e\0\0\0\xf2\xff\0\0\0\0\x03\0\x3c\x08\x81"),
+        // A formatting page that marks the first letter as deleted, and the text.
+        (0x200, b"\0\x04\0\0\x02\x04\0\0\x10"),
+        (0x220, b"\x03\0\x08\x01"),
+        (0x3ff, b"\x01"),
+        (0x400, b"a\0b\0c\0\r\0"),
+    ];
+    let mut document = [0; 0x408];
+    parts.iter().for_each(|(at, part)| document[*at..][..part.len()].copy_from_slice(part));
+    some(&[workbook, &[&[1][..], &document].concat()])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A fuzzer would hardly find a valid file of a binary format by itself.
+    #[test]
+    fn compound_seeds_reach_the_text() {
+        let seeds = compound_seeds();
+        for (streams, seed, text) in [
+            (&["Workbook"][..], &seeds[0], "text\x0b\t\nabж\x0b\t1.5\x0b\t2021-01-01\x0b\t\n"),
+            (&["WordDocument", "0Table"], &seeds[1], "bc\n"),
+        ] {
+            let (file, mut listener) = (compound_file(streams, &seed[1..]), Listener::default());
+            texts::read("a", file.as_slice(), Options::default(), &mut listener).unwrap();
+            assert_eq!(listener.bytes, text.len() as u64, "{text}");
+        }
+    }
 }

@@ -21,7 +21,7 @@ pub struct Trial {
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-pub const TRIALS: [Trial; 15] = [
+pub const TRIALS: [Trial; 16] = [
     Trial { name: "frames", run: frames::run, seeds: frames::seeds },
     Trial { name: "commands", run: commands::run, seeds: commands::seeds },
     Trial { name: "partials", run: partials::run, seeds: partials::seeds },
@@ -33,6 +33,7 @@ pub const TRIALS: [Trial; 15] = [
     Trial { name: "pdf", run: files::pdf, seeds: files::pdf_seeds },
     Trial { name: "packed", run: files::packed, seeds: files::packed_seeds },
     Trial { name: "documents", run: files::documents, seeds: files::document_seeds },
+    Trial { name: "compound", run: files::compound, seeds: files::compound_seeds },
     Trial { name: "mail", run: files::mail, seeds: files::mail_seeds },
     Trial { name: "xml", run: files::xml, seeds: files::xml_seeds },
     Trial { name: "latex", run: files::latex, seeds: files::latex_seeds },
