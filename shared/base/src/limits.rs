@@ -287,6 +287,54 @@ pub const SHEET_COLUMNS_MAX: usize = 16_384;
 /// Nesting depth of XML elements. Real documents reach a few dozen.
 pub const XML_DEPTH_MAX: usize = 256;
 
+/// Entities that an XML file declares.
+pub const XML_ENTITIES_MAX: usize = 10_000;
+
+/// The expanded text of one declared entity.
+pub const XML_ENTITY_BYTES_MAX: usize = 1024;
+
+/// A table row, a speech, a caption or the text between two tags, which a streaming reader holds in memory at once.
+pub const TEXT_RECORD_BYTES_MAX: usize = 32 << 20;
+
+/// Attributes of one HTML tag. Checking them for duplicates takes quadratic time. In SVG, further ones are ignored.
+pub const HTML_ATTRIBUTES_MAX: usize = 2048;
+
+/// The start of a web page within which a style sheet also applies to the elements before it.
+pub const HTML_LOOKAHEAD_BYTES: usize = 2 << 20;
+
+/// Nesting depth of CSS rules, and of selectors such as `:not()`. Deeper ones hide no text.
+pub const CSS_DEPTH_MAX: usize = 8;
+
+/// Length of a CSS selector. A longer one is ignored.
+pub const CSS_SELECTOR_BYTES_MAX: usize = 1024;
+
+/// A document's distinct selectors in rules that can hide text or separate words.
+pub const CSS_SELECTORS_BYTES_MAX: usize = 2 << 20;
+
+/// Selectors that match one element.
+pub const CSS_MATCHES_MAX: usize = 1024;
+
+/// Comparisons for matching selectors, per byte of the document.
+pub const CSS_WORK_PER_BYTE_MAX: u64 = 16;
+
+/// One e-mail with its attachments. Mail servers accept much less.
+pub const MAIL_BYTES_MAX: usize = 128 << 20;
+
+/// MIME parts of one e-mail.
+pub const MAIL_PARTS_MAX: usize = 10_000;
+
+/// Nesting depth of MIME parts and forwarded messages.
+pub const MAIL_DEPTH_MAX: usize = 16;
+
+/// The headers of one MIME part.
+pub const MAIL_HEADER_BYTES_MAX: usize = 256 << 10;
+
+/// One Markdown cell of a notebook. Parsing it can take a hundred times as much memory.
+pub const NOTEBOOK_CELL_BYTES_MAX: usize = 2 << 20;
+
+/// One line of a CoNLL-U or vertical file: a token with its annotations, or a comment.
+pub const CORPUS_LINE_BYTES_MAX: usize = 1 << 20;
+
 /// Pages in a PDF.
 pub const PDF_PAGES_MAX: usize = 5_000;
 
@@ -295,6 +343,12 @@ pub const UNPACKED_RATIO_MAX: u64 = 200;
 
 /// The size to which any file may expand, regardless of its compression ratio.
 pub const UNPACKED_BYTES_MIN: u64 = 64 << 20;
+
+/// [`UNPACKED_BYTES_MIN`] for markup such as HTML, XML and e-mail, which takes much longer to read than plain text.
+pub const UNPACKED_MARKUP_BYTES_MIN: u64 = 16 << 20;
+
+/// The files that one Word document imports (`altChunk`) more than once, counting each repetition.
+pub const REPEATED_IMPORTS_BYTES_MAX: u64 = 4 << 20;
 
 /// Memory for decompression. Files made with `xz -9` need half of it.
 pub const UNPACKING_KIBIBYTES_MAX: u32 = 128 << 10;

@@ -4,7 +4,7 @@
 
 mod mime;
 
-use crate::kind::is_header_line;
+use crate::kind::{after_from, is_header_line, line_end};
 use crate::unpack::{LargeFilePermit, check_size};
 use crate::writer::TextWriter;
 use crate::{Kind, Metadata, Note, Reader, Refusal};
@@ -12,17 +12,19 @@ use base::limits;
 use mime::Content;
 use std::io::{BufRead, BufReader, Read};
 
-/// One message with its attachments. Mail servers accept much less.
-const MESSAGE_BYTES_MAX: usize = 128 << 20;
-
 /// Writes the text of a web page that was saved as one file with its pictures (MHTML).
 pub fn web_archive(bytes: &[u8], out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     Content::of(bytes)?.write(None, out).map(drop)
 }
 
 impl Reader<'_> {
-    pub(crate) fn mail(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
-        let mut mailbox = Mailbox { file: BufReader::new(file), next: Vec::new(), has_separators: false };
+    pub(crate) fn mail(&mut self, name: &str, head: &[u8], file: &mut dyn Read) -> Result<(), Refusal> {
+        let mut mailbox = Mailbox {
+            file: BufReader::new(file),
+            next: Vec::new(),
+            has_separators: false,
+            line_end: line_end(head),
+        };
         let mut attachments = 0;
         for number in 1..=limits::ARCHIVE_ENTRIES_MAX {
             let message = mailbox.next_message(&mut self.permit)?;
@@ -68,6 +70,7 @@ struct Mailbox<R> {
     /// The first header line of the next message. Empty at the end of the file.
     next: Vec<u8>,
     has_separators: bool,
+    line_end: u8,
 }
 
 impl<R: BufRead> Mailbox<R> {
@@ -75,17 +78,25 @@ impl<R: BufRead> Mailbox<R> {
         let (mut message, mut separator) = (std::mem::take(&mut self.next), None);
         loop {
             let start = message.len();
-            check_size("e-mail", start, MESSAGE_BYTES_MAX as u64)?;
-            let left = MESSAGE_BYTES_MAX - start;
+            check_size("e-mail", start, limits::MAIL_BYTES_MAX as u64)?;
+            let left = limits::MAIL_BYTES_MAX - start;
             if start as u64 > limits::SMALL_FILE_BYTES {
                 permit.get_or_insert_with(LargeFilePermit::acquire);
             }
-            if self.file.by_ref().take(left as u64 + 1).read_until(b'\n', &mut message)? == 0 {
+            if self.file.by_ref().take(left as u64 + 1).read_until(self.line_end, &mut message)? == 0 {
                 return Ok(message);
             }
+            if self.line_end == b'\r'
+                && let Some(end @ b'\r') = message.last_mut()
+            {
+                *end = b'\n';
+                if self.file.fill_buf()?.starts_with(b"\n") {
+                    self.file.consume(1);
+                }
+            }
             let line = &message[start..];
-            if start == 0 && (line.starts_with(b"From ") || line.trim_ascii().is_empty()) {
-                self.has_separators |= line.starts_with(b"From ");
+            if start == 0 && (after_from(line).is_some() || line.trim_ascii().is_empty()) {
+                self.has_separators |= after_from(line).is_some();
                 message.clear();
             } else if let Some(end) =
                 separator.take().filter(|end| is_header_line(line) || has_seconds(&message[*end..start]))
@@ -104,15 +115,16 @@ impl<R: BufRead> Mailbox<R> {
 
 /// `From ben@example.org Mon Jan  1 10:00:00 2024`. Not all programs escape the sentences that start with "From".
 fn is_separator(line: &[u8]) -> bool {
-    line.strip_prefix(b"From ").is_some_and(|rest| {
-        !rest.trim_ascii().contains(&b' ')
+    after_from(line).is_some_and(|rest| {
+        !rest.trim_ascii().iter().any(|byte| matches!(byte, b' ' | 0xA0))
             || rest.windows(3).any(|time| matches!(time, [b'0'..=b'9', b':', b'0'..=b'9']))
     })
 }
 
 /// With a full time, a separator is certain even if no header follows.
 fn has_seconds(line: &[u8]) -> bool {
-    line.windows(9).any(|time| matches!(time, [b':', _, _, b':', _, _, b' ', b'1' | b'2', b'0' | b'9']))
+    let marks: Vec<u8> = line.iter().copied().filter(u8::is_ascii_graphic).collect();
+    marks.windows(8).any(|time| matches!(time, [b':', _, _, b':', _, _, b'1' | b'2', b'0' | b'9']))
 }
 
 /// Apple Mail (.emlx) writes the length of the message before it, and a property list after it.
@@ -193,13 +205,24 @@ mod tests {
     fn encrypted_and_oversized_messages_are_refused() {
         for (message, cause) in [
             (multipart("encrypted", &["\nx"]), "encrypted"),
-            ("Content-Type: message/rfc822\n\n".repeat(mime::DEPTH_MAX + 1), "nested"),
-            (multipart("mixed", &["\nx"; mime::PARTS_MAX]), "parts"),
-            (format!("To:{}", "x".repeat(mime::HEADER_BYTES_MAX - 2)), "headers"),
-            (format!("To:\n\n{}", "x".repeat(MESSAGE_BYTES_MAX - 4)), "128 MB"),
+            ("Content-Type: message/rfc822\n\n".repeat(limits::MAIL_DEPTH_MAX + 1), "nested"),
+            (multipart("mixed", &["\nx"; limits::MAIL_PARTS_MAX]), "parts"),
+            (format!("To:{}", "x".repeat(limits::MAIL_HEADER_BYTES_MAX - 2)), "headers"),
+            (format!("To:\n\n{}", "x".repeat(limits::MAIL_BYTES_MAX - 4)), "128 MB"),
         ] {
             let refusal = read_all("a.eml", message.as_bytes()).err().expect(cause).to_string();
             assert!(refusal.contains(cause), "{refusal}");
         }
+    }
+
+    #[test]
+    fn line_ends_and_no_break_spaces_do_not_change_a_mailbox() {
+        let separator = "From a Mon Jun 01 10:00:00 2009\n";
+        let mailbox = format!("{separator}From: a@b.example\nTo: c\n\none\n\n{separator}\ntwo\n");
+        for (from, to) in [("\n", "\r"), ("\n", "\r\n"), (" ", "\u{A0}"), (" 2", "\u{202F}2")] {
+            let texts = read_all("Inbox", mailbox.replace(from, to).as_bytes()).unwrap();
+            assert_eq!((texts.texts.len(), &*texts.all()), (2, "one\ntwo\n"), "{to:?}");
+        }
+        check("a.eml", multipart("mixed", &["\nyes"]).replace('\n', "\r").as_bytes(), Kind::Mail, "yes\n");
     }
 }

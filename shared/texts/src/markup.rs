@@ -4,6 +4,8 @@ mod dialect;
 mod parser;
 mod play;
 mod prose;
+mod spacing;
+mod svg;
 mod ttml;
 mod workbook;
 
@@ -12,13 +14,13 @@ use crate::unpack::Budget;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal};
 use dialect::Dialect;
-use parser::{Node, Parser};
+use parser::{Element, Node, Parser};
 use play::Speeches;
 use std::io::Read;
 
 pub struct Document<'a> {
     parser: Parser<'a>,
-    root: String,
+    root: Element,
 }
 
 impl<'a> Document<'a> {
@@ -27,7 +29,7 @@ impl<'a> Document<'a> {
         let mut parser = Parser::new(Box::new(text), budget);
         while let Some(node) = parser.next()? {
             if let Node::Start(root) = node {
-                return Ok(Document { parser, root: root.name });
+                return Ok(Document { parser, root });
             }
         }
         Err(parser::damaged("it has no elements"))
@@ -35,7 +37,7 @@ impl<'a> Document<'a> {
 
     /// Whether the document acts as a table when this column is selected.
     pub fn has_column(&self, name: &str) -> bool {
-        match Dialect::of(&self.root) {
+        match Dialect::of(&self.root.name) {
             Dialect::Workbook => true,
             Dialect::Tei => play::has_column(name),
             _ => false,
@@ -43,8 +45,9 @@ impl<'a> Document<'a> {
     }
 
     pub fn read(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
-        let note = match Dialect::of(&self.root) {
+        let note = match Dialect::of(&self.root.name) {
             Dialect::Workbook => workbook::read(&mut self.parser, out).map(|()| Some(Note::Table))?,
+            Dialect::Svg => svg::read(&self.root, &mut self.parser, out).map(|()| None)?,
             Dialect::Ttml => ttml::read(&mut self.parser, out).map(|()| None)?,
             _ => prose::read(self, out)?,
         };
@@ -53,7 +56,7 @@ impl<'a> Document<'a> {
     }
 
     pub fn read_column(mut self, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
-        if Dialect::of(&self.root) == Dialect::Workbook {
+        if Dialect::of(&self.root.name) == Dialect::Workbook {
             let mut grid = Grid::new(name, cells);
             workbook::read(&mut self.parser, &mut grid)?;
             return grid.finish();

@@ -3,12 +3,10 @@
 use crate::unpack::check_size;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal, markdown};
+use base::limits;
 use serde::Deserialize;
 use serde::de::{Deserializer, SeqAccess, Visitor};
 use std::fmt;
-
-/// One Markdown cell. Parsing it can take a hundred times as much memory.
-pub const CELL_BYTES_MAX: usize = 2 << 20;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -46,7 +44,7 @@ pub fn read(text: &[u8], out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>
         if cell.cell_type == CellType::Other {
             note = Some(Note::NotebookCode);
         } else {
-            check_size("notebook cell", cell.source.len(), CELL_BYTES_MAX as u64)?;
+            check_size("notebook cell", cell.source.len(), limits::NOTEBOOK_CELL_BYTES_MAX as u64)?;
             markdown::read_without_formulas(&cell.source, out)?;
             out.end_record();
         }

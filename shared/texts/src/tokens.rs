@@ -5,11 +5,9 @@
 use crate::columns::{number_of, unwrapped};
 use crate::writer::TextWriter;
 use crate::{Kind, Note, Refusal, TextColumn};
+use base::limits;
 use quick_xml::escape::unescape;
 use std::io::{self, BufRead as _, BufReader, Read};
-
-/// One token with its annotations, or one comment.
-pub const LINE_BYTES_MAX: usize = 1 << 20;
 
 struct Corpus<'a, 'b> {
     out: &'a mut TextWriter<'b>,
@@ -31,12 +29,17 @@ pub fn read(
     let names = if is_conllu { "id form lemma upos xpos feats head deprel deps misc" } else { "word" };
     let mut corpus = Corpus { out, names: names.to_owned(), column: None, covered: 0, needs_space: false };
     let (mut text, mut buffer) = (BufReader::new(text), Vec::new());
-    while text.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut buffer).map_err(unwrapped)? > 0
+    while text
+        .by_ref()
+        .take(limits::CORPUS_LINE_BYTES_MAX as u64 + 1)
+        .read_until(b'\n', &mut buffer)
+        .map_err(unwrapped)?
+        > 0
     {
-        if buffer.len() > LINE_BYTES_MAX {
+        if buffer.len() > limits::CORPUS_LINE_BYTES_MAX {
             return Err(Refusal::damaged(
                 "corpus",
-                format!("a line is longer than {} MB", LINE_BYTES_MAX >> 20),
+                format!("a line is longer than {} MB", limits::CORPUS_LINE_BYTES_MAX >> 20),
             ));
         }
         for line in String::from_utf8_lossy(buffer.trim_ascii()).split('\r') {

@@ -1,8 +1,9 @@
 //! Tables in markup, which arrive as text and the ends of cells and rows.
 
 use super::{CellSink, Column};
+use crate::Refusal;
 use crate::writer::TextWriter;
-use crate::{RECORD_BYTES_MAX, Refusal};
+use base::limits;
 
 /// Columns further right cannot be selected.
 const COLUMNS_MAX: usize = 1024;
@@ -64,7 +65,7 @@ impl<'a> Grid<'a> {
 impl Layout for Grid<'_> {
     fn text(&mut self, text: &str) -> Result<(), Refusal> {
         self.row_bytes += text.len();
-        if self.row_bytes > RECORD_BYTES_MAX {
+        if self.row_bytes > limits::TEXT_RECORD_BYTES_MAX {
             return Err(crate::record_too_large("row"));
         }
         self.cell.push_str(text);

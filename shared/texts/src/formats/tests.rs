@@ -1,7 +1,8 @@
 //! The text-based formats, from detection to output. `|` stands for a record boundary.
 
 use crate::testing::Collected;
-use crate::{Note, Options, RECORD_BYTES_MAX, TextColumn, gutenberg, is_plain, notebook, read, tokens};
+use crate::{Note, Options, TextColumn, gutenberg, is_plain, read};
+use base::limits;
 use std::io::Read as _;
 
 fn extract(name: &str, file: &[u8], column: Option<&str>, by_row: bool) -> Result<Collected, String> {
@@ -155,7 +156,11 @@ fn latex_gives_its_prose() {
 fn pages_and_notes_give_what_is_displayed() {
     check("a", "<!-- x --><html><x:y>Ann</x:y>'s claim<sup>12</sup> CO<sub>2</sub>", "Ann's claim¹² CO₂");
     let style = "<style>.a,#b{display:none}.a.on,.x .c{display:block}@media print{p{display:none}}</style>";
-    check("a.html", &format!("{style}<p class=a>no<p class='a on'>1<i id=b>no</p><p class='a c'>2"), "1 2");
+    check(
+        "a.html",
+        &format!("{style}<p class=a>no<p class='a on'>1<i id=b>no</p><p class='a c'>no<p>2"),
+        "1 2",
+    );
     check("a.md", "> [!note] [[no|a]] ![[no.png]] %%no\n\nno%% `%%` m<sup>2</sup> ^a1b2c3\n", "a %% m²");
 }
 
@@ -197,19 +202,19 @@ fn refusals_name_their_cause() {
     assert!(column("a.json", &record, "a").contains("256 MB of memory"));
     let over = |limit: usize| "x".repeat(limit + 1);
     for (name, file, cause) in [
-        ("a.xml", "<a>".repeat(base::limits::XML_DEPTH_MAX + 1), "nested"),
-        ("a.xml", format!("<{}/>", over(base::limits::XML_NAME_BYTES_MAX)), "too long"),
+        ("a.xml", "<a>".repeat(limits::XML_DEPTH_MAX + 1), "nested"),
+        ("a.xml", format!("<{}/>", over(limits::XML_NAME_BYTES_MAX)), "too long"),
         ("a.xml", "<a>text".to_owned(), "truncated"),
-        ("a.xml", format!("<a>{}</a>", over(RECORD_BYTES_MAX)), "32 MB"),
+        ("a.xml", format!("<a>{}</a>", over(limits::TEXT_RECORD_BYTES_MAX)), "32 MB"),
         ("a.xml", format!("<!DOCTYPE a [<!ENTITY a '{}'><!ENTITY b '&a;&a;'>]><a/>", over(512)), "entities"),
-        ("a.json", "[".repeat(base::limits::XML_DEPTH_MAX + 1), "nested"),
+        ("a.json", "[".repeat(limits::XML_DEPTH_MAX + 1), "nested"),
         ("a.json", "[\"a".to_owned(), "never closed"),
-        ("a.vert", over(tokens::LINE_BYTES_MAX), "1 MB"),
+        ("a.vert", over(limits::CORPUS_LINE_BYTES_MAX), "1 MB"),
         (
             "a.ipynb",
             format!(
                 r#"{{"cells":[{{"cell_type":"markdown","source":"{}"}}]}}"#,
-                over(notebook::CELL_BYTES_MAX)
+                over(limits::NOTEBOOK_CELL_BYTES_MAX)
             ),
             "2 MB",
         ),
@@ -283,4 +288,20 @@ fn text_without_paragraphs_is_split_into_lines() {
 fn a_long_message_is_decoded_across_reads() {
     let mail = format!("Content-Type: text/plain; delsp=yes\r\n\r\n{}", "wo \r\nrd\r\n".repeat(30_000));
     assert!(extract("a.eml", mail.as_bytes(), None, false).unwrap().all() == "word\n".repeat(30_000));
+}
+
+#[test]
+fn drawings_give_the_text_that_is_drawn() {
+    for (drawing, expected) in [
+        (
+            "<style>#r .a{display:none}</style><text class='a'>no</text><g display='none'><text>no</text></g>no<text>yes</text>",
+            "yes",
+        ),
+        ("<switch><foreignObject><p>one<br/>two</p></foreignObject><text>on...</text></switch>", "one two"),
+        ("<switch><text systemLanguage='de'>ja</text><text>yes</text></switch>", "yes"),
+        ("<text x='0 3.4 7.8 16.3 19.4 24.4'>redfox</text>", "red fox"),
+        ("<text x='0 6 12 18 24 30 36'>minimum</text>", "minimum"),
+    ] {
+        check("a.svg", &format!("<svg id='r'>{drawing}</svg>"), expected);
+    }
 }

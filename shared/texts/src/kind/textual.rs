@@ -123,8 +123,23 @@ fn opens(text: &[u8], names: &str) -> bool {
         && rest.is_none_or(|rest| rest.trim_ascii_start().starts_with(b"<"))
 }
 
+/// The byte that ends the lines of a file: LF, or CR as in classic Mac OS.
+pub fn line_end(head: &[u8]) -> u8 {
+    let first = head.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    if super::count(first.trim_ascii().iter(), b'\r') > 1 { b'\r' } else { b'\n' }
+}
+
+/// The rest of a line that starts like an mbox separator. Editors may turn its space into a no-break space.
+pub fn after_from(line: &[u8]) -> Option<&[u8]> {
+    match line.strip_prefix(b"From")? {
+        [b' ' | 0xA0, rest @ ..] | [0xC2, 0xA0, rest @ ..] => Some(rest),
+        _ => None,
+    }
+}
+
 fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-    text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end)
+    let end = line_end(text);
+    text.split(move |byte| *byte == end).map(<[u8]>::trim_ascii_end)
 }
 
 /// Skips comments and processing instructions.
@@ -140,10 +155,10 @@ fn skip_prolog(mut text: &[u8]) -> &[u8] {
 /// A typed memo also starts with "From:" and "Subject:", so this requires a line that programs write.
 fn is_mail(text: &[u8]) -> bool {
     let headers = || {
-        let lines = lines(text).skip(usize::from(text.starts_with(b"From ")));
+        let lines = lines(text).skip(usize::from(after_from(text).is_some()));
         lines.take_while(|line| is_header_line(line) || begins(line, " |\t"))
     };
-    let is_sent = text.starts_with(b"From ")
+    let is_sent = after_from(text).is_some()
         || headers().any(|line| begins(line, "content-|x-|newsgroups:|lines:|in-reply-to:"));
     let is_evidence = |line| {
         begins(

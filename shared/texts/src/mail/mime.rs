@@ -7,19 +7,13 @@ use crate::decode::Decoded;
 use crate::kind::is_header_line;
 use crate::writer::TextWriter;
 use crate::{DetectedEncoding, Refusal, html, normalize_newlines};
+use base::limits;
 use encoding_rs::{Encoding, UTF_8};
 use mail_parser::decoders::base64::base64_decode;
 use mail_parser::decoders::charsets::map::charset_decoder;
 use mail_parser::decoders::quoted_printable::quoted_printable_decode_char;
 use mail_parser::{Message, MessageParser, MimeHeaders as _};
 use std::borrow::Cow;
-
-/// Nesting depth of parts and forwarded messages.
-pub const DEPTH_MAX: usize = 16;
-/// Parts of one message.
-pub const PARTS_MAX: usize = 10_000;
-/// The headers of one part.
-pub const HEADER_BYTES_MAX: usize = 256 << 10;
 
 #[derive(Default)]
 pub struct Content<'a> {
@@ -54,10 +48,11 @@ impl<'a> Content<'a> {
     /// Returns what follows the part's closing boundary.
     fn add(&mut self, part: &'a [u8], default_type: &str, depth: usize) -> Result<&'a [u8], Refusal> {
         self.parts += 1;
-        if self.parts > PARTS_MAX {
-            return Err(Refusal::TooLarge { what: "e-mail", max: format!("{PARTS_MAX} parts") });
+        if self.parts > limits::MAIL_PARTS_MAX {
+            let max = format!("{} parts", limits::MAIL_PARTS_MAX);
+            return Err(Refusal::TooLarge { what: "e-mail", max });
         }
-        if depth > DEPTH_MAX {
+        if depth > limits::MAIL_DEPTH_MAX {
             return Err(Refusal::damaged("e-mail", "its parts are nested too deeply"));
         }
         let (head, body) = split_headers(part)?;
@@ -206,7 +201,7 @@ fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 fn split_headers(part: &[u8]) -> Result<(Vec<u8>, &[u8]), Refusal> {
     let (mut at, mut end) = (0, 0);
     for line in lines(part) {
-        if matches!(line, b"\n" | b"\r\n") || line.starts_with(b"--") || at > HEADER_BYTES_MAX {
+        if matches!(line, b"\n" | b"\r\n") || line.starts_with(b"--") || at > limits::MAIL_HEADER_BYTES_MAX {
             break;
         }
         if at == end && (is_header_line(line) || matches!(line[0], b' ' | b'\t')) || is_usual_header(line) {
@@ -214,10 +209,10 @@ fn split_headers(part: &[u8]) -> Result<(Vec<u8>, &[u8]), Refusal> {
         }
         at += line.len();
     }
-    if end > HEADER_BYTES_MAX {
+    if end > limits::MAIL_HEADER_BYTES_MAX {
         return Err(Refusal::TooLarge {
             what: "e-mail",
-            max: format!("{} KB of headers", HEADER_BYTES_MAX >> 10),
+            max: format!("{} KB of headers", limits::MAIL_HEADER_BYTES_MAX >> 10),
         });
     }
     let (head, body) = part.split_at(end);
@@ -239,7 +234,7 @@ fn split_parts<'a>(body: &'a [u8], boundary: &str) -> (Vec<&'a [u8]>, &'a [u8]) 
         let rest = line.strip_prefix(b"--").and_then(|line| line.strip_prefix(boundary));
         if let Some(rest @ (b"" | b"--")) = rest.map(<[u8]>::trim_ascii) {
             parts.extend(start.or((rest == b"--").then_some(0)).map(|start| &body[start..at]));
-            if rest == b"--" || parts.len() > PARTS_MAX {
+            if rest == b"--" || parts.len() > limits::MAIL_PARTS_MAX {
                 return (parts, &body[at + line.len()..]);
             }
             start = Some(at + line.len());

@@ -49,10 +49,8 @@ impl Dialect {
                 | "spangrp" | "fs" | "timeline" | "wit" | "witdetail" | "rt",
             )
             | (Dialect::FictionBook, "description" | "binary" | "stylesheet")
-            | (Dialect::Svg, "title" | "desc" | "metadata" | "style" | "script" | "pgf")
             | (_, "teiheader") => Role::Hidden,
             (Dialect::FictionBook, "a") | (Dialect::Other, "a" | "seg" | "m" | "app") => Role::Word,
-            (Dialect::Svg, "text") => Role::Line,
             (
                 Dialect::Feed,
                 "channel" | "item" | "entry" | "title" | "description" | "summary" | "content" | "encoded",

@@ -5,16 +5,15 @@
 
 use crate::html::resolve_entity;
 use crate::unpack::Budget;
-use crate::{RECORD_BYTES_MAX, Refusal, xml};
+use crate::{Refusal, xml};
+use base::limits;
 use quick_xml::escape::unescape;
 use quick_xml::events::{BytesStart, Event};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::{BufReader, Read, Take};
 
 const WHAT: &str = "XML file";
-/// The text of one declared entity.
-const ENTITY_BYTES_MAX: usize = 1024;
-const ENTITIES_MAX: usize = 10_000;
 
 pub enum Node {
     Start(Element),
@@ -29,6 +28,22 @@ pub struct Element {
 }
 
 impl Element {
+    /// The size of the start tag.
+    pub fn bytes(&self) -> usize {
+        self.tag.len() + "<>".len()
+    }
+
+    /// Names and values as they are written.
+    pub fn attributes(&self) -> Vec<(&str, Cow<'_, str>)> {
+        let mut attributes = self.tag.attributes();
+        attributes
+            .with_checks(false)
+            .flatten()
+            .take(limits::HTML_ATTRIBUTES_MAX)
+            .map(|own| (own.key.into_inner(), own.value))
+            .collect()
+    }
+
     pub fn attribute(&self, name: &str) -> Option<String> {
         let mut attributes = self.tag.attributes();
         let own =
@@ -64,7 +79,7 @@ impl<'a> Parser<'a> {
                 &mut self.reader,
                 &mut self.buffer,
                 self.depth,
-                RECORD_BYTES_MAX as u64,
+                limits::TEXT_RECORD_BYTES_MAX as u64,
             )?;
             return Ok(Some(match event {
                 Event::Start(tag) => {
@@ -119,7 +134,7 @@ impl<'a> Parser<'a> {
                 Node::Start(element) if matches!(&*element.name, "br" | "p") => content.push('\n'),
                 _ => {}
             }
-            if content.len() > RECORD_BYTES_MAX {
+            if content.len() > limits::TEXT_RECORD_BYTES_MAX {
                 Err(crate::record_too_large("XML element"))
             } else {
                 Ok(())
@@ -146,8 +161,12 @@ fn declare(entities: &mut BTreeMap<String, String>, doctype: &str) -> Result<(),
                 Some((inner, rest)) => text.extend([&resolve(entities, inner), rest]),
                 None => text.push_str(part),
             }
-            if text.len() > ENTITY_BYTES_MAX || entities.len() == ENTITIES_MAX {
-                let max = format!("{ENTITIES_MAX} entities of {ENTITY_BYTES_MAX} bytes each");
+            if text.len() > limits::XML_ENTITY_BYTES_MAX || entities.len() == limits::XML_ENTITIES_MAX {
+                let max = format!(
+                    "{} entities of {} bytes each",
+                    limits::XML_ENTITIES_MAX,
+                    limits::XML_ENTITY_BYTES_MAX
+                );
                 return Err(Refusal::TooLarge { what: WHAT, max });
             }
         }

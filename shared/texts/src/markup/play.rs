@@ -3,7 +3,8 @@
 use super::parser::Element;
 use super::prose::Outline;
 use crate::columns::{Break, CellSink, Column, Layout, number_of};
-use crate::{NAME_BYTES_MAX, RECORD_BYTES_MAX, Refusal};
+use crate::{NAME_BYTES_MAX, Refusal};
+use base::limits;
 
 /// `speaker` is the name as printed, and `who` the character's id, which is the same throughout a play.
 const COLUMNS: [&str; 6] = ["speech", "speaker", "stage", "who", "act", "scene"];
@@ -59,7 +60,11 @@ impl Layout for Speeches<'_> {
                 cell.push(' ');
             }
         }
-        if cell.len() > RECORD_BYTES_MAX { Err(crate::record_too_large("speech")) } else { Ok(()) }
+        if cell.len() > limits::TEXT_RECORD_BYTES_MAX {
+            Err(crate::record_too_large("speech"))
+        } else {
+            Ok(())
+        }
     }
 
     fn end(&mut self, _: Break) -> Result<(), Refusal> {

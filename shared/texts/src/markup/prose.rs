@@ -53,7 +53,7 @@ impl OpenElement {
     }
 
     fn has_alternatives(&self) -> bool {
-        matches!(&*self.name, "choice" | "app" | "rdggrp" | "switch")
+        matches!(&*self.name, "choice" | "app" | "rdggrp")
     }
 }
 
@@ -71,9 +71,9 @@ pub fn read(
     Document { mut parser, root }: Document<'_>,
     out: &mut dyn Outline,
 ) -> Result<Option<Note>, Refusal> {
-    let dialect = Dialect::of(&root);
+    let dialect = Dialect::of(&root.name);
     let note = (dialect == Dialect::Wiki).then_some(Note::Markup { name: "wiki markup" });
-    let open = vec![OpenElement::new(root, Role::Record, None)];
+    let open = vec![OpenElement::new(root.name, Role::Record, None)];
     let mut prose = Prose { dialect, out, open, last: String::new(), gap: Gap::None, note };
     while let Some(node) = parser.next()? {
         match node {
@@ -103,13 +103,11 @@ impl Prose<'_> {
         if role == Role::Hidden {
             return parser.skip();
         }
-        if matches!(self.dialect, Dialect::Tei | Dialect::Svg)
-            && let Some(parent) = self.open.last_mut().filter(|parent| parent.has_alternatives())
-        {
+        if is_tei && let Some(parent) = self.open.last_mut().filter(|parent| parent.has_alternatives()) {
             if matches!(name, "orig" | "sic" | "abbr" | "am") {
                 return parser.content().map(|text| parent.fallback = text);
             }
-            if matches!(name, "note" | "foreignobject") || std::mem::replace(&mut parent.has_reading, true) {
+            if name == "note" || std::mem::replace(&mut parent.has_reading, true) {
                 return parser.skip();
             }
         }

@@ -4,6 +4,7 @@ use super::parser::{Node, Parser};
 use crate::Refusal;
 use crate::turns::Turns;
 use crate::writer::TextWriter;
+use base::limits;
 
 pub fn read(parser: &mut Parser<'_>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
     let (mut turns, mut line, mut speaker, mut caption_depth) = (Turns::new(out), String::new(), None, None);
@@ -21,7 +22,7 @@ pub fn read(parser: &mut Parser<'_>, out: &mut TextWriter<'_>) -> Result<(), Ref
                 "br" => turns.line(&std::mem::take(&mut line), speaker.as_deref())?,
                 _ => {}
             },
-            Node::Text(_) if line.len() > crate::RECORD_BYTES_MAX => {
+            Node::Text(_) if line.len() > limits::TEXT_RECORD_BYTES_MAX => {
                 return Err(crate::record_too_large("caption"));
             }
             Node::Text(text) if caption_depth.is_some() => line.push_str(&text),

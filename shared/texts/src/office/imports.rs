@@ -4,10 +4,11 @@ use super::{slides, word};
 use crate::decode::Decoded;
 use crate::package::{Package, path};
 use crate::refusal::Refusal;
+use crate::unpack::check_size;
 use crate::writer::TextWriter;
 use crate::{html, mail, rtf, xml};
 use base::limits;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const WHAT: &str = "Office document";
 
@@ -21,6 +22,8 @@ pub struct Imports {
     targets: BTreeMap<String, String>,
     /// Media types by part name and by extension, in lower case. Read on first use.
     types: Option<BTreeMap<String, String>>,
+    imported: BTreeSet<String>,
+    repeated_bytes: usize,
 }
 
 impl Imports {
@@ -37,7 +40,14 @@ impl Imports {
             }
             true
         })?;
-        Ok(Imports { package: package.clone(), folder: folder.to_owned(), targets, types: None })
+        Ok(Imports {
+            package: package.clone(),
+            folder: folder.to_owned(),
+            targets,
+            types: None,
+            imported: BTreeSet::new(),
+            repeated_bytes: 0,
+        })
     }
 
     pub fn has(&self, id: &str) -> bool {
@@ -63,8 +73,17 @@ impl Imports {
         if depth > limits::ARCHIVE_DEPTH_MAX {
             return Err(Refusal::damaged(WHAT, "its imported documents are nested too deeply"));
         }
+        self.package.budget().expect_markup();
         let file = self.package.read(&name)?;
         let file = file.ok_or_else(|| Refusal::damaged(WHAT, "an imported part is missing"))?;
+        if !self.imported.insert(name.clone()) {
+            self.repeated_bytes += file.len();
+            check_size(
+                "document's repeated imports",
+                self.repeated_bytes,
+                limits::REPEATED_IMPORTS_BYTES_MAX,
+            )?;
+        }
         out.end_line()?;
         let budget = self.package.budget();
         match self.media_type(&name)? {

@@ -208,3 +208,14 @@ fn nodes_and_names_are_limited_but_documents_are_not() {
     let tag = format!("<{}>", "a".repeat(limits::XML_NAME_BYTES_MAX + 1));
     assert!(text_of(|out| flat_document(tag.as_bytes(), out)).unwrap_err().to_string().contains("too long"));
 }
+
+#[test]
+fn repeated_imports_are_limited() {
+    let file = zip_of(&[
+        ("[Content_Types].xml", b"<Default Extension='txt' ContentType='text/plain'/>".as_slice()),
+        ("word/document.xml", b"<d><altChunk id='x'/><altChunk id='x'/></d>"),
+        ("word/_rels/document.xml.rels", b"<Relationship Id='x' Type='x/aFChunk' Target='a.txt'/>"),
+        ("word/a.txt", &vec![b'a'; base::limits::REPEATED_IMPORTS_BYTES_MAX as usize + 1]),
+    ]);
+    assert!(word_text(file).unwrap_err().to_string().contains("repeated imports"));
+}
