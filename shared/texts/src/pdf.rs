@@ -14,6 +14,7 @@ mod glyph;
 mod hyphens;
 mod lines;
 mod margins;
+mod repair;
 mod scripts;
 #[cfg(test)]
 mod tests;
@@ -31,7 +32,7 @@ const WHAT: &str = "PDF document";
 /// Reads all pages, skipping running heads and page numbers.
 pub fn read(file: Vec<u8>, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
     let pdf = open(file)?;
-    let fields = forms::undrawn_values(pdf.pages())?;
+    let fields = forms::undrawn_values(&pdf)?;
     let mut pages = device::read_pages(&pdf);
     let empty =
         pages.iter().zip(&fields).filter(|(lines, values)| lines.is_empty() && values.is_empty()).count();

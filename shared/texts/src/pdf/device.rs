@@ -1,18 +1,19 @@
 //! The output device for hayro's interpreter. It keeps the glyphs that belong to a page's text, and ignores graphics.
 
-use super::decode_string;
 use super::fonts::{Fonts, fallback_font};
 use super::glyph::PlacedGlyph;
 use super::lines::{Line, LineBuilder};
+use super::{decode_string, forms, repair};
 use hayro_interpret::font::{Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::WritingMode;
 use hayro_interpret::hayro_syntax::Pdf;
+use hayro_interpret::hayro_syntax::content::TypedIter;
 use hayro_interpret::hayro_syntax::object::{self, Dict, Name};
 use hayro_interpret::hayro_syntax::page::Page;
 use hayro_interpret::kurbo::{Affine, BezPath, Point, Rect};
 use hayro_interpret::{
     BlendMode, ClipPath, Context, Device, DrawMode, DrawProps, Image, ImageDrawProps, InterpreterCache,
-    InterpreterSettings, RectExt, SoftMask, TransformExt, interpret_page,
+    InterpreterSettings, RectExt, RenderContent, SoftMask, TransformExt, interpret, interpret_page,
 };
 use std::sync::Arc;
 
@@ -22,8 +23,10 @@ pub fn read_pages<'a>(pdf: &'a Pdf) -> Vec<Vec<Line>> {
     let font = fallback_font();
     let settings = InterpreterSettings {
         font_resolver: Arc::new(move |_| Some((font.clone(), 0))),
+        render_content: RenderContent::ANNOTATIONS,
         ..InterpreterSettings::default()
     };
+    let is_stale = forms::has_stale_appearances(pdf);
     let read_page = |page: &Page<'a>, fonts: &mut Fonts| {
         let (width, height) = page.render_dimensions();
         let bounds = Rect::new(0.0, 0.0, width.into(), height.into());
@@ -31,7 +34,18 @@ pub fn read_pages<'a>(pdf: &'a Pdf) -> Vec<Vec<Line>> {
         let upright = if has_area { page.initial_transform(false).to_kurbo() } else { Affine::IDENTITY };
         let mut context = Context::new(upright, bounds, &cache, pdf.xref(), settings.clone());
         let lines = LineBuilder::new(bounds.height());
-        let mut device = TextDevice { bounds, fonts, lines, run_start: None, depth: 0, replacement: None };
+        let mut device = TextDevice {
+            bounds,
+            fonts,
+            lines,
+            run_start: None,
+            depth: 0,
+            replacement: None,
+            skips_values: false,
+        };
+        let content = repair::without_errors(page.page_stream().unwrap_or_default());
+        interpret(TypedIter::new(&content), page.resources(), &mut context, &mut device);
+        device.skips_values = is_stale;
         interpret_page(page, &mut context, &mut device);
         device.lines.finish()
     };
@@ -53,10 +67,12 @@ struct TextDevice<'a> {
     depth: usize,
     /// The outermost of them that replaces its glyphs, with its depth.
     replacement: Option<(usize, Replacement)>,
+    /// Whether to skip the values that form fields draw, because the stored ones are read instead.
+    skips_values: bool,
 }
 
 enum Replacement {
-    /// A header, footer or watermark. Other artifacts are kept, because they include hyphens and the labels of forms.
+    /// A header, footer, watermark or stale value. Other artifacts are kept: they include hyphens and the labels of forms.
     Artifact,
     /// Replacement text (`ActualText`), which is emitted at the first glyph and is `None` afterwards.
     ActualText(Option<String>),
@@ -148,6 +164,7 @@ impl Device<'_> for TextDevice<'_> {
             match properties.and_then(|properties| properties.get::<object::String<'_>>(b"ActualText")) {
                 Some(text) => Replacement::ActualText(Some(decode_string(text.as_bytes()))),
                 None if tag == b"Artifact" && is_pagination => Replacement::Artifact,
+                None if tag == b"Tx" && self.skips_values => Replacement::Artifact,
                 None => return,
             };
         self.replacement.get_or_insert((self.depth, replacement));

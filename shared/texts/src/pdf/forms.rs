@@ -4,8 +4,8 @@
 
 use super::{WHAT, decode_string};
 use crate::refusal::Refusal;
+use hayro_interpret::hayro_syntax::Pdf;
 use hayro_interpret::hayro_syntax::object::{self, Array, Dict, Name, Stream};
-use hayro_interpret::hayro_syntax::page::Page;
 
 /// The size of all values together. Many fields can refer to the same large string.
 pub const VALUE_BYTES_MAX: usize = 16 << 20;
@@ -16,13 +16,20 @@ const HIDDEN: u32 = 1 << 1 | 1 << 5;
 /// The field flag `Password`.
 const PASSWORD: u32 = 1 << 13;
 
+/// Whether the document asks viewers to redraw its fields, as it does after a program has changed only their values.
+pub fn has_stale_appearances(pdf: &Pdf) -> bool {
+    let catalog = pdf.xref().get::<Dict<'_>>(pdf.xref().root_id());
+    catalog.and_then(|catalog| catalog.get::<Dict<'_>>("AcroForm")?.get("NeedAppearances")) == Some(true)
+}
+
 /// Returns the values on each page that no appearance stream draws.
-pub fn undrawn_values(pages: &[Page<'_>]) -> Result<Vec<Vec<String>>, Refusal> {
+pub fn undrawn_values(pdf: &Pdf) -> Result<Vec<Vec<String>>, Refusal> {
+    let (pages, is_stale) = (pdf.pages(), has_stale_appearances(pdf));
     let mut bytes = 0;
     let mut values = vec![Vec::new(); pages.len()];
     for (page, values) in pages.iter().zip(&mut values) {
         let Some(annotations) = page.raw().get::<Array<'_>>("Annots") else { continue };
-        for value in annotations.iter().filter_map(|annotation| undrawn_value(&annotation)) {
+        for value in annotations.iter().filter_map(|annotation| undrawn_value(&annotation, is_stale)) {
             bytes += value.as_bytes().len();
             if bytes > VALUE_BYTES_MAX {
                 return Err(Refusal::TooLarge {
@@ -36,8 +43,9 @@ pub fn undrawn_values(pages: &[Page<'_>]) -> Result<Vec<Vec<String>>, Refusal> {
     Ok(values)
 }
 
-fn undrawn_value<'a>(annotation: &Dict<'a>) -> Option<object::String<'a>> {
-    let is_undrawn = || annotation.get::<u32>("F").unwrap_or(0) & HIDDEN == 0 && !draws_text(annotation);
+fn undrawn_value<'a>(annotation: &Dict<'a>, is_stale: bool) -> Option<object::String<'a>> {
+    let is_undrawn =
+        || annotation.get::<u32>("F").unwrap_or(0) & HIDDEN == 0 && !draws_text(annotation, is_stale);
     let levels =
         || std::iter::successors(Some(annotation.clone()), |field| field.get("Parent")).take(LEVELS_MAX);
     match annotation.get::<Name<'_>>("Subtype")?.as_str() {
@@ -53,8 +61,12 @@ fn undrawn_value<'a>(annotation: &Dict<'a>) -> Option<object::String<'a>> {
 }
 
 /// Whether the appearance has a text operator or draws another form. LibreOffice writes empty appearances.
-fn draws_text(annotation: &Dict<'_>) -> bool {
+/// In a stale appearance, the part that is marked `Tx` is not drawn.
+fn draws_text(annotation: &Dict<'_>, is_stale: bool) -> bool {
     let stream = annotation.get::<Dict<'_>>("AP").and_then(|appearances| appearances.get::<Stream<'_>>("N"));
     let content = stream.as_ref().and_then(|stream| stream.decoded_data().ok());
-    content.is_some_and(|content| content.windows(2).any(|pair| matches!(pair, b"BT" | b"Do")))
+    content.is_some_and(|content| {
+        content.windows(2).any(|pair| matches!(pair, b"BT" | b"Do"))
+            && !(is_stale && content.windows(3).any(|tag| tag == b"/Tx"))
+    })
 }

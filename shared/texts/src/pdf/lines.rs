@@ -34,8 +34,8 @@ pub struct Line {
 pub struct LineBuilder {
     page_height: f64,
     lines: Vec<Line>,
-    /// The index of the latest line that starts at each point.
-    origins: BTreeMap<(i32, i32), usize>,
+    /// The index of the latest line that starts in each cell of a grid of 0.1 em, by font size.
+    origins: BTreeMap<[i32; 3], usize>,
     /// The current line.
     glyphs: Vec<PlacedGlyph>,
     /// The gap before each of `glyphs`, in ems.
@@ -91,6 +91,7 @@ impl LineBuilder {
 
     fn end_line(&mut self) {
         scripts::convert(&mut self.glyphs);
+        scripts::detach_letters(&mut self.glyphs);
         let word_gap = self.word_gap();
         let mut letters: Vec<&str> = Vec::with_capacity(self.glyphs.len());
         for (glyph, gap) in self.glyphs.iter().zip(&self.gaps) {
@@ -119,10 +120,16 @@ impl LineBuilder {
         self.leftward = 0;
     }
 
-    /// Records where the current line starts. Returns false if it only overprints the same text.
+    /// Records where the current line starts. Returns false if it only overprints the same text, or is its shadow.
     fn register(&mut self, text: &str) -> bool {
-        let origin = (self.glyphs[0].from.x as i32, self.glyphs[0].from.y as i32);
-        let is_new = self.origins.get(&origin).is_none_or(|at| self.lines[*at].text != text);
+        let PlacedGlyph { from, size, .. } = self.glyphs[0];
+        let origin @ [size, x, y] =
+            [100.0 * size, 10.0 * from.x / size, 10.0 * from.y / size].map(|value| value as i32);
+        let is_new = (0..9)
+            .filter_map(|cell| {
+                self.origins.get(&[size, x.wrapping_add(cell % 3 - 1), y.wrapping_add(cell / 3 - 1)])
+            })
+            .all(|at| self.lines[*at].text != text);
         if is_new {
             self.origins.insert(origin, self.lines.len());
         }
@@ -151,14 +158,19 @@ impl LineBuilder {
     }
 }
 
-/// Merges `glyph` into `last` if it is a mark on it or a copy of it. Returns whether it did.
+/// Merges `glyph` into `last` if it is a mark on it, a copy of it or padding. Returns whether it did.
 fn absorb(last: &mut PlacedGlyph, glyph: &PlacedGlyph) -> bool {
     let apart = (glyph.from - last.from).hypot();
     // Some programs fake bold by drawing a glyph twice with a small offset.
     if apart < 0.1 * last.size && apart < 0.5 * last.width() && last.text == glyph.text {
         return true;
     }
-    if accents::combine(last, glyph) {
+    // InDesign pads a ligature with spaces that start inside it.
+    let is_padding = glyph.text == " "
+        && apart < last.width() - 0.1 * last.size
+        && (last.text.chars().nth(1).is_some_and(|letter| letter.is_ascii_lowercase())
+            || last.text.starts_with(|letter| ('ﬀ'..='ﬆ').contains(&letter)));
+    if is_padding || accents::combine(last, glyph) {
         return true;
     }
     // A mark without width, as in Thai, does not show where the next letter starts.

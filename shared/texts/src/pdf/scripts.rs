@@ -1,6 +1,6 @@
-//! Subscript and superscript digits.
+//! Subscripts and superscripts.
 //!
-//! In a PDF they are ordinary digits, smaller and off the baseline. They become Unicode's subscripts and superscripts,
+//! In a PDF they are ordinary glyphs, smaller and off the baseline. Digits become Unicode's subscripts and superscripts,
 //! so that the counter treats `CO₂` and `claim¹` as it does in plain text.
 
 use super::glyph::PlacedGlyph;
@@ -18,6 +18,20 @@ pub fn convert(line: &mut [PlacedGlyph]) {
         let (number, after) = rest.split_at_mut(length);
         convert_number(before, number, after.first());
         start += length.max(1);
+    }
+}
+
+/// Separates a word from raised letters after it, such as an author's affiliation. `1st`, `XIXe` and `Mme` stay whole.
+pub fn detach_letters(line: &mut [PlacedGlyph]) {
+    for at in 3..line.len() {
+        let (base, mark) = (&line[at - 1], &line[at]);
+        if mark.size < 0.86 * base.size
+            && mark.rise(base) > 0.15
+            && line[at - 3..=at].iter().all(|glyph| glyph.text.starts_with(char::is_lowercase))
+            && !line[at - 3..at].iter().all(|glyph| "ivx".contains(&glyph.text))
+        {
+            line[at - 1].text.push(' ');
+        }
     }
 }
 

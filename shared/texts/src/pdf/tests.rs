@@ -18,7 +18,7 @@ fn extract(
 ) -> Result<(String, Vec<Note>), Refusal> {
     let kids: Vec<String> = (0..pages.len()).map(|page| format!("{} 0 R", 5 + 2 * page)).collect();
     let mut objects = vec![
-        "<</Type/Catalog/Pages 2 0 R>>".to_owned(),
+        "<</Type/Catalog/Pages 2 0 R/AcroForm<</NeedAppearances true>>>>".to_owned(),
         format!("<</Type/Pages/Kids[{}]/Count {}>>", kids.join(" "), pages.len()),
         format!("<</Type/Font{font}>>"),
         extra.to_owned(),
@@ -266,4 +266,45 @@ fn form_values_are_limited() {
     let value = format!("({})", "a".repeat(forms::VALUE_BYTES_MAX / 16));
     let refused = extract(HELVETICA, &fields, &value, &[String::new()]);
     assert!(matches!(refused, Err(Refusal::TooLarge { .. })));
+}
+
+#[test]
+fn a_stored_value_replaces_a_stale_appearance() {
+    let field = "<</Subtype/Widget/FT/Tx/V(new)/Rect[0 0 600 800]/AP<</N 4 0 R>>>>";
+    let marked = |text| format!("/Tx BMC {} EMC", block(12, 400, text));
+    let appearance = stream("/Subtype/Form/BBox[0 0 600 800]", &marked("old"));
+    let (text, _) = extract(HELVETICA, field, &appearance, &[marked("flattened")]).unwrap();
+    assert_eq!(text, "flattened\n\x0Bnew\x0B\n");
+}
+
+#[test]
+fn a_page_continues_after_syntax_errors() {
+    let read = |errors: &str| text(&format!("BT /F 12 Tf 50 400 Td (one) Tj {errors} ( two) Tj ET"));
+    assert_eq!(read("]\n"), "one two\n");
+    assert_eq!(read(&"x) Tj ".repeat(repair::ERRORS_MAX)), "one two\n");
+    assert_eq!(read(&"x) Tj ".repeat(repair::ERRORS_MAX + 1)), "one\n");
+}
+
+#[test]
+fn a_space_inside_a_ligature_is_padding() {
+    assert_eq!(in_font(HELVETICA, "null", r"(\256)278( nal wi\256 test)").0, "ﬁnal wiﬁ test\n");
+}
+
+#[test]
+fn shadows_are_not_read() {
+    assert_eq!(text(&(block(30, 400, "Title") + &block(30, 402, "Title"))), "Title\n");
+}
+
+#[test]
+fn raised_letters_are_separate_unless_they_end_an_abbreviation() {
+    for (base, raised, read) in [("Birch", "a", "Birch a\n"), ("M", "me", "Mme\n"), ("xix", "e", "xixe\n")] {
+        assert_eq!(text(&format!("BT /F 12 Tf 50 400 Td ({base}) Tj /F 8 Tf 4 Ts ({raised}) Tj ET")), read);
+    }
+}
+
+#[test]
+fn a_few_unknown_letters_get_a_note_if_they_break_words() {
+    let note = |word| unknown::note(["bread"; 99].into_iter().chain([word]));
+    assert_eq!(note("de�ned"), Some(Note::UnknownLetters { percent: 1 }));
+    assert_eq!([note("�item"), note("x�y")], [None, None]);
 }
