@@ -1,6 +1,7 @@
 //! Reader for EPUB: passes each chapter to the HTML reader, in spine (reading) order.
 
 use crate::html;
+use crate::kind::has_extension;
 use crate::package::{Package, path};
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
@@ -37,11 +38,12 @@ fn package_document(package: &mut Package) -> Result<String, Refusal> {
         }
         true
     })?;
-    list.ok_or_else(|| Refusal::damaged(WHAT, "it does not list its chapters"))
+    list.or_else(|| package.names().find(|name| has_extension(name, "opf")).map(str::to_owned))
+        .ok_or_else(|| Refusal::damaged(WHAT, "it does not list its chapters"))
 }
 
 fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
-    let (mut parts, mut spine) = (BTreeMap::new(), Vec::new());
+    let (mut parts, mut fallbacks, mut spine) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
     if !package.has(list) {
         return Err(Refusal::damaged(WHAT, format!("{list} is missing")));
     }
@@ -55,24 +57,53 @@ fn chapters(package: &mut Package, list: &str) -> Result<Vec<String>, Refusal> {
             {
                 parts.insert(own("id"), own("href"));
             }
+            // E-readers show pictures, and replace other formats with their fallback.
+            "item" if !own("media-type").starts_with("image/") => {
+                fallbacks.insert(own("id"), own("fallback"));
+            }
             "itemref" => spine.push(own("idref")),
             _ => {}
         }
         true
     })?;
-    Ok(spine.iter().filter_map(|id| parts.remove(id)).collect())
+    let chapter =
+        |id| std::iter::successors(Some(id), |id| fallbacks.remove(id)).find_map(|id| parts.remove(&id));
+    Ok(spine.into_iter().filter_map(chapter).collect())
 }
 
 /// Whether a chapter is encrypted. `encryption.xml` alone proves nothing: DRM-free books list obfuscated fonts in it.
 fn is_encrypted(package: &mut Package, chapters: &[String], folder: &str) -> Result<bool, Refusal> {
     let Some(list) = package.read("META-INF/encryption.xml")? else { return Ok(false) };
     let chapters: BTreeSet<String> = chapters.iter().map(|chapter| path(folder, chapter)).collect();
-    Ok(String::from_utf8_lossy(&list).split('"').any(|value| chapters.contains(value)))
+    Ok(String::from_utf8_lossy(&list).split(['"', '\'']).any(|value| chapters.contains(&path("", value))))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Reads a book whose container does not name its package document.
+    fn book(encryption: &str) -> Result<String, Refusal> {
+        let list = "<package><item id='a' fallback='b'/><item id='b' href='b%201.html' media-type='text/html'/>\
+            <item id='c' fallback='c'/><itemref idref='a'/><itemref idref='c'/></package>";
+        let file = crate::testing::zip_of(&[
+            ("META-INF/container.xml", "<container/>"),
+            ("META-INF/encryption.xml", encryption),
+            ("book.opf", list),
+            ("b 1.html", "<p>bread</p>"),
+        ]);
+        Ok(crate::testing::collect("book.epub", &file, crate::Options::default())?.all())
+    }
+
+    #[test]
+    fn a_chapter_in_another_format_is_replaced_by_its_fallback() {
+        assert_eq!(book("").unwrap(), "bread\n");
+    }
+
+    #[test]
+    fn encrypted_chapters_are_recognised_by_their_url() {
+        assert!(matches!(book("<CipherReference URI='b%201.html'/>"), Err(Refusal::Locked)));
+    }
 
     #[test]
     fn chapters_are_in_the_encoding_that_they_name() {
