@@ -65,6 +65,10 @@ fn open(file: Vec<u8>) -> Result<Pdf, Refusal> {
     let file = Arc::new(file);
     let pdf = Pdf::new(file.clone()).map_err(|error| match error {
         LoadPdfError::Decryption(DecryptionError::PasswordProtected) => Refusal::Locked,
+        LoadPdfError::Decryption(DecryptionError::UnsupportedAlgorithm) => Refusal::Unread {
+            what: "encrypted with a certificate or an uncommon method",
+            hint: "open it, save it without encryption, and use that file",
+        },
         // Some encrypted files fail as invalid because their pages cannot be found.
         LoadPdfError::Invalid if file.windows(9).any(|window| window == b"/Encrypt ") => Refusal::Locked,
         error => Refusal::damaged(WHAT, format!("{error:?}")),

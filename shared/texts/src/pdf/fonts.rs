@@ -40,6 +40,8 @@ pub struct Fonts {
     /// The character of each glyph, by the hash of the font program.
     programs: BTreeMap<u128, BTreeMap<u32, char>>,
     mappings: usize,
+    /// Whether any font has pictures in place of letters. If not, no glyph needs that check.
+    has_dingbats: bool,
 }
 
 impl Fonts {
@@ -76,6 +78,7 @@ impl Fonts {
         let name = name_in(font, "BaseFont");
         let name =
             name.split_once('+').filter(|(prefix, _)| prefix.len() == 6).map_or(&*name, |(_, name)| name);
+        self.has_dingbats |= is_dingbats(name);
         let codes = codes_of(font);
         let known = self.codes.entry(name.to_owned()).or_insert(Codes::Platform);
         // `Platform` overrides hayro, so it must be true of all fonts with this name.
@@ -106,6 +109,11 @@ impl Fonts {
             // Adobe's private characters for old-style digits and small capitals mirror Latin-1.
             Some(BfString::Char(letter @ ('\u{F730}'..='\u{F77A}' | '\u{F7E0}'..='\u{F7FF}'))) => {
                 char::from(letter as u8).into()
+            }
+            Some(BfString::Char(letter))
+                if self.has_dingbats && letter.is_alphanumeric() && is_dingbat(glyph) =>
+            {
+                "•".to_owned()
             }
             Some(BfString::Char(letter)) if !is_unusable(letter) => letter.into(),
             _ => char::REPLACEMENT_CHARACTER.into(),
@@ -153,6 +161,15 @@ impl Fonts {
         });
         letters.get(&glyph.glyph_id().to_u32()).copied()
     }
+}
+
+fn is_dingbats(font: &str) -> bool {
+    ["Wingdings", "Webdings", "Dingbats"].iter().any(|name| font.contains(name))
+}
+
+fn is_dingbat(glyph: &Glyph<'_>) -> bool {
+    let Glyph::Outline(glyph) = glyph else { return false };
+    glyph.font_data().and_then(|font| font.postscript_name).is_some_and(|name| is_dingbats(&name))
 }
 
 fn is_unusable(letter: char) -> bool {

@@ -10,9 +10,11 @@ use unicode_normalization::char::is_combining_mark;
 
 /// A gap is a space if it exceeds the line's letter spacing by this many ems.
 const WORD_GAP: f64 = 0.13;
-/// The same in a line that would otherwise have a word of more than [`WORD_LETTERS_MAX`] letters.
+/// The same in a line with narrow spaces, or that would have a word of over [`WORD_LETTERS_MAX`] letters.
 const TIGHT_WORD_GAP: f64 = 0.08;
 const WORD_LETTERS_MAX: usize = 22;
+/// Spaces are narrow if their median is below this many ems.
+const NARROW_SPACE: f64 = 0.2;
 /// The widest letter spacing, in ems, assumed for a line without explicit spaces.
 const TRACKING_MAX: f64 = 0.15;
 /// A gap of this many ems is wider than any space.
@@ -67,7 +69,15 @@ impl LineBuilder {
                 gap = glyph.gap(last);
             }
             let is_turned = glyph.direction.dot(last.direction) < 0.9;
-            if glyph.rise(last).abs() > 0.6 || gap < -1.0 || is_turned || self.glyphs.len() == LINE_GLYPHS_MAX
+            // Only smaller letters, marks and symbols leave the baseline by much.
+            let is_alike = (glyph.size / last.size - 1.0).abs() < 0.01
+                && is_ascii_letter(last)
+                && is_ascii_letter(&glyph);
+            let rise_max = if is_alike { 0.35 } else { 0.6 };
+            if glyph.rise(last).abs() > rise_max
+                || gap < -1.0
+                || is_turned
+                || self.glyphs.len() == LINE_GLYPHS_MAX
             {
                 self.end_line();
                 gap = 0.0;
@@ -145,7 +155,11 @@ impl LineBuilder {
             length = if continues_word { length + 1 } else { 0 };
             length > WORD_LETTERS_MAX
         });
-        spacing + if is_tight { TIGHT_WORD_GAP } else { WORD_GAP }
+        let spaces = self.gaps.iter().map(|gap| gap - spacing).filter(|gap| *gap > WORD_GAP);
+        let is_narrow = spaces.clone().count() >= 5
+            && median(spaces) < NARROW_SPACE
+            && self.glyphs.iter().all(|glyph| glyph.text != " ");
+        spacing + if is_tight || is_narrow { TIGHT_WORD_GAP } else { WORD_GAP }
     }
 
     /// Estimates the line's letter spacing as the median gap, in ems.
@@ -165,6 +179,15 @@ fn absorb(last: &mut PlacedGlyph, glyph: &PlacedGlyph) -> bool {
     if apart < 0.1 * last.size && apart < 0.5 * last.width() && last.text == glyph.text {
         return true;
     }
+    // Windows prints a check box as a stack of square glyphs that have the codes of letters.
+    if apart < 0.01 * last.size
+        && (glyph.width() / glyph.size - 1.0).abs() < 0.01
+        && is_ascii_letter(glyph)
+        && (is_ascii_letter(last) || last.text == "□")
+    {
+        "□".clone_into(&mut last.text);
+        return true;
+    }
     // InDesign pads a ligature with spaces that start inside it.
     let is_padding = glyph.text == " "
         && apart < last.width() - 0.1 * last.size
@@ -182,6 +205,10 @@ fn absorb(last: &mut PlacedGlyph, glyph: &PlacedGlyph) -> bool {
         last.text.push_str(&glyph.text);
     }
     is_mark
+}
+
+fn is_ascii_letter(glyph: &PlacedGlyph) -> bool {
+    glyph.text.starts_with(|letter: char| letter.is_ascii_alphabetic())
 }
 
 /// The median, or 0 without values.

@@ -38,7 +38,7 @@ pub fn remove(pages: &mut [Vec<Line>]) {
             }
         }
     }
-    let table_rows = table_rows(pages);
+    let table_rows = table_rows(pages, &removed);
     removed.retain(|(page, line)| !table_rows.contains(&letters_of(&pages[*page][*line].text)));
     if removed.len() < pages.iter().map(Vec::len).sum() {
         for (page, line) in removed {
@@ -69,14 +69,18 @@ fn repeated_lines(pages: &[Vec<Line>]) -> BTreeSet<(usize, usize)> {
     positions.into_values().flatten().collect()
 }
 
-/// The letters of lines that occur more than twice per page in the body, as in a log or a table of measurements.
-fn table_rows(pages: &[Vec<Line>]) -> BTreeSet<String> {
-    let mut times: BTreeMap<String, usize> = BTreeMap::new();
+/// The letters of lines that recur in the body at least as often as among the `candidates`, as in a log or a table.
+fn table_rows(pages: &[Vec<Line>], candidates: &BTreeSet<(usize, usize)>) -> BTreeSet<String> {
+    let mut times: BTreeMap<String, isize> = BTreeMap::new();
     for line in pages.iter().flatten().filter(|line| (WIDE_MARGIN..1.0 - WIDE_MARGIN).contains(&line.height))
     {
         *times.entry(letters_of(&line.text)).or_default() += 1;
     }
-    times.retain(|letters, times| !letters.is_empty() && *times > 2 * pages.len());
+    times.retain(|letters, times| !letters.is_empty() && *times >= 3);
+    for (page, line) in candidates {
+        times.entry(letters_of(&pages[*page][*line].text)).and_modify(|times| *times -= 1);
+    }
+    times.retain(|_, times| *times >= 0);
     times.into_keys().collect()
 }
 

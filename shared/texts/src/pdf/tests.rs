@@ -308,3 +308,27 @@ fn a_few_unknown_letters_get_a_note_if_they_break_words() {
     assert_eq!(note("de�ned"), Some(Note::UnknownLetters { percent: 1 }));
     assert_eq!([note("�item"), note("x�y")], [None, None]);
 }
+
+#[test]
+fn symbols_with_the_codes_of_letters_are_not_words() {
+    let font =
+        "/Subtype/TrueType/BaseFont/Wingdings3/Encoding/WinAnsiEncoding/FontDescriptor<</FontFile2 4 0 R>>";
+    assert_eq!(in_font(font, &font_program(3, 1, 0x68), "(h)").0, "•\n");
+    let square = format!("{HELVETICA}/FirstChar 108/LastChar 110/Widths[1000 1000 1000]");
+    assert_eq!(in_font(&square, "null", "(n)1000(m)1000(l)").0, "□\n");
+}
+
+#[test]
+fn condensed_or_shifted_words_stay_apart() {
+    assert_eq!(
+        in_font(HELVETICA, "null", &("(very)-150".repeat(5) + "(tight)-100(words)")).0,
+        "very ".repeat(5) + "tight words\n"
+    );
+    assert_eq!(text("BT /F 10 Tf 50 400 Td (two) Tj 5 Ts (words) Tj ET"), "two\nwords\n");
+}
+
+#[test]
+fn a_cell_that_recurs_in_the_body_is_not_a_footer() {
+    let page = block(12, 400, "closed") + &block(12, 60, "closed");
+    assert_eq!(text_of_pages(&vec![page; 3]).matches("closed").count(), 6);
+}
