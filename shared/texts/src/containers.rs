@@ -41,7 +41,9 @@ impl Reader<'_> {
             (Kind::Slides, office::slides)
         } else if package.has("xl/workbook.xml") {
             return self.sheets(name, |table| ooxml::read(&mut package, table));
-        } else if package.has("META-INF/container.xml") && !package.has(unsupported::HWPX_INDEX) {
+        } else if package.has("META-INF/container.xml") && !package.has(unsupported::HWPX_INDEX)
+            || package.has("mimetype") && package.names().any(|name| crate::kind::has_extension(name, "opf"))
+        {
             (Kind::Book, epub::read)
         } else if package.has("content.xml") && package.has("META-INF/manifest.xml") {
             if office::is_spreadsheet(&mut package)?

@@ -13,6 +13,7 @@ const WHAT: &str = "e-book";
 const CHAPTER_TYPES: [&str; 4] = ["html", "svg", "oeb1-document", "dtbook"];
 
 pub fn read(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+    package.budget().expect_markup();
     let list = package_document(package)?;
     let folder = list.rsplit_once('/').map_or("", |(folder, _)| folder).to_owned();
     let chapters = chapters(package, &list)?;

@@ -137,6 +137,26 @@ fn subtitles_are_split_where_the_speaker_changes() {
 }
 
 #[test]
+fn an_object_shows_its_content_only_if_it_cannot_be_played() {
+    check(
+        "a.html",
+        "<p><object type='image/png'>no</object><object type='application/x-a'>yes</object>",
+        "yes",
+    );
+}
+
+#[test]
+fn a_book_is_read_without_its_container_file() {
+    let list = "<package><item id='a' href='a.html' media-type='html'/><itemref idref='a'/></package>";
+    let book = crate::testing::zip_of(&[
+        ("mimetype", "application/epub+zip"),
+        ("a.opf", list),
+        ("a.html", "<p>one"),
+    ]);
+    assert_eq!(records(&extract("a.epub", &book, None, false).unwrap()), "one");
+}
+
+#[test]
 fn latex_gives_its_prose() {
     check(
         "a.tex",
@@ -148,6 +168,7 @@ fn latex_gives_its_prose() {
         "un\\emph{tie}\\footnote{b}~\\citep[2]{no} $no$ % no\n\\begin{align}no\\end{align}",
         "untie b",
     );
+    check("a.tex", r"\fancyhead[L]{no}\section{\texorpdfstring{Tea}{Tea}}", "Tea");
     let paper = r#"\documentclass[ngerman]{no}\def\x{Ann}\title{T}\foo{no}\begin{document}\x{} fr"uh\end{document}no"#;
     assert_eq!(check("a", paper, "T Ann früh"), [Note::Latex]);
 }

@@ -17,7 +17,8 @@ const EXTENSIONS: [(&str, Kind); 8] = [
 ];
 
 /// Markup that is counted as it is: its name, its extensions, and the starts of lines that reveal it.
-const OTHER_MARKUP: [(&str, &str, &str); 17] = [
+const OTHER_MARKUP: [(&str, &str, &str); 18] = [
+    ("WARC", "warc", "warc/1."),
     ("reStructuredText", "rst rest", ".. _|.. toctree::|.. note::|.. code-block::"),
     ("AsciiDoc", "adoc asciidoc", ":toc:|[source,"),
     ("Org", "org", "#+title:|#+begin_"),

@@ -35,7 +35,8 @@ pub fn command(name: &str) -> Command {
         | "pagenumbering" | "selectlanguage" | "foreignlanguage" | "hypertarget" | "hyperlink"
         | "hypersetup" | "lstset" | "lstinputlisting" | "tikzset" | "captionsetup" | "cline"
         | "cmidrule" | "parbox" | "scalebox" | "raisebox" | "rotatebox" | "ensuremath"
-        | "hyphenation" | "newcounter" | "stepcounter" => Skip(1),
+        | "hyphenation" | "newcounter" | "stepcounter" | "texorpdfstring" | "fancyhead" | "fancyfoot"
+        | "lhead" | "chead" | "rhead" | "lfoot" | "cfoot" | "rfoot" => Skip(1),
         "setlength" | "addtolength" | "setcounter" | "addtocounter" | "multicolumn"
         | "multirow" | "resizebox" | "rule" | "fontsize" | "newtheorem" | "markboth" => Skip(2),
         "newenvironment" | "renewenvironment" | "definecolor" | "addcontentsline" => Skip(3),
