@@ -27,7 +27,7 @@ const LINES_MAX: usize = 3;
 const AVERAGED_MIN: usize = 12;
 
 const HEIGHT: f64 = 380.0;
-const LEFT: f64 = 52.0;
+const LEFT: f64 = 62.0;
 const TOP: f64 = 12.0;
 const BOTTOM: f64 = 28.0;
 const LABEL_CHARS_MAX: usize = 14;
@@ -357,10 +357,14 @@ fn drawing(ChartProps { series, point, on_point, .. }: &ChartProps, width: f64) 
         </>
     });
     let every = (series.columns.len() as f64 * 110.0 / (right - LEFT)).ceil().max(1.0) as usize;
-    let ticks: Vec<(f64, String)> = match series.is_numeric && every > 1 {
+    let mut ticks: Vec<(f64, String)> = match series.is_numeric && every > 1 {
         true => xs.ticks.iter().map(|tick| (*tick, label(across, *tick))).collect(),
         false => series.columns.iter().step_by(every).map(|(name, at, _)| (*at, short(name))).collect(),
     };
+    // Years may be too close for all their labels.
+    ticks.dedup_by(|next, last| {
+        series.is_numeric && x(next.0) - x(last.0) < 4.5 * (next.1.len() + last.1.len()) as f64
+    });
     // Labels at the ends of the lines replace a legend. They move up to avoid each other.
     let mut ends: Vec<(usize, f64)> = series
         .lines
