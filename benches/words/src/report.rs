@@ -26,8 +26,8 @@ fn goal(corpus: Corpus, question: Question, who: Who) -> Option<f64> {
         (Corpus::Kjv, _, Who::WordraftInWords) => Some(0.95),
         (Corpus::Languages, _, Who::WordraftInWords) => Some(0.9),
         (Corpus::Languages, Question::Unicode, Who::HashMap) => Some(8.0),
-        (Corpus::Kjv, Question::Ascii, Who::Polars) => Some(14.0),
-        (Corpus::Kjv, Question::Unicode, Who::HashMap) => Some(10.0),
+        (Corpus::Kjv, Question::Ascii, Who::Polars) => Some(20.0),
+        (Corpus::Kjv, Question::Unicode, Who::HashMap) => Some(15.0),
         (Corpus::Kjv, Question::Totals, Who::WcLines) => Some(1.0 / 1.05),
         _ => None,
     }

@@ -4,14 +4,12 @@
 //! The dictionary, its costs and the Katakana rule are ICU's (`CjkBreakEngine` in `dictbe.cpp`, ICU 78), so the
 //! results match those of browsers and most other programs.
 
-use super::bigrams::Bigrams;
-use icu_collections::char16trie::{Char16TrieIterator, TrieResult};
-use icu_provider::prelude::*;
-use icu_segmenter::provider::{Baked, SegmenterDictionaryAutoV1};
-use std::borrow::Cow;
-use std::sync::atomic::{AtomicU64, Ordering};
+mod bigrams;
+mod dictionary;
+mod icu_trie;
 
-const DICTIONARY: &DataMarkerAttributes = DataMarkerAttributes::from_str_or_panic("cjdict");
+pub use bigrams::Bigrams;
+use dictionary::{Dictionary, Prefix};
 
 /// No word of the dictionary is longer.
 const WORD_LETTERS_MAX: usize = 20;
@@ -22,36 +20,10 @@ const KATAKANA_COSTS: [u32; 9] = [8192, 984, 408, 240, 204, 252, 300, 372, 480];
 /// Longer runs are several words.
 const KATAKANA_LETTERS_MAX: usize = 19;
 
-type Trie = Char16TrieIterator<'static>;
-
 pub struct Ideographs {
-    dictionary: Trie,
-    /// The trie state after each of the [`LETTERS`]. The root has the most branches, so this saves the slowest step.
-    beginnings: Vec<Beginning>,
-    /// A direct-mapped cache. Each slot packs two characters and their [`Pair`].
-    pairs: Vec<AtomicU64>,
-    bigrams: Bigrams,
+    dictionary: Dictionary,
+    pub bigrams: Bigrams,
 }
-
-#[derive(Clone)]
-struct Beginning {
-    /// The cost of the character as a word by itself.
-    cost: u32,
-    words: Trie,
-}
-
-/// The result of looking up a two-character prefix. Most prefixes recur often, and few lead to longer words.
-enum Pair {
-    More,
-    Nothing,
-    /// A word with this cost, and no longer ones.
-    Word(u32),
-}
-
-const PAIRS_LOG2: u32 = 16;
-
-/// Kana and nearly all modern ideographs.
-const LETTERS: std::ops::RangeInclusive<char> = '\u{3040}'..='\u{9fff}';
 
 /// A position in a run, with the cheapest path to it.
 #[derive(Clone, Copy)]
@@ -66,29 +38,12 @@ struct Position {
 }
 
 /// Most runs fit in a stack array of this size.
-const INLINE_POSITIONS: usize = 24;
+const INLINE_POSITIONS: usize = 16;
 
 impl Ideographs {
     pub fn new() -> Ideographs {
-        let request = DataRequest {
-            id: DataIdentifierBorrowed::for_marker_attributes(DICTIONARY),
-            ..Default::default()
-        };
-        let loaded: Result<DataResponse<SegmenterDictionaryAutoV1>, DataError> = Baked.load(request);
-        let data = loaded.ok().and_then(|response| response.payload.get_static());
-        let trie = &data.expect("it is compiled in").trie_data;
-        let (dictionary, bigrams) = (Trie::new(trie), Bigrams::new(&trie.to_vec()));
-        let beginnings = LETTERS.map(|letter| Beginning::new(&dictionary, letter)).collect();
-        let pairs = (0..1 << PAIRS_LOG2).map(|_| AtomicU64::new(0)).collect();
-        Ideographs { dictionary, beginnings, pairs, bigrams }
-    }
-
-    /// Whether there is a word boundary between two plain ideographs or kana, whatever the context.
-    pub fn breaks_between(&self, before: char, after: char) -> bool {
-        let (Ok(one), Ok(other)) = (u16::try_from(before as u32), u16::try_from(after as u32)) else {
-            return false;
-        };
-        !(self.bigrams.has(one, other) || is_katakana(before) && is_katakana(after))
+        let (dictionary, bigrams) = Dictionary::load();
+        Ideographs { dictionary, bigrams }
     }
 
     /// Calls `word` with each word of a run of ideographs and kana.
@@ -129,13 +84,12 @@ impl Ideographs {
     /// `from`.
     fn extend_paths(&self, positions: &mut [Position], from: usize, after_katakana: bool) {
         let Position { letter: first, cost, .. } = positions[0];
-        positions[1].reach(from, cost + self.beginning(first).cost);
-        if positions.len() > 2 {
-            match self.pair(first, positions[1].letter) {
-                Pair::More => self.take_longer(positions, from),
-                Pair::Nothing => {}
-                Pair::Word(more) => positions[2].reach(from, cost + more),
-            }
+        let mut prefix = self.dictionary.prefix(first);
+        positions[1].reach(from, cost + prefix.and_then(Prefix::cost).unwrap_or(UNKNOWN_COST));
+        for length in 2..positions.len().min(WORD_LETTERS_MAX + 1) {
+            prefix = prefix.and_then(|prefix| prefix.followed_by(positions[length - 1].letter));
+            let Some(prefix) = prefix else { break };
+            positions[length].reach(from, prefix.cost().map_or(u32::MAX, |more| cost + more));
         }
         if is_katakana(first) && !after_katakana {
             let letters = positions[..positions.len() - 1].iter();
@@ -145,83 +99,12 @@ impl Ideographs {
             }
         }
     }
-
-    fn take_longer(&self, positions: &mut [Position], from: usize) {
-        let Position { letter: first, cost, .. } = positions[0];
-        let mut words = self.beginning(first).words.clone();
-        for length in 2..positions.len().min(WORD_LETTERS_MAX + 1) {
-            let result = words.next(positions[length - 1].letter);
-            if let TrieResult::FinalValue(more) | TrieResult::Intermediate(more) = result {
-                positions[length].reach(from, cost + more.unsigned_abs());
-            }
-            if matches!(result, TrieResult::FinalValue(_) | TrieResult::NoMatch) {
-                break;
-            }
-        }
-    }
-
-    fn beginning(&self, letter: char) -> Cow<'_, Beginning> {
-        let known = (letter as usize).checked_sub(*LETTERS.start() as usize);
-        match known.and_then(|at| self.beginnings.get(at)) {
-            Some(known) => Cow::Borrowed(known),
-            None => Cow::Owned(Beginning::new(&self.dictionary, letter)),
-        }
-    }
-
-    fn pair(&self, first: char, second: char) -> Pair {
-        let (Ok(one), Ok(other)) = (u16::try_from(first as u32), u16::try_from(second as u32)) else {
-            return Pair::More;
-        };
-        let letters = u32::from(one) << 16 | u32::from(other);
-        let place = &self.pairs[(letters.wrapping_mul(0x9e37_79b9) >> (32 - PAIRS_LOG2)) as usize];
-        let known = place.load(Ordering::Relaxed);
-        if (known >> 32) as u32 == letters {
-            return Pair::from_bits(known as u32);
-        }
-        let pair = match self.beginning(first).words.clone().next(second) {
-            TrieResult::NoMatch => Pair::Nothing,
-            TrieResult::FinalValue(cost) => Pair::Word(cost.unsigned_abs()),
-            TrieResult::NoValue | TrieResult::Intermediate(_) => Pair::More,
-        };
-        place.store(u64::from(letters) << 32 | u64::from(pair.to_bits()), Ordering::Relaxed);
-        pair
-    }
-}
-
-impl Beginning {
-    fn new(dictionary: &Trie, letter: char) -> Beginning {
-        let mut words = dictionary.clone();
-        let cost = match words.next(letter) {
-            TrieResult::FinalValue(cost) | TrieResult::Intermediate(cost) => cost.unsigned_abs(),
-            TrieResult::NoValue | TrieResult::NoMatch => UNKNOWN_COST,
-        };
-        Beginning { cost, words }
-    }
-}
-
-impl Pair {
-    fn from_bits(bits: u32) -> Pair {
-        match bits {
-            0 => Pair::More,
-            1 => Pair::Nothing,
-            more => Pair::Word(more - 2),
-        }
-    }
-
-    fn to_bits(&self) -> u32 {
-        match self {
-            Pair::More => 0,
-            Pair::Nothing => 1,
-            Pair::Word(cost) => cost + 2,
-        }
-    }
 }
 
 impl Position {
     fn reach(&mut self, from: usize, cost: u32) {
-        if cost < self.cost {
-            (self.cost, self.from) = (cost, from);
-        }
+        self.from = std::hint::select_unpredictable(cost < self.cost, from, self.from);
+        self.cost = self.cost.min(cost);
     }
 }
 

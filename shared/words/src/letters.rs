@@ -70,7 +70,7 @@ pub(super) fn key_of(word: &[u8]) -> usize {
         Some(first) if first.is_ascii() => return OTHER,
         _ => {}
     }
-    let first = word.utf8_chunks().next().and_then(|chunk| chunk.valid().chars().next());
+    let first = word[..word.len().min(4)].utf8_chunks().next().and_then(|chunk| chunk.valid().chars().next());
     match first.and_then(|first| FIRST.get(first as usize)).copied().flatten() {
         Some(key) => key.into(),
         // Ideographs and Hangul.

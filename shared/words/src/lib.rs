@@ -58,7 +58,6 @@
 
 #![warn(missing_docs)]
 
-mod bigrams;
 mod codec;
 mod compounds;
 mod cut;

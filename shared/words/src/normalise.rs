@@ -64,6 +64,9 @@ fn for_each_part(
     scratch: &mut Vec<u8>,
     mut word: impl FnMut(&[u8], Range<usize>),
 ) {
+    if segment.chars().all(is_plain_ideograph) {
+        return split_ideographs(segment, |part| word(part.as_bytes(), within(segment, part)));
+    }
     let (mut are_themselves, mut may_be_several) = (true, false);
     for letter in segment.chars().map(Letter::of) {
         are_themselves &= matches!(letter, Letter::Itself | Letter::Lowercase);
@@ -76,9 +79,6 @@ fn for_each_part(
         return word(if is_cased && !keeps_case { lowercase(segment, scratch) } else { raw }, 0..raw.len());
     }
     if may_be_several {
-        if segment.chars().all(is_plain_ideograph) {
-            return split_ideographs(segment, |part| word(part.as_bytes(), within(segment, part)));
-        }
         return runs(segment, |run| {
             let start = within(segment, run).start;
             for_each_in_run(run, keeps_case, scratch, &mut |normalised, at| {

@@ -3,7 +3,7 @@
 //! The dictionaries take megabytes, so they are linked into a Wasm module only if it calls [`load_dictionaries`].
 //! Like the Unicode version, their version is part of the definition of the mode `words`.
 
-use super::ideographs::Ideographs;
+use super::ideographs::{Bigrams, Ideographs};
 use super::segment::segments;
 use super::unicode::is_alphanumeric;
 use icu_segmenter::options::WordBreakInvariantOptions;
@@ -39,11 +39,11 @@ fn dictionaries() -> &'static Dictionaries {
     DICTIONARIES.get().expect("whoever counts has asked whether they are there")
 }
 
-/// Whether two [plain ideographs](is_plain_ideograph) are known to have a word boundary between them in any context.
-pub(super) fn breaks_between(before: char, after: char) -> bool {
+/// Returns the bigrams of the Chinese and Japanese dictionary, if it is available.
+pub(super) fn bigrams() -> Option<&'static Bigrams> {
     #[cfg(not(target_family = "wasm"))]
     load_dictionaries();
-    DICTIONARIES.get().is_some_and(|dictionaries| dictionaries.ideographs.breaks_between(before, after))
+    DICTIONARIES.get().map(|dictionaries| &dictionaries.ideographs.bigrams)
 }
 
 /// Matches Chinese and Japanese characters that need segmentation but no normalisation.

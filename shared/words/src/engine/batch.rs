@@ -12,8 +12,8 @@ use crate::unicode::{is_alphanumeric, wide_space};
 /// Small enough that a batch's working set stays in the fastest CPU caches.
 pub const BATCH_BYTES: usize = 16 << 10;
 
-/// The ASCII-lower-cased text of a batch, padded by one block.
-pub type Lower = [u8; BATCH_BYTES + LANES];
+/// The ASCII-lower-cased text of a batch, padded by two blocks.
+pub type Lower = [u8; BATCH_BYTES + 2 * LANES];
 
 /// The minimum length passed to the scalar tokenizer, so that consistently difficult text is not rescanned repeatedly.
 const SCALAR_BYTES_MIN: usize = 1 << 10;

@@ -17,12 +17,17 @@ pub type Pool<'a> = &'a dyn Fn(Vec<Task<'_>>);
 /// A [`Pool`] that runs its tasks in order on the calling thread.
 pub const SINGLE_THREAD: Pool<'static> = &|tasks| tasks.into_iter().for_each(|task| task());
 
+/// [`make_disjoint`] uses only three threads. With more maps, each pass looks for duplicates itself, on all threads.
+const DISJOINT_MAPS_MAX: usize = 4;
+
 /// The unsorted word counts of one or more texts. There is one map per thread, so a word may be in several.
 #[derive(Debug)]
 pub struct WordCounts {
     pub(super) mode: Mode,
     pub(super) lists: Vec<WordMap>,
     pub(super) sums: Sums,
+    /// Whether each word is known to be counted in only one map.
+    is_disjoint: bool,
 }
 
 impl WordCounts {
@@ -39,7 +44,11 @@ impl WordCounts {
             words
         });
         settle(&mut lists);
-        WordCounts { mode, lists, sums }
+        let is_disjoint = lists.len() <= DISJOINT_MAPS_MAX;
+        if is_disjoint {
+            make_disjoint(&mut lists, pool);
+        }
+        WordCounts { mode, lists, sums, is_disjoint }
     }
 
     /// Counts a complete text on this thread.
@@ -51,7 +60,7 @@ impl WordCounts {
 
     /// Returns the counts of an empty text.
     pub fn empty(mode: Mode) -> WordCounts {
-        WordCounts { mode, lists: Vec::new(), sums: Sums::default() }
+        WordCounts { mode, lists: Vec::new(), sums: Sums::default(), is_disjoint: true }
     }
 
     /// Returns the sums taken while scanning. [`Self::totals`] has the number of words after normalisation.
@@ -63,6 +72,7 @@ impl WordCounts {
     pub fn absorb(&mut self, other: WordCounts) {
         assert_eq!(self.mode, other.mode, "only words of one mode can be put together");
         self.sums += other.sums;
+        self.is_disjoint = self.lists.is_empty() && other.is_disjoint;
         let mut lists = other.lists.into_iter();
         self.lists.iter_mut().zip(&mut lists).for_each(|(list, others)| list.absorb(others));
         self.lists.extend(lists);
@@ -72,6 +82,7 @@ impl WordCounts {
     pub fn append(&mut self, other: WordCounts) {
         assert_eq!(self.mode, other.mode, "only words of one mode can be put together");
         self.sums += other.sums;
+        self.is_disjoint = self.lists.is_empty() && other.is_disjoint;
         self.lists.extend(other.lists);
     }
 
@@ -137,6 +148,7 @@ impl WordCounts {
     /// maps have similar slot orders, so the lookups have good locality.
     fn visit(&self, at: usize, part: Part, mut add: impl FnMut(&[u8], u64)) {
         let (before, [list, after @ ..]) = self.lists.split_at(at) else { return };
+        let (before, after) = if self.is_disjoint { Default::default() } else { (before, after) };
         list.for_each_in(part, |word, count| {
             if !before.iter().any(|list| list.count(word) > 0) {
                 add(word, after.iter().map(|list| list.count(word)).fold(count, u64::saturating_add));
@@ -177,6 +189,20 @@ pub(super) fn each<T: Send, R: Send>(items: Vec<T>, pool: Pool<'_>, work: impl F
     let tasks = items.into_iter().zip(&mut done);
     pool(tasks.map(|(item, done)| Box::new(move || *done = Some(work(item))) as Task<'_>).collect());
     done.into_iter().map(|done| done.expect("a pool does all its tasks")).collect()
+}
+
+/// Moves all counts of a word to the first map that has it, which saves the lookups in every later pass.
+fn make_disjoint(mut lists: &mut [WordMap], pool: Pool<'_>) {
+    while let [first, later @ ..] = lists {
+        for list in &mut *later {
+            pool(vec![
+                Box::new(|| first.short.take_shared(&mut list.short)),
+                Box::new(|| first.middle.take_shared(&mut list.middle)),
+                Box::new(|| first.other.take_shared(&mut list.other)),
+            ]);
+        }
+        lists = later;
+    }
 }
 
 /// Rejoins hyphenated words that also occur unhyphenated.

@@ -1,6 +1,7 @@
 //! A hash table for short words. Words are packed into integers and stored inline with their counts, so hashing and
 //! comparing take a few instructions, and follow no pointer.
 
+use super::batch::ones;
 use super::counts::Part;
 use super::simd::Simd;
 use std::collections::BTreeMap;
@@ -8,6 +9,9 @@ use std::collections::BTreeMap;
 /// A zero-padded word packed into an integer. Words that contain NUL cannot be keys.
 pub trait Key: Copy + Eq + Ord {
     const EMPTY: Self;
+
+    /// Equality without a branch, which `==` on arrays does not guarantee.
+    fn is(self, other: Self) -> bool;
 
     /// A multiplicative hash. The high bits depend on the whole word and on the odd `factor`.
     fn hash(self, factor: u64) -> u64;
@@ -29,6 +33,11 @@ impl Key for u64 {
     const EMPTY: u64 = 0;
 
     #[inline(always)]
+    fn is(self, other: u64) -> bool {
+        self == other
+    }
+
+    #[inline(always)]
     fn hash(self, factor: u64) -> u64 {
         self.wrapping_mul(factor)
     }
@@ -46,6 +55,11 @@ impl Key for u64 {
 
 impl Key for [u64; 2] {
     const EMPTY: [u64; 2] = [0; 2];
+
+    #[inline(always)]
+    fn is(self, other: [u64; 2]) -> bool {
+        (self[0] ^ other[0]) | (self[1] ^ other[1]) == 0
+    }
 
     #[inline(always)]
     fn hash(self, factor: u64) -> u64 {
@@ -68,6 +82,8 @@ impl Key for [u64; 2] {
 pub struct Keys<K> {
     slots: Vec<Slot<K>>,
     taken: usize,
+    /// How often a word was found outside its home slot since the table last grew.
+    probed: usize,
     /// The right shift that turns a hash into a slot index.
     shift: u32,
     factor: u64,
@@ -104,6 +120,7 @@ impl<K: Key> Keys<K> {
         Keys {
             slots: vec![(K::EMPTY, 0); slots],
             taken: 0,
+            probed: 0,
             shift: 64 - slots.trailing_zeros(),
             factor,
             overflow: BTreeMap::new(),
@@ -113,53 +130,76 @@ impl<K: Key> Keys<K> {
     /// Counts each of the words once.
     #[inline(always)]
     pub fn add_all<S: Simd>(&mut self, simd: S, words: &[K]) {
-        if self.memory_bytes() <= CACHE_BYTES {
-            return self.add_each(words);
+        let is_large = self.taken * size_of::<Slot<K>>() > CACHE_BYTES / 2;
+        let (chunks, rest) = words.as_chunks::<AHEAD>();
+        if is_large {
+            words.iter().take(AHEAD).for_each(|word| self.prefetch(simd, *word));
         }
-        // A large table misses the cache, so prefetch its slots.
-        for words in words.chunks(AHEAD) {
-            words.iter().for_each(|word| self.prefetch(simd, *word));
-            self.add_each(words);
+        for (index, chunk) in chunks.iter().enumerate() {
+            let missed = if is_large {
+                self.add_at_home_prefetching(
+                    simd,
+                    chunk,
+                    chunks.get(index + 1).or(words.last_chunk()).unwrap_or(chunk),
+                )
+            } else {
+                self.add_at_home(chunk)
+            };
+            for at in ones(missed) {
+                self.add_by_probing(chunk[at as usize % AHEAD]);
+            }
+        }
+        rest.iter().for_each(|word| self.add(*word, 1));
+        // A sparser table displaces fewer words. By now, probing has cost more than growing will.
+        if self.probed > self.slots.len() && self.memory_bytes() <= CACHE_BYTES / 2 {
+            self.grow();
         }
     }
 
+    /// Counts the words that are in their home slots, and returns a mask of the others.
     #[inline(always)]
-    fn add_each(&mut self, words: &[K]) {
-        let mut words = words.iter().copied();
-        loop {
-            let (slots, shift, factor) = (self.slots.as_mut_slice(), self.shift, self.factor);
-            let last = slots.len() - 1;
-            let new = 'known: loop {
-                let Some(key) = words.next() else { return };
-                let home = (key.hash(factor) >> shift) as usize;
-                let (known, count) = &mut slots[home & last];
-                if *known == key {
+    fn add_at_home(&mut self, words: &[K; AHEAD]) -> u64 {
+        let (slots, shift, factor) = (self.slots.as_mut_slice(), self.shift, self.factor);
+        let last = slots.len().checked_sub(1).expect("a table has slots");
+        let mut missed = 0;
+        // The compiler unrolls the inner loop.
+        for (part, eight) in words.as_chunks::<8>().0.iter().enumerate() {
+            for (at, key) in eight.iter().enumerate() {
+                let (known, count) = &mut slots[(key.hash(factor) >> shift) as usize & last];
+                if known.is(*key) {
                     *count += 1;
-                    continue;
+                } else {
+                    missed |= 1 << (8 * part + at);
                 }
-                if *known == K::EMPTY {
-                    break 'known key;
-                }
-                let mut at = home + 1;
-                loop {
-                    let (known, count) = &mut slots[at & last];
-                    if *known == key {
-                        *count += 1;
-                        // Move the more frequent word to its home slot, if the displaced one stays within the probe limit.
-                        let (more, (other, others)) = (*count, slots[home & last]);
-                        let others_home = (other.hash(factor) >> shift) as usize;
-                        if more > others && at.wrapping_sub(others_home) & last < PROBES_MAX {
-                            slots.swap(at & last, home & last);
-                        }
-                        break;
-                    }
-                    at += 1;
-                    if *known == K::EMPTY || at == home + PROBES_MAX {
-                        break 'known key;
-                    }
-                }
-            };
-            self.add(new, 1);
+            }
+        }
+        missed
+    }
+
+    /// The same for a table that misses the cache. No branch depends on a slot, so the CPU overlaps the loads.
+    #[inline(always)]
+    fn add_at_home_prefetching<S: Simd>(&mut self, simd: S, words: &[K; AHEAD], next: &[K; AHEAD]) -> u64 {
+        let (slots, shift, factor) = (self.slots.as_mut_slice(), self.shift, self.factor);
+        let mut missed = 0;
+        for (key, next) in words.iter().zip(next).rev() {
+            simd.prefetch(slots, (next.hash(factor) >> shift) as usize);
+            simd.prefetch(slots, (next.hash(factor) >> shift) as usize + 1);
+            let (known, count) = &mut slots[(key.hash(factor) >> shift) as usize];
+            *count += u64::from(known.is(*key));
+            missed = missed << 1 | u64::from(!known.is(*key));
+        }
+        missed
+    }
+
+    #[inline(always)]
+    fn add_by_probing(&mut self, key: K) {
+        let (home, last) = (self.home(key), self.slots.len() - 1);
+        let Some(at) = self.add_and_find(key, 1) else { return };
+        self.probed = self.probed.saturating_add(1);
+        // Move the more frequent word to its home slot, if the displaced one stays within the probe limit.
+        let (other, count) = self.slots[home];
+        if self.slots[at].1 > count && at.wrapping_sub(self.home(other)) & last < PROBES_MAX {
+            self.slots.swap(at, home);
         }
     }
 
@@ -169,23 +209,35 @@ impl<K: Key> Keys<K> {
     }
 
     pub fn add(&mut self, key: K, count: u64) {
+        self.add_and_find(key, count);
+    }
+
+    /// Returns the word's slot if it had one already.
+    #[inline(always)]
+    fn add_and_find(&mut self, key: K, count: u64) -> Option<usize> {
         let last = self.slots.len() - 1;
         let home = self.home(key);
         for at in home..home + PROBES_MAX {
             let slot = &mut self.slots[at & last];
-            if slot.0 == key {
+            if slot.0.is(key) {
                 slot.1 += count;
-                return;
+                return Some(at & last);
             }
-            if slot.0 == K::EMPTY {
+            if slot.0.is(K::EMPTY) {
                 *slot = (key, count);
                 self.taken += 1;
                 if is_too_full(self.taken, self.slots.len()) {
                     self.grow();
                 }
-                return;
+                return None;
             }
         }
+        self.add_colliding(key, count);
+        None
+    }
+
+    #[cold]
+    fn add_colliding(&mut self, key: K, count: u64) {
         if self.is_reseeded() {
             *self.overflow.entry(key).or_default() += count;
             return;
@@ -267,7 +319,7 @@ impl<K: Key> Keys<K> {
         let (overflow, first) = (std::mem::take(&mut self.overflow), slots.min(2 * PROBES_MAX));
         let first: Vec<_> = self.slots[..first].iter_mut().map(take).collect();
         let factor = self.factor;
-        self.taken = 0;
+        (self.taken, self.probed) = (0, 0);
         for at in (first.len()..slots).rev() {
             let (key, count) = take(&mut self.slots[at]);
             self.put_back(key, count);
@@ -296,6 +348,15 @@ impl<K: Key> Keys<K> {
             self.grow();
         }
         other.into_counts().for_each(|(key, count)| self.add(key, count));
+    }
+
+    /// Takes over the counts of the words that both tables have.
+    pub fn take_shared(&mut self, other: &mut Keys<K>) {
+        for (key, count) in other.counts_mut() {
+            if let Some(own) = self.count_mut(key) {
+                *own += std::mem::take(count);
+            }
+        }
     }
 
     pub fn into_counts(self) -> impl Iterator<Item = (K, u64)> {

@@ -11,7 +11,7 @@ use super::batch::{Batch, Characters, NeedsScalar, block, blocks, ones};
 use super::characters::Scanner;
 use super::kinds::{CLASSES, Class, Kind, Kinds};
 use super::simd::{Block, ByteSet, LANES, Simd};
-use crate::unspaced::{breaks_between, is_plain_ideograph};
+use crate::unspaced::bigrams;
 
 /// `IN_RUNS` is a constant so that the loop of the mode `unicode` needs no registers for hyphens and characters.
 #[inline(always)]
@@ -70,12 +70,13 @@ impl<const IN_RUNS: bool> Segmenter<IN_RUNS> {
             self.hyphen_before = hyphens >> 63;
         }
         let classes = Classes::of_ascii(block);
-        let ends_in_infix = (classes.between_letters | classes.between_digits) >> 63 != 0;
+        let infixes = classes.between_letters | classes.between_digits;
         // Classifying every ASCII byte is cheaper than a mispredicted branch for each infix.
-        let after = match others.text.get(at + LANES) {
-            Some(0x80..) if ends_in_infix => others.first_of_next(&mut batch.kinds, at)?,
-            Some(byte) => First::of_ascii(*byte),
-            None => First::default(),
+        let next = others.text.get(at + LANES).copied().unwrap_or(b' ');
+        // One branch tests both for an infix in the last byte and for a non-ASCII byte after it.
+        let after = match infixes >> 56 & u64::from(next) & 0x80 {
+            0 => First::of_ascii(next),
+            _ => others.first_of_next(&mut batch.kinds, at)?,
         };
         let BlockMasks { runs, forced, odd, last } = if IS_ASCII {
             let runs = classes.runs(self.before, after);
@@ -255,7 +256,7 @@ impl<'a> NonAscii<'a> {
     }
 
     /// Computes the masks of a block that contains or follows non-ASCII bytes. `high` marks those bytes.
-    #[inline(never)]
+    #[inline(always)]
     #[allow(clippy::too_many_arguments)]
     fn find(
         &mut self,
@@ -280,11 +281,9 @@ impl<'a> NonAscii<'a> {
         }
         let rest = high & !firsts.all;
         let of = |class: Class, before: u64| {
-            let mut bytes = by_class[class as usize] | before & rest;
-            for _ in 0..3 {
-                bytes |= bytes << 1 & rest;
-            }
-            bytes
+            // The carry of the addition clears the continuation bytes that follow these lead bytes.
+            let leads = by_class[class as usize];
+            leads | rest & !rest.wrapping_add(leads << 1 | before)
         };
         classes.letters |= of(Class::Letter, before.letters) | of(Class::Hebrew, 0);
         classes.digits |= of(Class::Digit, before.digits);
@@ -308,20 +307,20 @@ impl<'a> NonAscii<'a> {
     /// Returns the `letters` that certainly start a word. Splitting there leaves fewer and shorter distinct runs.
     #[inline(always)]
     fn parted(&self, letters: u64, at: usize) -> u64 {
-        let ideograph = |at: usize| {
-            let bytes = self.text.get(at..at + 3)?;
-            let bits = bytes.iter().fold(0, |bits, byte| bits << 6 | u32::from(byte % 64));
-            char::from_u32(bits & 0xffff).filter(|letter| bytes[0] >= 0xE3 && is_plain_ideograph(*letter))
-        };
-        let begins_word = |place: &u32| {
-            let start = at + *place as usize;
-            let before = start.checked_sub(3).and_then(ideograph);
+        let Some(bigrams) = (letters != 0).then(bigrams).flatten() else { return 0 };
+        let unit = |bytes: &[u8]| bytes.iter().fold(0u16, |bits, byte| bits << 6 | u16::from(byte % 64));
+        let mut parted = 0;
+        for place in ones(letters) {
+            // The previous character, this one and the next.
+            let around =
+                self.text.get((at + place as usize).wrapping_sub(3)..).and_then(<[u8]>::first_chunk::<9>);
+            let Some(around) = around else { continue };
             // A combining voicing mark turns a kana into a different character.
-            let has_mark = || matches!(self.text.get(start + 3..start + 6), Some([0xE3, 0x82, 0x99 | 0x9A]));
-            before.zip(ideograph(start)).is_some_and(|(before, letter)| breaks_between(before, letter))
-                && !has_mark()
-        };
-        ones(letters).filter(begins_word).fold(0, |parted, place| parted | 1 << place)
+            let has_mark = unit(&around[6..]).wrapping_sub(0x3099) < 2;
+            let breaks = bigrams.breaks_between(unit(&around[..3]), unit(&around[3..6]));
+            parted |= u64::from(breaks & (around[0] >= 0xE3) & !has_mark) << place;
+        }
+        parted
     }
 
     /// Classifies the non-ASCII character after the block at `at`, which ends in an infix.

@@ -147,6 +147,7 @@ impl InstructionSet {
     /// Runs the version of `job` that was compiled for this instruction set.
     pub fn run<J: Job>(self, job: J) -> J::Output {
         match self {
+            #[cfg(not(all(target_arch = "wasm32", target_feature = "simd128")))]
             InstructionSet::Portable => job.run(Portable),
             #[cfg(target_arch = "x86_64")]
             InstructionSet::Sse2 => job.run(Sse2),
@@ -154,8 +155,9 @@ impl InstructionSet {
             InstructionSet::Avx2(avx2) => avx2.run(job),
             #[cfg(target_arch = "x86_64")]
             InstructionSet::Avx512(avx512) => avx512.run(job),
+            // Such a module does not load without SIMD, so a portable copy would only add to the download.
             #[cfg(all(target_arch = "wasm32", target_feature = "simd128"))]
-            InstructionSet::Simd128 => job.run(Simd128),
+            InstructionSet::Portable | InstructionSet::Simd128 => job.run(Simd128),
             #[cfg(target_arch = "aarch64")]
             InstructionSet::Neon => job.run(Neon),
         }
@@ -164,6 +166,7 @@ impl InstructionSet {
 
 /// Without intrinsics.
 #[derive(Clone, Copy, Debug)]
+#[cfg_attr(target_arch = "wasm32", allow(dead_code))]
 pub struct Portable;
 
 impl Simd for Portable {

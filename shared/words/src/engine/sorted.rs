@@ -14,7 +14,7 @@ const RANGE_WORDS_MIN: usize = 10_000;
 impl WordCounts {
     /// Sorts the words into a table.
     pub fn into_table(self, pool: Pool<'_>) -> Table {
-        let WordCounts { mode, lists, sums } = self;
+        let WordCounts { mode, lists, sums, .. } = self;
         let ranges_max = lists.len();
         let lists = each(lists, pool, Sorted::of);
         let ranges = each(ranges(&lists, ranges_max), pool, |range| {

@@ -157,3 +157,11 @@ fn texts_that_are_hard_everywhere_are_counted() {
         check(Mode::Unicode, hard.repeat(20_000).as_bytes());
     }
 }
+
+/// Large tables are filled by another loop, and words far apart are loaded in another way.
+#[test]
+fn a_large_vocabulary_is_counted() {
+    let word = |number: usize| format!("{number} {number}longword{}", " ".repeat(1 + number / 100 % 30));
+    let text: String = (0..60_000).flat_map(|number| [word(number), word(number / 7)]).collect();
+    check(Mode::Ascii, text.as_bytes());
+}

@@ -65,6 +65,14 @@ impl Vocabulary {
                 simd.prefetch(&self.slots, self.home(place.1));
                 count += 1;
             }
+            // A slot leads to an entry, and that to the bytes. Loading each level for all words overlaps the cache misses.
+            for (_, hash) in &ahead[..count] {
+                simd.prefetch(&self.words, self.slots[self.home(*hash)].index as usize);
+            }
+            for (_, hash) in &ahead[..count] {
+                let entry = self.words.get(self.slots[self.home(*hash)].index as usize);
+                simd.prefetch(&self.arena, entry.map_or(0, |entry| entry.start));
+            }
             for &(word, hash) in &ahead[..count] {
                 match self.seed == seed {
                     true => _ = self.add_hashed(word, hash, 1),
@@ -148,6 +156,17 @@ impl Vocabulary {
         match self.place(word, hash(word, self.seed)) {
             Probe::Known(index) => Some(&mut self.words[index as usize].count),
             Probe::Slot(_) | Probe::Overflow => None,
+        }
+    }
+
+    /// Takes over the counts of the words that both tables have.
+    pub fn take_shared(&mut self, other: &mut Vocabulary) {
+        for word in other.words.iter_mut().filter(|word| word.count > 0) {
+            let bytes = &other.arena[word.start..word.start + word.bytes as usize];
+            let hash = if self.seed == other.seed { word.hash } else { hash(bytes, self.seed) };
+            if let Probe::Known(index) = self.place(bytes, hash) {
+                self.words[index as usize].count += std::mem::take(&mut word.count);
+            }
         }
     }
 

@@ -40,6 +40,20 @@ proptest! {
     }
 
     #[test]
+    fn threads_that_share_words_count_each_once(text in text(40), threads in 1usize..7, mode in mode()) {
+        let text = [&text[..], "\nÉté été middle_sized a_word_of_more_than_16_bytes\n".as_bytes()].concat().repeat(3);
+        let (mut counters, mut merger) = (Vec::new(), EdgeMerger::new(mode));
+        for (index, chunk) in (0..).zip(text.chunks(text.len().div_ceil(threads))) {
+            let mut counter = ThreadCounter::new(mode);
+            merger.add(index, counter.count(chunk).unwrap()).unwrap();
+            counters.push(counter);
+        }
+        let (found, expected) = (merger.find(SINGLE_THREAD, counters), count_all(mode, [text]).unwrap());
+        prop_assert_eq!(found.overview(3, SINGLE_THREAD), Overview::of(&expected, 3));
+        prop_assert_eq!(found.into_table(SINGLE_THREAD), expected);
+    }
+
+    #[test]
     fn texts_are_put_together_as_their_tables_are(texts in prop::collection::vec(text(40), 0..6), mode in mode()) {
         let mut threads = [WordCounts::empty(mode), WordCounts::empty(mode)];
         for (number, text) in texts.iter().enumerate() {

@@ -2,7 +2,7 @@
 
 use super::x86::SPACES;
 use crate::engine::batch::{BATCH_BYTES, Lower};
-use crate::engine::lists::{AT_ONCE, Lists};
+use crate::engine::lists::{Lists, WORDS_MAX};
 use crate::engine::simd::{Block, ByteSet, Job, LANES, PLACES, Simd};
 use std::arch::x86_64::*;
 
@@ -15,6 +15,7 @@ impl Avx512 {
         let all = is_x86_feature_detected!("avx512f")
             && is_x86_feature_detected!("avx512bw")
             && is_x86_feature_detected!("avx512vl")
+            && is_x86_feature_detected!("avx512vbmi")
             && is_x86_feature_detected!("avx512vbmi2")
             && is_x86_feature_detected!("bmi1")
             && is_x86_feature_detected!("bmi2")
@@ -24,7 +25,7 @@ impl Avx512 {
     }
 
     pub fn run<J: Job>(self, job: J) -> J::Output {
-        #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi2,bmi1,bmi2,lzcnt,popcnt")]
+        #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,bmi1,bmi2,lzcnt,popcnt")]
         fn compiled_for_it<J: Job>(job: J, avx512: Avx512) -> J::Output {
             job.run(avx512)
         }
@@ -119,38 +120,56 @@ impl Simd for Avx512 {
             let places = _mm512_maskz_compress_epi8(bits, self.load(&ALL_PLACES).0);
             let base = _mm512_set1_epi16(base.cast_signed());
             let first = _mm512_cvtepu8_epi16(_mm512_castsi512_si256(places));
-            let last = _mm512_cvtepu8_epi16(_mm512_extracti64x4_epi64::<1>(places));
             _mm512_storeu_si512(to.as_mut_ptr().cast(), _mm512_add_epi16(first, base));
-            _mm512_storeu_si512(to.as_mut_ptr().add(LANES / 2).cast(), _mm512_add_epi16(last, base));
+            if bits.count_ones() as usize > LANES / 2 {
+                let last = _mm512_cvtepu8_epi16(_mm512_extracti64x4_epi64::<1>(places));
+                _mm512_storeu_si512(to.as_mut_ptr().add(LANES / 2).cast(), _mm512_add_epi16(last, base));
+            }
         }
         bits.count_ones() as usize
     }
 
     #[inline(always)]
     fn sort(self, lower: &Lower, words: &[[u16; 2]], lists: &mut Lists) -> usize {
-        const { assert!(AT_ONCE == 8 && BATCH_BYTES.is_power_of_two() && size_of::<Lower>() >= BATCH_BYTES + 8) };
-        let (eights, rest) = words.as_chunks::<AT_ONCE>();
+        const { assert!(BATCH_BYTES.is_power_of_two() && size_of::<Lower>() >= BATCH_BYTES + 2 * LANES) };
+        let (eights, _) = words[..words.len().min(WORDS_MAX)].as_chunks::<8>();
+        let (short, others) = lists.all();
+        let (mut shorts, mut other) = (0, 0);
         for eight in eights {
-            let (short, others) = lists.next();
-            // Offsets are masked to the batch size and `lower` is padded, so every 8-byte gather is in bounds.
-            let is_short = unsafe {
+            // Read offsets are reduced modulo the batch size, and `lower` is padded. Neither list is longer than the
+            // number of words processed so far, and each iteration writes at most eight more.
+            unsafe {
                 let edges = _mm256_loadu_si256(eight.as_ptr().cast());
                 let wide = _mm512_cvtepu32_epi64(edges);
                 let starts = _mm512_and_si512(wide, _mm512_set1_epi64(BATCH_BYTES as i64 - 1));
                 let lengths = _mm512_sub_epi64(_mm512_srli_epi64::<16>(wide), starts);
-                let bytes = _mm512_i64gather_epi64::<1>(starts, lower.as_ptr().cast());
-                let needless = _mm512_sub_epi64(_mm512_set1_epi64(64), _mm512_slli_epi64::<3>(lengths));
-                let keys = _mm512_and_si512(bytes, _mm512_srlv_epi64(_mm512_set1_epi64(-1), needless));
+                let first = eight[0][0];
+                // Eight words usually lie within two registers, and a permutation is much faster than a gather.
+                let bytes = if usize::from(eight[7][0] - first) + 8 <= 2 * LANES {
+                    let text = lower.as_ptr().add(usize::from(first) % BATCH_BYTES).cast::<__m512i>();
+                    let low_bytes = _mm512_and_si512(self.load(&ALL_PLACES).0, _mm512_set1_epi8(8));
+                    let places =
+                        _mm512_sub_epi8(_mm512_shuffle_epi8(wide, low_bytes), _mm512_set1_epi8(first as i8));
+                    let places = _mm512_add_epi8(places, _mm512_set1_epi64(0x0706_0504_0302_0100));
+                    _mm512_permutex2var_epi8(
+                        _mm512_loadu_si512(text),
+                        places,
+                        _mm512_loadu_si512(text.add(1)),
+                    )
+                } else {
+                    _mm512_i64gather_epi64::<1>(starts, lower.as_ptr().cast())
+                };
+                let beyond = _mm512_sllv_epi64(_mm512_set1_epi64(-1), _mm512_slli_epi64::<3>(lengths));
                 let is_short = _mm512_cmple_epu64_mask(lengths, _mm512_set1_epi64(8));
-                _mm512_storeu_si512(short.as_mut_ptr().cast(), _mm512_maskz_compress_epi64(is_short, keys));
-                _mm256_storeu_si256(
-                    others.as_mut_ptr().cast(),
-                    _mm256_maskz_compress_epi32(!is_short, edges),
-                );
-                is_short
-            };
-            lists.keep(is_short.count_ones(), is_short.count_zeros());
+                let keys = _mm512_maskz_compress_epi64(is_short, _mm512_andnot_si512(beyond, bytes));
+                _mm512_storeu_si512(short.as_mut_ptr().add(shorts).cast(), keys);
+                let kept = _mm256_maskz_compress_epi32(!is_short, edges);
+                _mm256_storeu_si256(others.as_mut_ptr().add(other).cast(), kept);
+                shorts += is_short.count_ones() as usize;
+                other += 8 - is_short.count_ones() as usize;
+            }
         }
-        words.len() - rest.len()
+        lists.keep(shorts, other);
+        eights.len() * 8
     }
 }

@@ -130,7 +130,7 @@ impl Simd for Avx2 {
                 }
             }
         }
-        lists.keep(shorts as u32, other as u32);
+        lists.keep(shorts, other);
         eights.len() * 8
     }
 }
