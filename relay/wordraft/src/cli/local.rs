@@ -2,7 +2,7 @@
 
 use super::failure::Failure;
 use super::input::Input;
-use super::pieces::Pieces;
+use super::pieces::{Claim, Pieces};
 use super::reading::Reading;
 use super::texts::{self, InputResults};
 use indicatif::ProgressBar;
@@ -131,7 +131,7 @@ fn count_text(
     counters: &mut [ThreadCounter],
     progress: &ProgressBar,
 ) -> Result<EdgeMerger, Failure> {
-    let text = SharedCount { input, pieces, merger: Mutex::new(merger), progress };
+    let text = SharedCount { input, pieces, merger: Mutex::new(merger), progress, threads: counters.len() };
     match counters {
         [counter] => text.count(counter)?,
         counters => std::thread::scope(|scope| {
@@ -139,6 +139,10 @@ fn count_text(
                 counters.iter_mut().map(|counter| scope.spawn(|| text.count(counter))).collect();
             threads.into_iter().try_for_each(|thread| thread.join().expect("counting does not panic"))
         })?,
+    }
+    if !pieces.were_utf_8() {
+        // Pieces are missing, so the merger cannot finish. The caller reads the file again in another encoding.
+        return Err(Failure::failed(format!("{} is not UTF-8", input.name())));
     }
     Ok(text.merger.into_inner())
 }
@@ -149,14 +153,15 @@ struct SharedCount<'a> {
     pieces: &'a Pieces,
     merger: Mutex<EdgeMerger>,
     progress: &'a ProgressBar,
+    threads: usize,
 }
 
 impl SharedCount<'_> {
     /// Counts pieces until none are left. An error stops the other threads too.
     fn count(&self, counter: &mut ThreadCounter) -> Result<(), Failure> {
-        let mut buffer = ReadBuffer::new();
+        let (mut claim, mut buffer) = (Claim::new(self.threads), ReadBuffer::new());
         loop {
-            let counted = self.count_next(counter, &mut buffer);
+            let counted = self.count_next(counter, &mut claim, &mut buffer);
             if !matches!(counted, Ok(true)) {
                 self.pieces.end();
                 return counted.map(drop);
@@ -165,8 +170,14 @@ impl SharedCount<'_> {
     }
 
     /// Whether there was another piece.
-    fn count_next(&self, counter: &mut ThreadCounter, buffer: &mut ReadBuffer) -> Result<bool, Failure> {
-        let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
+    fn count_next(
+        &self,
+        counter: &mut ThreadCounter,
+        claim: &mut Claim,
+        buffer: &mut ReadBuffer,
+    ) -> Result<bool, Failure> {
+        let next =
+            self.pieces.next_in(claim, buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
         let Some((index, bytes)) = next else { return Ok(false) };
         self.progress.inc(bytes.len() as u64);
         let edges = counter.count(bytes);

@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 #[cfg(unix)]
 use std::fs::File;
 use std::io::{self, Read};
+use std::ops::Range;
 #[cfg(unix)]
 use std::os::unix::fs::FileExt;
 #[cfg(unix)]
@@ -32,6 +33,33 @@ pub struct Stream {
     /// `None` at the end of the stream, or after [`Pieces::end`].
     source: Option<Box<dyn Read + Send>>,
     next: u64,
+}
+
+/// The pieces that one thread has reserved.
+#[cfg_attr(not(unix), allow(dead_code))]
+pub struct Claim {
+    indices: Range<u64>,
+    threads: u64,
+}
+
+impl Claim {
+    pub fn new(threads: usize) -> Claim {
+        Claim { indices: 0..0, threads: threads as u64 }
+    }
+
+    /// Returns the next index. Claims shrink towards the end, so that the threads finish together (guided self-scheduling).
+    #[cfg(unix)]
+    fn take(&mut self, next: &AtomicU64, pieces: u64) -> u64 {
+        /// Bounds the edges that wait for an earlier piece, and the work after an error.
+        const PIECES_MAX: u64 = (32 << 20) / READ_BYTES as u64;
+        self.indices.next().unwrap_or_else(|| {
+            let left = pieces.saturating_sub(next.load(Ordering::Relaxed));
+            let count = (left / self.threads / 2).clamp(1, PIECES_MAX);
+            let first = next.fetch_add(count, Ordering::Relaxed);
+            self.indices = first + 1..first + count;
+            first
+        })
+    }
 }
 
 /// Checks the assumption that a file is UTF-8. As in encoding detection, only the window after the first non-ASCII byte
@@ -98,10 +126,21 @@ impl Pieces {
 
     /// Reads the next piece, and returns it with its index.
     pub fn next<'a>(&self, buffer: &'a mut ReadBuffer) -> io::Result<Option<(u64, &'a [u8])>> {
+        self.next_in(&mut Claim { indices: 0..0, threads: u64::MAX }, buffer)
+    }
+
+    /// Like [`Pieces::next`], but a thread gets long runs of a file's pieces. Distant parts of a corpus share fewer words
+    /// than adjacent ones, so fewer words are inserted by several threads.
+    #[cfg_attr(not(unix), allow(unused_variables))]
+    pub fn next_in<'a>(
+        &self,
+        claim: &mut Claim,
+        buffer: &'a mut ReadBuffer,
+    ) -> io::Result<Option<(u64, &'a [u8])>> {
         match self {
             #[cfg(unix)]
             Pieces::File { file, bytes, next, utf_8 } => {
-                let index = next.fetch_add(1, Ordering::Relaxed);
+                let index = claim.take(next, bytes.div_ceil(READ_BYTES as u64));
                 let start = index.saturating_mul(READ_BYTES as u64);
                 let piece = &mut buffer[..bytes.saturating_sub(start).min(READ_BYTES as u64) as usize];
                 file.read_exact_at(piece, start).map_err(|error| match error.kind() {
@@ -118,7 +157,7 @@ impl Pieces {
         }
     }
 
-    /// Stops handing out pieces.
+    /// Stops handing out pieces, except those that are claimed already.
     pub fn end(&self) {
         match self {
             #[cfg(unix)]
@@ -252,5 +291,14 @@ mod tests {
         assert!(pieces.next(&mut buffer).unwrap_err().to_string().contains("shortened"));
         pieces.end();
         assert_eq!(pieces.next(&mut buffer).unwrap(), None);
+    }
+
+    #[test]
+    fn claims_cover_every_piece_once_in_shrinking_runs() {
+        let (next, mut claims) = (AtomicU64::new(0), [Claim::new(2), Claim::new(2)]);
+        let mut taken: Vec<u64> = (0..100).map(|turn| claims[turn % 2].take(&next, 100)).collect();
+        assert_eq!(taken[..4], [0, 25, 1, 26]);
+        taken.sort_unstable();
+        assert!(taken.into_iter().eq(0..100));
     }
 }

@@ -107,3 +107,15 @@ fn top_bounds_the_report_and_the_table() {
     assert_eq!(report["min"], serde_json::json!({"word": "a", "count": 1}));
     assert_eq!(report["letters"]["c"], serde_json::json!({"total": 3, "unique": 1}));
 }
+
+/// Other threads have counted later pieces by the time one of them finds the byte.
+#[test]
+fn a_late_byte_that_is_not_utf_8_restarts_the_count() {
+    let (file, lines) = (tempfile::NamedTempFile::new().unwrap(), b"le pain\n".repeat(500_000));
+    std::fs::write(&file, [&lines[..], b"caf\xe9\n", &lines].concat()).unwrap();
+    let output =
+        wordraft(&["count", "--local", "--json", "--threads", "3", file.path().to_str().unwrap()], b"");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!((&report["total"], &report["min"]["word"]), (&2_000_001.into(), &"café".into()));
+}
