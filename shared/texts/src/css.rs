@@ -25,6 +25,9 @@ const STEP_WORK: usize = 32;
 /// The names by which an element's children are counted.
 const CHILD_NAMES_MAX: usize = 64;
 
+/// Parts of the selectors with which common frameworks hide content until their script runs.
+const SHOWN_BY_SCRIPTS: [&str; 4] = ["cloak", ".no-js", ".reveal ", ".impress-"];
+
 /// A compound selector in its context. Selectors that start alike share their steps.
 struct Step {
     /// The step to its left, and the combinator between them.
@@ -98,10 +101,11 @@ impl Styles {
         if !media::applies(media) {
             return Ok(());
         }
-        self.add_rules(&syntax::without_comments(sheet), Context::default())
+        self.add_rules(&syntax::without_comments(sheet), "", Context::default())
     }
 
-    fn add_rules(&mut self, mut rest: &str, context: Context) -> Result<(), Refusal> {
+    /// `parent` holds the selectors of the enclosing style rule, if there is one.
+    fn add_rules(&mut self, mut rest: &str, parent: &str, context: Context) -> Result<(), Refusal> {
         while !rest.is_empty() && context.depth <= limits::CSS_DEPTH_MAX {
             let (prelude, end, after) = cut(rest, b"{;");
             rest = after;
@@ -114,23 +118,23 @@ impl Styles {
             let (name, condition) = syntax::name(prelude.strip_prefix('@').unwrap_or_default());
             match &*name.to_ascii_lowercase() {
                 "media" if media::applies(condition) => {}
+                "media" if condition.contains("calc(") => inner.is_uncertain = true,
                 "supports" if !condition.trim_start().starts_with("not") => {
                     inner.is_uncertain |= condition.contains("(-");
                 }
                 "layer" => inner.is_layered = true,
                 "container" | "scope" => inner.is_uncertain = true,
-                "" => {
-                    self.rules += 1;
-                    let declarations = Declarations::parse(block);
-                    if !declarations.is_empty() {
-                        split(prelude, b",")
-                            .try_for_each(|own| self.add_rule(own, &declarations, context))?;
-                    }
-                    inner.is_uncertain = true;
-                }
+                "" => inner.is_uncertain |= !parent.is_empty(),
                 _ => continue,
             }
-            self.add_rules(block, inner)?;
+            let selectors = if name.is_empty() { prelude } else { parent };
+            let declarations = Declarations::parse(block);
+            if !declarations.is_empty() {
+                self.rules += 1;
+                self.charge(selectors.len())?;
+                split(selectors, b",").try_for_each(|own| self.add_rule(own, &declarations, inner))?;
+            }
+            self.add_rules(block, selectors, inner)?;
         }
         Ok(())
     }
@@ -145,6 +149,7 @@ impl Styles {
         if rest.len() > limits::CSS_SELECTOR_BYTES_MAX {
             return Ok(());
         }
+        context.is_uncertain |= SHOWN_BY_SCRIPTS.iter().any(|name| rest.contains(name));
         while !rest.is_empty() {
             let (source, combinator, next) = cut(rest, b" >+~");
             rest = next;
@@ -171,7 +176,10 @@ impl Styles {
             context.is_uncertain |= self.steps[at].compound.is_uncertain;
             after = Some((at, combinator));
         }
-        if let Some((at, _)) = after {
+        // Without its untested condition, such a selector would show every element.
+        if let Some((at, _)) =
+            after.filter(|(at, _)| !(context.is_uncertain && self.steps[*at].compound.is_universal()))
+        {
             self.steps[at].declarations.merge(&declarations.in_rule(context, specificity, self.rules));
         }
         Ok(())
@@ -257,9 +265,11 @@ impl Styles {
         self.steps.is_empty()
     }
 
-    /// Stops tracking the outermost element, which remains an ancestor of all that follow.
-    pub fn forget_outermost(&mut self) {
-        self.open.pop_front();
+    /// Stops tracking the outermost element. If it `stays_open`, it is an ancestor of all that follow.
+    pub fn forget_outermost(&mut self, stays_open: bool) {
+        if let Some(frame) = self.open.pop_front().filter(|_| !stays_open) {
+            frame.own.iter().for_each(|at| self.steps[*at].open -= 1);
+        }
     }
 }
 

@@ -30,11 +30,12 @@ fn has_feature(feature: &str) -> bool {
     // A range, such as `400px <= width < 900px`.
     let terms = feature.split(['<', '>']);
     let wanted = if feature.contains('<') { Ordering::Less } else { Ordering::Greater };
-    feature.contains(['<', '>'])
-        && terms.clone().zip(terms.skip(1)).all(|(left, right)| {
-            compare(left, right)
-                .is_some_and(|order| order == wanted || order.is_eq() && right.starts_with('='))
-        })
+    matches!(feature, "hover" | "pointer" | "color")
+        || feature.contains(['<', '>'])
+            && terms.clone().zip(terms.skip(1)).all(|(left, right)| {
+                compare(left, right)
+                    .is_some_and(|order| order == wanted || order.is_eq() && right.starts_with('='))
+            })
 }
 
 fn compare(left: &str, right: &str) -> Option<Ordering> {

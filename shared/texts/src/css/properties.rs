@@ -71,15 +71,20 @@ impl Declarations {
     }
 
     pub(super) fn in_rule(&self, context: Context, specificity: u64, position: usize) -> Declarations {
-        Declarations(self.0.map(|own| {
-            let (Priority { is_important, .. }, effect) = own?;
+        Declarations(std::array::from_fn(|at| {
+            let (Priority { is_important, .. }, effect) = self.0[at]?;
             let priority = Priority {
                 is_important,
                 wins_by_layer: context.is_layered == is_important,
                 specificity,
                 position,
             };
-            (!context.is_uncertain || effect != Display::None).then_some((priority, effect))
+            // An uncertain rule neither hides text nor separates words.
+            match (context.is_uncertain, at, effect) {
+                (true, _, Display::None) | (true, 2, _) => None,
+                (true, 0, _) => Some((priority, Display::Inline)),
+                _ => Some((priority, effect)),
+            }
         }))
     }
 

@@ -135,6 +135,10 @@ impl Compound {
         })
     }
 
+    pub fn is_universal(&self) -> bool {
+        self.tests.is_empty()
+    }
+
     /// Adds the comparisons that it takes to `work`.
     pub fn matches(&self, subject: &Subject<'_>, work: &mut usize) -> bool {
         self.tests.iter().all(|test| {

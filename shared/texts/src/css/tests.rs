@@ -43,10 +43,22 @@ fn the_cascade_decides_between_rules() {
         ("@import 'a'; p{content:'}/*'} /* ' */ i{display:none}", "a"),
         ("p{display:flex}", "a b"),
         ("i{display:block}", "a b"),
+        (".nav{i{display:block}}", "ab"),
+        ("i{display:none} :where(.nav a){display:flex}", "a"),
+        ("i{display:none} i{@media (width>=48rem){display:inline}}", "ab"),
+        ("i{display:none} @media (min-width:calc(40em + 1px)){i{display:inline}}", "ab"),
     ] {
         assert_eq!(words(sheet, "<p class=a>a<i>b</i></p>"), expected, "{sheet}");
     }
     assert_eq!(words("", "<template><style>p{display:none}</style></template><p>a"), "a");
+}
+
+#[test]
+fn styles_do_not_lose_or_split_what_a_reader_sees() {
+    assert_eq!(words("[v-cloak]{display:none}", "<div v-cloak>a</div>"), "a");
+    assert_eq!(words("b{float:left;display:block}", "<p><b>T</b>he <b>A</b><b>B</b>"), "The A B");
+    let deep = format!("<div class=menu>{}</div><p>a", "<font>".repeat(70));
+    assert_eq!(words(".menu p{display:none}", &deep), "a");
 }
 
 #[test]

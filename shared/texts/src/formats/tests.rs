@@ -67,6 +67,11 @@ fn a_play_is_a_text_and_a_table() {
 #[test]
 fn other_xml_is_read_by_its_text() {
     check(
+        "a.svg",
+        "<svg><text x='0 5.56 8.34 11.12 16.68'>often</text><textArea>seen</textArea></svg>",
+        "often seen",
+    );
+    check(
         "a.xml",
         "<!DOCTYPE a [<!ENTITY c 'caf&eacute;'>]><a><item>&c;s</item><item>R & D</item></a>",
         "cafés|R & D",

@@ -11,7 +11,9 @@ pub fn restore(text: String, positions: &str) -> String {
     }
     let advances = || text.chars().zip(positions.windows(2).map(|pair| pair[1] - pair[0]));
     let narrowest = advances().map(|own| own.1).fold(f32::MAX, f32::min);
-    let is_monospaced = advances().all(|own| (own.1 / narrowest + 0.02).fract() < 0.04);
+    // Helvetica's widths are near multiples too, but only its narrow letters have the smallest.
+    let is_monospaced = advances().all(|own| (own.1 / narrowest + 0.02).fract() < 0.04)
+        && advances().any(|(letter, advance)| typical_width(letter) > 0.4 && advance < 1.5 * narrowest);
     let width = |letter| if is_monospaced { 0.6 } else { typical_width(letter) };
     let font_size =
         (positions[text.len() - 1] - positions[0]) / advances().map(|own| width(own.0)).sum::<f32>();

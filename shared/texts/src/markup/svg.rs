@@ -84,7 +84,7 @@ impl Drawing {
         let declaration = |name| Some(format!("{name}:{};", value(name)?));
         let defaults: String = ["display", "visibility"].into_iter().filter_map(declaration).collect();
         let display = self.styles.enter(name, &attributes, &defaults)?.display;
-        let is_label = matches!(name, "text" | "foreignobject" | "flowpara");
+        let is_label = matches!(name, "text" | "foreignobject" | "flowpara" | "flowdiv" | "textarea");
         let is_block = display != Display::None
             && (is_label || html::is_block(name) || name != "tspan" && display != Display::Inline);
         if is_block {

@@ -17,9 +17,20 @@ const HIDDEN: u32 = 1 << 1 | 1 << 5;
 const PASSWORD: u32 = 1 << 13;
 
 /// Whether the document asks viewers to redraw its fields, as it does after a program has changed only their values.
+/// The appearances are still used if a drawn value is not stored as one string.
 pub fn has_stale_appearances(pdf: &Pdf) -> bool {
+    let annotations = pdf.pages().iter().filter_map(|page| page.raw().get::<Array<'_>>("Annots"));
+    let would_be_lost = |field: Dict<'_>| {
+        field.contains_key("V")
+            && field.get::<Name<'_>>("V").is_none()
+            && field.get::<Name<'_>>("FT").is_none_or(|kind| kind.as_str() != "Sig")
+            && field.get::<u32>("F").unwrap_or(0) & HIDDEN == 0
+            && draws_text(&field, false)
+            && undrawn_value(&field, true).is_none()
+    };
     let catalog = pdf.xref().get::<Dict<'_>>(pdf.xref().root_id());
     catalog.and_then(|catalog| catalog.get::<Dict<'_>>("AcroForm")?.get("NeedAppearances")) == Some(true)
+        && !annotations.into_iter().any(|fields| fields.iter().any(would_be_lost))
 }
 
 /// Returns the values on each page that no appearance stream draws.
