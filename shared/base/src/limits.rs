@@ -299,6 +299,9 @@ pub const TEXT_RECORD_BYTES_MAX: usize = 32 << 20;
 /// Attributes of one HTML tag. Checking them for duplicates takes quadratic time. In SVG, further ones are ignored.
 pub const HTML_ATTRIBUTES_MAX: usize = 2048;
 
+/// Tags of one page that have more than an eighth of [`HTML_ATTRIBUTES_MAX`]. A missing quote makes one; only a bomb has many.
+pub const HTML_LONG_TAGS_MAX: usize = 100;
+
 /// The start of a web page within which a style sheet also applies to the elements before it.
 pub const HTML_LOOKAHEAD_BYTES: usize = 2 << 20;
 

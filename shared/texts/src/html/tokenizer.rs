@@ -34,6 +34,10 @@ pub fn lay_out(text: &mut Decoded<impl Read>, out: &mut dyn Layout) -> Result<()
                 let max = format!("{} attributes", limits::HTML_ATTRIBUTES_MAX);
                 return Err(Refusal::TooLarge { what: "HTML tag", max });
             }
+            if ahead.long_tags > limits::HTML_LONG_TAGS_MAX {
+                let max = format!("{} tags with hundreds of attributes", limits::HTML_LONG_TAGS_MAX);
+                return Err(Refusal::TooLarge { what: "web page", max });
+            }
             page.styles.allow(slice.len());
             bytes = bytes.saturating_add(slice.len());
             if bytes > limits::HTML_LOOKAHEAD_BYTES {
@@ -59,6 +63,7 @@ struct Ahead {
     has_advanced: bool,
     /// The most attributes of any tag.
     attributes: usize,
+    long_tags: usize,
 }
 
 impl Ahead {
@@ -99,6 +104,7 @@ impl TokenSink for Sink {
             Token::TagToken(tag) => {
                 ahead.is_xml.get_or_insert(false);
                 ahead.attributes = ahead.attributes.max(tag.attrs.len());
+                ahead.long_tags += usize::from(tag.attrs.len() > limits::HTML_ATTRIBUTES_MAX / 8);
                 let is_template = usize::from(&*tag.name == "template");
                 if tag.kind == TagKind::EndTag {
                     ahead.sheets.extend(ahead.open_sheet.take());
