@@ -289,7 +289,8 @@ impl CellSeparator {
         let skipped = self.skipped_bytes.min(piece.len());
         self.skipped_bytes -= skipped;
         let mut converted = Vec::with_capacity(piece.len() * 2);
-        for mut byte in piece[skipped..].iter().copied() {
+        let mut rest = &piece[skipped..];
+        while let Some(mut byte) = rest.split_off_first().copied() {
             self.at = match (self.at, byte) {
                 (CsvState::Quoted, b'"') => CsvState::Closed,
                 (CsvState::Start | CsvState::Closed, b'"') => CsvState::Quoted,
@@ -306,6 +307,12 @@ impl CellSeparator {
                 _ => CsvState::Middle,
             };
             converted.push(if byte == base::RECORD_BOUNDARY { b' ' } else { byte });
+            if matches!(self.at, CsvState::Middle | CsvState::Quoted) {
+                let is_special = |byte: &u8| (*byte <= b'\r') | (*byte == b'"') | (*byte == self.delimiter);
+                let ordinary;
+                (ordinary, rest) = rest.split_at(rest.iter().position(is_special).unwrap_or(rest.len()));
+                converted.extend_from_slice(ordinary);
+            }
         }
         converted
     }
