@@ -152,7 +152,11 @@ fn refused(name: &str, message: String, hint: &str) -> RefusedFile {
 
 fn not_loaded(name: &str, why: &str) -> RefusedFile {
     let message = format!("the reader for this file type could not be loaded ({why})");
-    refused(name, message, "check that the relay is reachable, and add the file again")
+    // Browsers load workers only from the page's own origin.
+    match super::relays::moved_to() {
+        Some(relay) => refused(name, message, &format!("open {relay}, and add the file there")),
+        None => refused(name, message, "check that the relay is reachable, and add the file again"),
+    }
 }
 
 /// The worker for files.

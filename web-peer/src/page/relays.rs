@@ -20,6 +20,11 @@ pub fn set_current(origin: &str) {
     CURRENT.set(Some(origin.to_owned()));
 }
 
+/// The relay that the page uses, if that is not the one that has served it.
+pub fn moved_to() -> Option<String> {
+    current().filter(|current| RoomAddress::here().is_ok_and(|place| place.origin != *current))
+}
+
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub relays: Relays,
@@ -35,7 +40,7 @@ pub fn Moved(Props { relays }: &Props) -> Html {
     html! {
         <div class="trouble" id="moved">
             <p>
-                { "This tab lost its server and has moved to another. You can keep working. If a reload fails, open " }
+                { "This tab lost its server and has moved to another. You can keep working. If a file or a reload fails, open " }
                 <a href={place.at(&current).link(place.pass())} target="_blank">{ current.clone() }</a>{ "." }
             </p>
             <button onclick={move |_: MouseEvent| closed_at.set(current.clone())}>{ "Close" }</button>

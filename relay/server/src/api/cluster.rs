@@ -45,7 +45,7 @@ pub struct ClusterView {
     /// Members that a manager has removed and blocked.
     #[serde(default)]
     pub blocked: Vec<BlockedView>,
-    /// The relays that this one knows, including itself. Empty in events, and in a node's own API.
+    /// The relays that this one knows, including itself. Empty in a node's own API.
     #[serde(default)]
     pub relays: Vec<RelayView>,
 }

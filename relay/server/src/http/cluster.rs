@@ -16,7 +16,7 @@ use axum::extract::State;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use base::ids::NodeId;
+use base::ids::{NodeId, RoomName};
 use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
 use relay::entrance::{Entrance, Origin};
@@ -34,18 +34,22 @@ pub async fn show(
     State(state): State<Shared>,
     _: NoParameters,
 ) -> ApiResult<Json<ClusterView>> {
-    let view: ClusterView = access.node.cluster().await?.into();
-    let mut own = if access.room == state.room { stopped(&state.nodes).await } else { Vec::new() };
-    if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(&access.room)) {
+    Ok(Json(complete(access.node.cluster().await?.into(), &access.room, &state).await))
+}
+
+/// Adds what only this server knows to a node's view: the relays, and its own problems.
+pub async fn complete(view: ClusterView, room: &RoomName, state: &Shared) -> ClusterView {
+    let mut own = if *room == state.room { stopped(&state.nodes).await } else { Vec::new() };
+    if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(room)) {
         own.push(room_claimed());
     }
-    let mesh = state.hub.as_ref().map(|hub| hub.mesh_status(&access.room));
+    let mesh = state.hub.as_ref().map(|hub| hub.mesh_status(room));
     own.extend(mesh.iter().flat_map(|mesh| relays::problems(mesh, view.cluster.is_some())));
     let relays = mesh.into_iter().flat_map(|mesh| mesh.relays).map(RelayView::from).collect();
     let warnings = view.warning.into_iter().chain(own.iter().map(|problem| problem.message.clone()));
     let warning = Some(warnings.collect::<Vec<_>>().join(" ")).filter(|warning| !warning.is_empty());
     let problems = own.into_iter().chain(view.problems).collect();
-    Ok(Json(ClusterView { warning, problems, relays, ..view }))
+    ClusterView { warning, problems, relays, ..view }
 }
 
 /// Nodes of this process that have ended, and why.

@@ -1,11 +1,11 @@
 //! Streams a node's events: as server-sent events for programs, and in a binary format for view-only pages.
 
-use super::Shared;
 use super::access::{Access, Id, without_passages};
 use super::description::Binary;
 use super::error::ApiResult;
 use super::first_release::Sender;
 use super::query::NoParameters;
+use super::{Shared, cluster};
 use crate::api::{ClusterView, DocumentView, Happened, JobView, ProgressView, StateView};
 use crate::driver::NodeHandle;
 use axum::body::{Body, Bytes};
@@ -13,17 +13,19 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
-use base::ids::JobId;
+use base::ids::{JobId, RelayId};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{Event, stream as frames};
 use node::state_machine::{Document, Job};
 use node::wire::host::RELAYS_HEADER;
+use relay::broker::RelayState;
 use serde::Serialize;
 use std::convert::Infallible;
+use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::time::timeout;
+use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 
 const LOG: &str = "relay::http::events";
 
@@ -119,27 +121,66 @@ impl JobWatch {
     get, path = "/cluster/events", tag = "cluster", operation_id = "follow_cluster",
     responses((status = 200, body = String, content_type = "text/event-stream")),
 )]
-pub async fn of_cluster(access: Access, _: NoParameters) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
+pub async fn of_cluster(
+    access: Access,
+    State(state): State<Shared>,
+    _: NoParameters,
+) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
     let events = access.node.events();
-    let first = Some(Event::Cluster(Box::new(access.node.cluster().await?)));
-    let stream =
-        futures_util::stream::unfold((access.node, events, first), |(node, mut events, first)| async move {
-            let mut next = first;
-            loop {
-                if let Some(item) = next.take().and_then(to_sse) {
-                    return Some((Ok(item), (node, events, None)));
-                }
-                next = match next_event(&node, &mut events).await {
-                    Ok(event) => Some(event),
+    let first = access.node.cluster().await?.into();
+    let mut check = interval(RELAY_CHECK_INTERVAL);
+    check.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut watch = ClusterWatch { access, state, events, check, relays: Vec::new() };
+    let first = stream::iter([Ok(watch.cluster_event(first).await)]);
+    Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
+}
+
+/// Nodes know nothing of relays, so no event reports that one has come or gone.
+const RELAY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+struct ClusterWatch {
+    access: Access,
+    state: Shared,
+    events: Receiver<Event>,
+    check: Interval,
+    /// The relays in the latest `cluster` event, with their states and numbers of members.
+    relays: Vec<(RelayId, Discriminant<RelayState>, usize)>,
+}
+
+impl ClusterWatch {
+    async fn next(mut self) -> Option<(SseItem, ClusterWatch)> {
+        loop {
+            let view = tokio::select! {
+                event = next_event(&self.access.node, &mut self.events) => match event {
+                    Ok(Event::Cluster(view)) => Some(*view),
+                    Ok(event) => match to_sse(event) {
+                        Some(item) => return Some((Ok(item), self)),
+                        None => None,
+                    },
                     // A fresh view of the cluster replaces the missed events.
-                    Err(RecvError::Lagged(_)) => {
-                        node.cluster().await.ok().map(|view| Event::Cluster(Box::new(view)))
-                    }
+                    Err(RecvError::Lagged(_)) => self.access.node.cluster().await.ok(),
                     Err(RecvError::Closed) => return None,
-                };
+                },
+                _ = self.check.tick() => match self.current_relays() == self.relays {
+                    true => None,
+                    false => self.access.node.cluster().await.ok(),
+                },
+            };
+            if let Some(view) = view {
+                return Some((Ok(self.cluster_event(view.into()).await), self));
             }
-        });
-    Ok(Sse::new(stream).keep_alive(KeepAlive::default()))
+        }
+    }
+
+    async fn cluster_event(&mut self, view: ClusterView) -> sse::Event {
+        self.relays = self.current_relays();
+        event("cluster", &cluster::complete(view, &self.access.room, &self.state).await)
+    }
+
+    fn current_relays(&self) -> Vec<(RelayId, Discriminant<RelayState>, usize)> {
+        let relays = self.state.hub.iter().flat_map(|hub| hub.mesh_status(&self.access.room).relays);
+        relays.map(|relay| (relay.relay, discriminant(&relay.state), relay.members)).collect()
+    }
 }
 
 /// The next event, or `Closed` once the node has stopped. The channel itself stays open while any handle exists.
@@ -154,7 +195,6 @@ pub async fn next_event(node: &NodeHandle, events: &mut Receiver<Event>) -> Resu
 
 fn to_sse(happened: Event) -> Option<sse::Event> {
     match happened {
-        Event::Cluster(view) => Some(event("cluster", &ClusterView::from(*view))),
         Event::Progress(jobs) => {
             Some(event("progress", &jobs.iter().map(ProgressView::from).collect::<Vec<_>>()))
         }
@@ -164,7 +204,7 @@ fn to_sse(happened: Event) -> Option<sse::Event> {
         Event::JobForgotten(id) => Some(event("forgotten", &serde_json::json!({"job": id}))),
         Event::Fields(texts) => Some(event("fields", &texts)),
         Event::Happened(happening) => Some(event("happened", &Happened::from(happening))),
-        Event::Fatal(_) => None,
+        Event::Cluster(_) | Event::Fatal(_) => None,
     }
 }
 

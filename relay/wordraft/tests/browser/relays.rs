@@ -35,6 +35,7 @@ async fn a_page_keeps_working_when_its_machine_is_dead() {
     // A question goes to the other relay, and the views need nothing from the dead one.
     tab.type_into(".search input", "rose\n").await;
     tab.element("#concordance tr[dir]").await;
+    add_files_without_workers(&tab).await;
     tab.click("#to-keys").await;
     tab.until("document.querySelector('#keys')?.innerText.includes('moved')", PATIENCE).await;
     tab.click("#to-cluster").await;
@@ -45,6 +46,20 @@ async fn a_page_keeps_working_when_its_machine_is_dead() {
 
     let elsewhere = tab.run("return document.querySelector('#moved a').href").await;
     browser.open(elsewhere.as_str().unwrap()).await.joined().await;
+}
+
+/// The tab cannot load workers from its dead relay. The others count its plain text, and it says where to add other files.
+async fn add_files_without_workers(tab: &Tab) {
+    let folder = tempfile::tempdir().unwrap();
+    let files = [("field.txt", "green grass"), ("wood.html", "<p>tall trees</p>")].map(|(name, text)| {
+        let path = folder.path().join(name);
+        std::fs::write(&path, text).unwrap();
+        path
+    });
+    tab.drop_files("#drop", &[&files[0], &files[1]]).await;
+    tab.until("document.querySelector('#total-words')?.textContent == '7'", PATIENCE).await;
+    let (problem, elsewhere) = (tab.text(".problem").await, tab.text("#moved a").await);
+    assert!(problem.contains("wood.html") && problem.contains(&elsewhere), "{problem}");
 }
 
 #[tokio::test]

@@ -1,11 +1,12 @@
 //! The maintenance of several relays, as `docs/relays.md` describes it.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use testkit::cluster::PATIENCE;
 use testkit::machine::{self, Machine, SECRET, leader, start_all};
-use testkit::{Cluster, TestNode, TestRelay, until, wordraft, wordraft_binary};
+use testkit::{Cluster, Process, TestNode, TestRelay, until, wordraft, wordraft_binary};
 
 fn text(path: &Path) -> &str {
     path.to_str().expect("a path of ASCII")
@@ -40,6 +41,20 @@ async fn a_relay_that_is_away_is_shown_until_it_is_removed() {
     })
     .await;
     second.cluster().see("two relays", |view| view["relays"].as_array().unwrap().len() == 2).await;
+}
+
+#[tokio::test]
+async fn a_watched_status_follows_a_relay_that_has_no_members() {
+    let [first] = start_all([Machine::local()]).await;
+    let mut command = Command::new(wordraft_binary());
+    command.args(["status", "--watch", "--relay", &first.link()]);
+    let mut status = Process::start("status", command);
+    status.logged("the first status", |line| line.contains("1 online").then_some(())).await;
+    let mut second = Machine::local();
+    second.start(&["--join", &first.link(), "--nodes", "0"]);
+    status.logged("the second relay", |line| line.contains(" linked ").then_some(())).await;
+    second.process().kill();
+    status.logged("its failure", |line| line.contains("is away").then_some(())).await;
 }
 
 #[tokio::test]
