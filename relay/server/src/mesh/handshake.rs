@@ -3,8 +3,8 @@
 //! Both send a [`Greeting`]. The dialling relay then sends its [`Credentials`], and the other answers with its own only if they are
 //! valid, so that a stranger gets nothing to guess the secret from.
 
+use super::Mesh;
 use super::socket::Socket;
-use super::{Mesh, Source};
 use base::codec::{self, DecodeError};
 use base::ids::{Hash, RelayId, RoomName};
 use base::limits;
@@ -95,7 +95,7 @@ impl Mesh {
             return Ok(None);
         }
         let linked = self.verify(&receive(socket).await?, &other, &own).and_then(|()| {
-            self.found_address(Source::Dialled, other.address.clone());
+            self.was_dialled_at(&other.address);
             match self.hub.link(other.relay(), false) {
                 Ok(link) => Ok(Some((other.relay(), link))),
                 Err(Refusal::AlreadyConnected | Refusal::ShuttingDown) => Ok(None),

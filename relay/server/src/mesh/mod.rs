@@ -81,6 +81,10 @@ pub(crate) fn id_of(identity: &Identity) -> RelayId {
     RelayId::from_bytes(*identity.id().as_bytes())
 }
 
+fn is_local(address: &str) -> bool {
+    address.split_once("://").is_some_and(|(_, host)| is_loopback(host))
+}
+
 impl Mesh {
     pub fn new(options: MeshOptions, hub: Arc<Hub>) -> Arc<Mesh> {
         let handshakes = FairShare::new(limits::HANDSHAKES_MAX);
@@ -99,8 +103,7 @@ impl Mesh {
     fn found_address(&self, source: Source, address: String) {
         let mut known = self.address_source.lock();
         // A relay on the same machine may use the loopback address, which is useless to all others.
-        let is_local = address.split_once("://").is_some_and(|(_, host)| is_loopback(host));
-        let is_useless = known.is_some() && is_local && !self.options.listen.ip().is_loopback();
+        let is_useless = known.is_some() && is_local(&address) && !self.options.listen.ip().is_loopback();
         if *known < Some(source) && !is_useless && address.len() <= limits::ADDRESS_BYTES_MAX {
             *known = Some(source);
             self.hub.set_address(address, self.options.public.clone());
@@ -172,6 +175,16 @@ impl Mesh {
         let is_name =
             address.parse::<Url>().is_ok_and(|url| url.domain().is_some_and(|name| !is_loopback(name)));
         self.options.join == [address] && (is_name || self.options.public.as_deref() == Some(address))
+    }
+
+    /// Another relay has reached this one at `address`. That counts as an answer from there, because behind a forwarded port, a relay often
+    /// cannot reach itself. A loopback address may mean something else on the other machine.
+    fn was_dialled_at(&self, address: &str) {
+        self.found_address(Source::Dialled, address.to_owned());
+        let is_in_join = self.options.join.iter().any(|named| named == address);
+        if is_in_join && !is_local(address) && !self.may_be_shared(address) {
+            self.hub.reached(address, self.hub.gate().relay);
+        }
     }
 
     /// Returns the relay at this address, and a new link to it, unless it is this relay or has a link already.

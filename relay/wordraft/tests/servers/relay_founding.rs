@@ -3,7 +3,8 @@
 use crate::disturbance::number;
 use futures_util::StreamExt as _;
 use testkit::machine::{self, Machine, leader, start_all};
-use testkit::wordraft;
+use testkit::network::{is_inside, run_inside};
+use testkit::{Network, wordraft};
 
 /// Starts three machines at once, `FIRST_STARTS` times. `named`: the machines in each one's `--join`.
 async fn start_together(named: [&[usize]; 3]) {
@@ -35,6 +36,20 @@ async fn machines_that_name_the_first_found_one_cluster() {
 #[tokio::test]
 async fn machines_with_the_same_list_found_one_cluster() {
     start_together([&[0, 1, 2]; 3]).await;
+}
+
+/// As behind a forwarded port without hairpin NAT.
+#[test]
+fn machines_that_cannot_reach_their_own_address_found_one_cluster() {
+    if !is_inside() {
+        return run_inside(machines_that_cannot_reach_their_own_address_found_one_cluster);
+    }
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
+        let network = Network::new();
+        let hosts = [2, 3, 4].map(|number| network.host(number));
+        hosts.iter().for_each(|host| host.cut_from(&[host.address]));
+        start_all(hosts.map(Machine::on)).await;
+    });
 }
 
 #[tokio::test]
