@@ -20,7 +20,7 @@ pub const PART_BYTES: usize = 4 << 20;
 /// A part from a slow pipe is sent after this time, because the cluster aborts uploads that idle for two minutes.
 const PART_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// How often an upload is started if the relay keeps losing acknowledged parts.
+/// How often an upload in parts is started before the text is sent in one request.
 const ATTEMPTS_MAX: usize = 3;
 
 /// The API's error code for an unknown upload.
@@ -68,7 +68,8 @@ pub async fn send<P: ByteStream>(
             Err(_) if part.first == 0 => {
                 return transfer.send_whole(pieces_of(&part, 0).chain(pieces)).await;
             }
-            Err(failure) if attempts == ATTEMPTS_MAX => return Err(failure),
+            // A load balancer may send each part to another relay.
+            Err(_) if attempts == ATTEMPTS_MAX => return transfer.send_whole(open()?).await,
             // The relay has lost its folder, or the upload has expired.
             Err(_) => {
                 attempts += 1;
@@ -259,9 +260,20 @@ mod tests {
         let take = put(async move |headers: HeaderMap, part: Bytes| {
             relay.lock().take(headers["content-range"].to_str().unwrap(), &part)
         });
-        let server = serve("/api/v1/rooms/lobby/uploads/{name}", take).await;
+        let server = serve([("/api/v1/rooms/lobby/uploads/{name}", take)]).await;
         assert_eq!(send_text(server, 8).await.first.document.name, TEXT);
         assert_eq!(state.lock().attempts, 2);
+    }
+
+    #[tokio::test]
+    async fn a_text_is_sent_whole_if_each_part_reaches_another_relay() {
+        let take = put(async |headers: HeaderMap, part: Bytes| {
+            Forgetful { text: Vec::new(), attempts: 1 }
+                .take(headers["content-range"].to_str().unwrap(), &part)
+        });
+        let add = post(async |text: String| Json(added(&text)));
+        let routes = [("/api/v1/rooms/lobby/uploads/{name}", take), ("/api/v1/rooms/lobby/documents", add)];
+        assert_eq!(send_text(serve(routes).await, 8).await.first.document.name, TEXT);
     }
 
     #[tokio::test]
@@ -275,16 +287,16 @@ mod tests {
             let pieces = [Ok(added(&text).to_string()), Err(std::io::Error::other("the relay is killed"))];
             Body::from_stream(futures_util::stream::iter(pieces).skip(usize::from(is_first)).take(1))
         });
-        let server = serve("/api/v1/rooms/lobby/documents", add).await;
+        let server = serve([("/api/v1/rooms/lobby/documents", add)]).await;
         assert_eq!(send_text(server, 1000).await.first.document.name, TEXT);
         let keys = keys.lock();
         assert!(keys.len() == 2 && keys[0] == keys[1], "{keys:?}");
     }
 
-    async fn serve(path: &str, route: MethodRouter) -> String {
+    async fn serve<const N: usize>(routes: [(&str, MethodRouter); N]) -> String {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let origin = format!("http://{}", listener.local_addr().unwrap());
-        let routes = Router::new().route(path, route);
+        let routes = routes.into_iter().fold(Router::new(), |all, (path, route)| all.route(path, route));
         tokio::spawn(async move { axum::serve(listener, routes).await });
         origin
     }
@@ -292,7 +304,7 @@ mod tests {
     #[tokio::test]
     async fn a_relay_that_knows_no_parts_gets_the_text_as_a_whole() {
         let add = post(async |text: String| Json(added(&text)));
-        let server = serve("/api/v1/rooms/lobby/documents", add).await;
+        let server = serve([("/api/v1/rooms/lobby/documents", add)]).await;
         assert_eq!(send_text(server, 10).await.first.document.name, TEXT);
     }
 }
