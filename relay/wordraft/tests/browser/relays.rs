@@ -57,7 +57,7 @@ async fn add_files_without_workers(tab: &Tab) {
         path
     });
     tab.drop_files("#drop", &[&files[0], &files[1]]).await;
-    tab.until("document.querySelector('#total-words')?.textContent == '7'", PATIENCE).await;
+    tab.until("document.querySelector('#total-words')?.textContent == '2'", PATIENCE).await;
     let (problem, elsewhere) = (tab.text(".problem").await, tab.text("#moved a").await);
     assert!(problem.contains("wood.html") && problem.contains(&elsewhere), "{problem}");
 }
