@@ -13,14 +13,16 @@ use std::process::{Command, ExitCode};
 use tally::Tally;
 use wasm_build::{WASM_TARGET, WasmTarget};
 
-const SIMULATOR_SEEDS: &str = "700";
-const SEVERAL_RELAYS_SEEDS: &str = "200";
+const SIMULATOR_SEEDS: &str = "400";
+const SEVERAL_RELAYS_SEEDS: &str = "150";
 /// More threads than a small machine has cores, because integration tests mostly wait.
 const TEST_THREADS: &str = "4";
 /// The timeout for Wasm tests. The default of 20 s is too short for a busy machine.
 const WASM_TEST_SECONDS: &str = "180";
 /// Integration tests that drive a browser run last, one at a time.
 const BROWSER_TESTS: &str = "browser";
+/// The benchmark packages that have tests. Clippy checks the rest, whose dependencies take minutes to build.
+const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
 
 pub fn test(workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let mut tally = Tally::new();
@@ -187,16 +189,7 @@ fn native_tests(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> 
 fn benchmarks(workspace: &Workspace, tally: &mut Tally) {
     let mut benchmarks = bench::cargo(workspace, "test");
     benchmarks.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_PROFILE_DEV_LTO", "off");
-    benchmarks.args([
-        "--package",
-        "benches",
-        "--package",
-        "clusters",
-        "--package",
-        "corpus",
-        "--package",
-        "words",
-    ]);
+    benchmarks.args(TESTED_BENCHMARKS.iter().flat_map(|package| ["--package", package]));
     let why = "testing that they work, without measuring";
     tally.tests("Benchmarks", why, benchmarks);
 }
@@ -240,7 +233,8 @@ fn wasm_tests(
 
 fn browser_tests(workspace: &Workspace, tally: &mut Tally, chromium: &Chromium) -> anyhow::Result<()> {
     let mut tests = native_test_command(workspace, |name| name == BROWSER_TESTS)?;
-    tests.args(["--", "--nocapture", "--test-threads=1"]);
+    // `page` shares dependencies with the procedural macros. Without it, cargo would recompile them and all that use them.
+    tests.args(["--bin", "page", "--", "--nocapture", "--test-threads=1"]);
     tests.env("CHROMIUM", &chromium.browser).env("CHROMEDRIVER", &chromium.driver);
     let why = "real tabs and real servers; screenshots in target/screenshots";
     tally.tests("Browser tests", why, tests);

@@ -1,8 +1,8 @@
 //! Counting on a cluster beside `wordraft count --local`: how long it takes, and what each process takes in memory.
 
-use crate::figures::{median, percentile};
 use crate::wordraft::{Layout, Wordraft};
 use anyhow::{Context, ensure};
+use others::figures::{median, percentile};
 use others::measure::{self, Cost};
 use serde_json::{Value, json};
 use std::path::Path;

@@ -2,10 +2,10 @@
 
 use crate::client::Client;
 use crate::etcd::Etcd;
-use crate::figures::{median, milliseconds, percentile};
 use crate::servers::{MEMBERS, Servers};
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
+use others::figures::{median, milliseconds, percentile};
 use std::time::{Duration, Instant};
 use testkit::cluster::PATIENCE;
 use testkit::network::{CENTRE, Host};

@@ -5,7 +5,6 @@ mod client;
 mod counting;
 mod etcd;
 mod failover;
-mod figures;
 mod growth;
 mod questions;
 mod servers;

@@ -1,11 +1,11 @@
 //! Questions about stored texts, to each member in turn: while all are online, and while one of them is killed.
 
 use crate::counting::store;
-use crate::figures::percentile;
 use crate::servers::MEMBERS;
 use crate::wordraft::{Layout, Wordraft};
 use anyhow::{Context, ensure};
 use http::Method;
+use others::figures::percentile;
 use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _, Seek as _, Write as _};

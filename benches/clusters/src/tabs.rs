@@ -1,9 +1,9 @@
 //! Three tabs of a real Chromium are the cluster. Writes through what scripts in a tab can use, on the disks of a majority
 //! before they are acknowledged: how many per second?
 
-use crate::figures::{median, percentile};
 use crate::writes::Options;
 use anyhow::{Context as _, ensure};
+use others::figures::{median, percentile};
 use serde_json::{Value, json};
 use testkit::cluster::PATIENCE;
 use testkit::{Browser, Tab, TestRelay, until};

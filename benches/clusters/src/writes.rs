@@ -1,12 +1,12 @@
 //! Writes that are on the disks of a majority before they are acknowledged: how many per second?
 
 use crate::client::Client;
-use crate::figures::{median, milliseconds, percentile};
 use crate::servers::{MEMBERS, Servers};
 use crate::wordraft::Layout;
 use anyhow::{bail, ensure};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
+use others::figures::{median, milliseconds, percentile};
 use rustix::time::{ClockId, clock_gettime};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

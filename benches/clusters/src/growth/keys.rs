@@ -1,12 +1,12 @@
 //! Keys with values of 100 bytes, in wordraft and in etcd.
 
 use super::{microseconds_each, print_head, waits};
-use crate::figures::milliseconds;
 use crate::servers::{MEMBERS, Servers};
 use crate::wordraft::Layout;
 use anyhow::ensure;
 use bytes::Bytes;
 use futures_util::future::try_join_all;
+use others::figures::milliseconds;
 use std::time::{Duration, Instant};
 use testkit::cluster::PATIENCE;
 use testkit::until;

@@ -5,7 +5,7 @@ mod members;
 mod texts;
 mod words;
 
-use crate::figures::{milliseconds, percentile};
+use others::figures::{milliseconds, percentile};
 use std::time::Duration;
 
 /// The largest size of each kind. Zero skips it.

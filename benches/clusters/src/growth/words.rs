@@ -1,8 +1,8 @@
 //! A text in which every word is different, counted and exported by one process, by a cluster, and by DuckDB.
 
 use super::{microseconds_each, print_head};
-use crate::figures::median;
 use crate::wordraft::{Layout, Wordraft};
+use others::figures::median;
 use others::measure::run;
 use others::python::{DUCKDB, Python};
 use std::io::{BufWriter, Write as _};

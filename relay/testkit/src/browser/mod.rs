@@ -21,7 +21,7 @@ use tempfile::TempDir;
 use tokio::sync::{Mutex, MutexGuard};
 use url::{ParseError, Url};
 
-const ARGUMENTS: [&str; 11] = [
+const ARGUMENTS: [&str; 12] = [
     "--headless=new",
     // Containers and CI run as root, where the sandbox cannot start.
     "--no-sandbox",
@@ -33,6 +33,8 @@ const ARGUMENTS: [&str; 11] = [
     "--disable-sync",
     "--disable-quic",
     "--disable-extensions",
+    // Each window would load two hidden pages for its address bar, which takes seconds of processor time.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
     "--window-size=1280,900",
 ];
 
