@@ -26,6 +26,9 @@ const ATTEMPTS_MAX: usize = 3;
 /// The API's error code for an unknown upload.
 const UNKNOWN: &str = "not_found";
 
+/// The API's error code for a part that would leave a gap.
+const GAP: &str = "conflict";
+
 struct Part {
     first: u64,
     pieces: Vec<Bytes>,
@@ -63,7 +66,9 @@ pub async fn send<P: ByteStream>(
         let first = match send_part(transfer, &path, &part).await {
             Ok(Some(added)) => return Ok(added),
             Ok(None) => part.first + part.bytes,
-            Err(failure) if !is_unknown(&failure, &part) => return Err(failure),
+            Err(failure) if !is_unknown(&failure, &part) && !leaves_gap(&failure, &part) => {
+                return Err(failure);
+            }
             // Earlier relays do not support resumable uploads.
             Err(_) if part.first == 0 => {
                 return transfer.send_whole(pieces_of(&part, 0).chain(pieces)).await;
@@ -84,6 +89,11 @@ pub async fn send<P: ByteStream>(
 /// Whether the relay does not know this upload, or lacks the route.
 fn is_unknown(failure: &Failure, part: &Part) -> bool {
     failure.api_code() == Some(UNKNOWN) || (part.first == 0 && failure.kind() == Kind::NotFound)
+}
+
+/// Whether the relay lacks an earlier part, which went to another relay.
+fn leaves_gap(failure: &Failure, part: &Part) -> bool {
+    part.first > 0 && failure.api_code() == Some(GAP)
 }
 
 /// Returns the stored file after the last part.
@@ -266,14 +276,20 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_text_is_sent_whole_if_each_part_reaches_another_relay() {
-        let take = put(async |headers: HeaderMap, part: Bytes| {
-            Forgetful { text: Vec::new(), attempts: 1 }
-                .take(headers["content-range"].to_str().unwrap(), &part)
-        });
-        let add = post(async |text: String| Json(added(&text)));
-        let routes = [("/api/v1/rooms/lobby/uploads/{name}", take), ("/api/v1/rooms/lobby/documents", add)];
-        assert_eq!(send_text(serve(routes).await, 8).await.first.document.name, TEXT);
+    async fn a_text_is_sent_whole_if_its_parts_reach_different_relays() {
+        // The other relay has no part at all, or only earlier ones.
+        for (status, code) in [(StatusCode::NOT_FOUND, "not_found"), (StatusCode::CONFLICT, "conflict")] {
+            let take = put(async move |headers: HeaderMap, part: Bytes| {
+                match headers["content-range"].to_str().unwrap().starts_with("bytes 0-") {
+                    true => (StatusCode::ACCEPTED, Json(json!({"received": part.len()}))),
+                    false => (status, Json(json!({"error": {"code": code, "message": "a part is missing"}}))),
+                }
+            });
+            let add = post(async |text: String| Json(added(&text)));
+            let routes =
+                [("/api/v1/rooms/lobby/uploads/{name}", take), ("/api/v1/rooms/lobby/documents", add)];
+            assert_eq!(send_text(serve(routes).await, 8).await.first.document.name, TEXT);
+        }
     }
 
     #[tokio::test]
