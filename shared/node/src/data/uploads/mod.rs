@@ -429,10 +429,10 @@ impl Upload {
         stored.or_else(|| self.under_way.get(&position).map(|chunk| chunk.block))
     }
 
-    /// Chunks may arrive out of order, within a window that bounds this node's memory.
+    /// Chunks may arrive out of order, within a window that bounds this node's memory. One slow chunk does not hold up the window.
     fn takes(&self, position: u32) -> bool {
-        let window = 2 * limits::UPLOAD_WINDOW_CHUNKS as u32;
-        !self.is_finished && position < self.next_position() + window
+        let window = 2 * limits::UPLOAD_WINDOW_CHUNKS;
+        !self.is_finished && self.under_way.len() < window && (position as usize) < self.stored.len() + window
     }
 
     /// Handles a repeated request for a known chunk.

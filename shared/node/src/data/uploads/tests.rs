@@ -95,6 +95,22 @@ fn an_upload_that_became_its_document_is_over() {
 }
 
 #[test]
+fn chunks_may_overtake_a_slow_one_but_not_leave_the_window() {
+    let mut story = Story::new();
+    let (upload, window) = (story.upload, 2 * limits::UPLOAD_WINDOW_CHUNKS as u32);
+    story.store(upload);
+    let mut send = |position: u32, bytes: Bytes| {
+        story.ask(3, Request::UploadChunk { upload, position, hash: Hash::of(&bytes), bytes });
+        story.replies().pop().map(|(_, reply)| reply.map_err(|error| error.code))
+    };
+    assert_eq!(send(1, Bytes::from_static(b"its holders are slow")), None);
+    for position in 2..3 * window {
+        assert_eq!(send(position, CHUNK), Some(Ok(Reply::Done)), "{position}");
+    }
+    assert_eq!(send(4 * window, CHUNK), Some(Err(ErrorCode::Conflict)));
+}
+
+#[test]
 fn somebody_elses_document_does_not_finish_an_upload() {
     let mut story = Story::new();
     let (puts, document) = story.puts();
