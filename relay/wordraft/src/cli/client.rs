@@ -262,11 +262,19 @@ async fn refused(response: Response) -> Failure {
         Ok(ErrorBody { error: ErrorDetails { code, message, hint } }) => {
             Failure::new(kind(status, &code), message).hint(hint).code(code)
         }
-        Err(_) => {
-            Failure::new(kind(status, ""), format!("{url} answered {status}, and is not a wordraft relay"))
-                .hint("check that the link leads to a wordraft relay")
-        }
+        Err(_) => foreign_refusal(&url, status),
     }
+}
+
+/// An error that another server has sent, such as a proxy whose relay is down.
+fn foreign_refusal(url: &str, status: StatusCode) -> Failure {
+    let kind = kind(status, "");
+    if status.is_server_error() && kind != Kind::Failed {
+        return Failure::new(kind, format!("{url} answered {status}: a proxy got no answer from the relay"))
+            .hint("check that a relay is running, and try again. A change may have happened all the same");
+    }
+    Failure::new(kind, format!("{url} answered {status}, and is not a wordraft relay"))
+        .hint("check that the link leads to a wordraft relay")
 }
 
 fn kind(status: StatusCode, code: &str) -> Kind {
@@ -317,6 +325,15 @@ mod tests {
         assert_eq!(failed(Method::PUT).await, (Kind::TimedOut, true));
         assert_eq!(failed(Method::DELETE).await, (Kind::TimedOut, true));
         assert_eq!(failed(Method::GET).await, (Kind::Unavailable, false));
+    }
+
+    #[test]
+    fn a_proxy_without_its_relay_is_not_called_a_wrong_address() {
+        let blames_proxy = |status| {
+            foreign_refusal("URL", StatusCode::from_u16(status).unwrap()).to_string().contains("a proxy")
+        };
+        assert_eq!([502, 503, 504, 521].map(blames_proxy), [true; 4]);
+        assert_eq!([404, 429, 500].map(blames_proxy), [false; 3]);
     }
 
     #[test]
