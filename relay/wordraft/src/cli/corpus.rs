@@ -127,13 +127,13 @@ impl Corpus for Files<'_> {
         let threads = local::threads(*threads);
         let progress = &progress::bytes("searching", inputs.iter().map(Input::bytes).sum());
         let results = local::for_each(&inputs, threads, |input, threads| {
-            let search = |pieces: &Pieces| {
+            let search = |pieces: &Pieces, threads| {
                 let (state, segmenter) = (begin(None), Some(Segmenter::new(&scan.query, scan.span)));
                 let source = Source { input, pieces, segmenter, buffer: ReadBuffer::new(), progress };
                 source.for_each(threads, &|segment| add(&state, segment))?;
                 Ok(state)
             };
-            texts::for_each(input, reading, search, &end)
+            texts::for_each(input, reading, threads, search, &end)
         });
         progress.finish_and_clear();
         let (mut results, refused) = all_texts(&inputs, results?);

@@ -41,12 +41,12 @@ pub fn count(
 ) -> Result<(Words, Vec<InputResults<Counted>>), Failure> {
     let whole = MergedCounts::new(mode);
     let per_input = for_each(inputs, threads, |input, threads| {
-        let find = |pieces: &Pieces| {
+        let find = |pieces: &Pieces, threads| {
             let mut counters: Vec<ThreadCounter> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
             Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut counters, progress)?
                 .find(&at_once, counters))
         };
-        texts::for_each(input, reading, find, |found| {
+        texts::for_each(input, reading, threads, find, |found| {
             let counted = Counted { totals: found.totals(&at_once), sums: found.sums() };
             whole.add(found);
             counted
@@ -79,12 +79,12 @@ pub fn sums(
     progress: &ProgressBar,
 ) -> Result<Vec<InputResults<Sums>>, Failure> {
     for_each(inputs, threads, |input, threads| {
-        let count = |pieces: &Pieces| {
+        let count = |pieces: &Pieces, threads| {
             let mut counters: Vec<ThreadCounter> =
                 (0..threads).map(|_| ThreadCounter::of_sums(mode)).collect();
             Ok(count_text(EdgeMerger::of_sums(mode), input, pieces, &mut counters, progress)?.sums(&counters))
         };
-        texts::for_each(input, reading, count, |sums| sums)
+        texts::for_each(input, reading, threads, count, |sums| sums)
     })
 }
 

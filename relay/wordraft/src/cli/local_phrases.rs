@@ -54,14 +54,14 @@ pub fn find(
         (Mutex::new(CounterPool { idle: Vec::new(), made: 0, texts: 0 }), SpillFile::default());
     let new_counter = || NgramThreadCounter::new(mode, length, parts);
     let per_input = local::for_each(inputs, threads, |input, threads| {
-        let count = |pieces: &Pieces| {
+        let count = |pieces: &Pieces, threads| {
             let (text, mut taken) = counters.lock().take(threads, new_counter);
             let pass = TextPass { input, pieces, merger: Mutex::default(), spill: &spill, progress };
             let counted = pass.count(&mut taken);
             counters.lock().idle.extend(taken);
             counted.map(|()| text)
         };
-        texts::for_each(input, reading, count, |text| text)
+        texts::for_each(input, reading, threads, count, |text| text)
     })?;
     let mut counters = counters.into_inner().idle;
     counters.sort_unstable_by_key(|(number, _)| *number);

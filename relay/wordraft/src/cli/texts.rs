@@ -5,6 +5,7 @@ use super::input::Input;
 use super::pieces::Pieces;
 use super::reading::Reading;
 use bytes::{Buf as _, Bytes};
+use node::storage::READ_BYTES;
 use parking_lot::Mutex;
 use server::api::RefusedFile;
 use server::intake::{self, Metadata, Note, ReadEvent, Refusal};
@@ -32,22 +33,23 @@ impl<T> InputResults<T> {
     }
 }
 
-/// Calls `make` on each text's pieces, then `end` on the result once the text has proved readable.
+/// Calls `make` with each text's pieces and the number of threads to use, then `end` on the result once the text has proved readable.
 pub fn for_each<M, T>(
     input: &Input,
     reading: &Reading,
-    make: impl Fn(&Pieces) -> Result<M, Failure>,
+    threads: usize,
+    make: impl Fn(&Pieces, usize) -> Result<M, Failure>,
     end: impl Fn(M) -> T,
 ) -> Result<InputResults<T>, Failure> {
     let Some(options) = reading.options() else {
-        return Ok(InputResults::one(input, end(make(&Pieces::of(input)?)?), Vec::new()));
+        return Ok(InputResults::one(input, end(make(&Pieces::of(input)?, threads)?), Vec::new()));
     };
     // The fast path: all threads can read plain UTF-8 in parallel.
     if options.encoding.is_none()
         && options.column.is_none()
         && let Some((pieces, notes)) = Pieces::of_utf_8(input)?
     {
-        let made = make(&pieces);
+        let made = make(&pieces, threads);
         if pieces.were_utf_8() {
             return Ok(InputResults::one(input, end(made?), notes));
         }
@@ -60,7 +62,9 @@ pub fn for_each<M, T>(
         let refused = match next {
             None => break,
             Some(ReadEvent::Begin { name, .. }) => {
-                let made = make(&Pieces::stream(Box::new(Source(file.clone()))));
+                let made = share(Source(file.clone()), threads)
+                    .map_err(|error| Failure::input(input.name(), &error))
+                    .and_then(|(pieces, threads)| make(&pieces, threads));
                 match file.lock().end.take() {
                     Some(End::Whole(about)) => {
                         texts.made.push(TextResult { name, about, made: end(made?) });
@@ -87,6 +91,14 @@ pub fn for_each<M, T>(
         texts.refused.push(RefusedFile::new(input.name(), &nothing));
     }
     Ok(texts)
+}
+
+/// Returns a text's pieces, and how many threads it is worth. Starting one takes longer than counting an e-mail.
+fn share(mut text: impl Read + Send + 'static, threads: usize) -> io::Result<(Pieces, usize)> {
+    let mut head = Vec::new();
+    let is_short = text.by_ref().take(READ_BYTES as u64).read_to_end(&mut head)? < READ_BYTES;
+    let whole = Read::chain(io::Cursor::new(head), text);
+    Ok((Pieces::stream(Box::new(whole)), if is_short { 1 } else { threads }))
 }
 
 fn out_of_order(input: &Input) -> Failure {
@@ -128,5 +140,23 @@ impl Read for Source {
         let bytes = file.piece.len().min(room.len());
         file.piece.copy_to_slice(&mut room[..bytes]);
         Ok(bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use node::storage::ReadBuffer;
+
+    #[test]
+    fn a_short_text_gets_one_thread() {
+        for (bytes, expected) in [(0, 1), (READ_BYTES - 1, 1), (3 * READ_BYTES + 1, 8)] {
+            let (pieces, threads) = share(io::repeat(b'a').take(bytes as u64), 8).unwrap();
+            let (mut buffer, mut read) = (ReadBuffer::new(), 0);
+            while let Some((_, piece)) = pieces.next(&mut buffer).unwrap() {
+                read += piece.len();
+            }
+            assert_eq!((read, threads), (bytes, expected));
+        }
     }
 }
