@@ -45,7 +45,9 @@ impl Reader<'_> {
             || package.has("mimetype") && package.names().any(|name| crate::kind::has_extension(name, "opf"))
         {
             (Kind::Book, epub::read)
-        } else if package.has("content.xml") && package.has("META-INF/manifest.xml") {
+        } else if package.has("content.xml")
+            && (package.has("META-INF/manifest.xml") || package.has("mimetype"))
+        {
             if office::is_spreadsheet(&mut package)?
                 && let Some(content) = package.open("content.xml")?
             {

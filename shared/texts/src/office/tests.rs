@@ -115,6 +115,7 @@ fn tracked_changes_are_accepted() {
 fn cells_tabs_and_text_boxes_separate_words() {
     check_word("<tr><tc><p><t>a</t><ptab/><t>b&#11;c</t></p></tc><tc><p/></tc></tr>", "a\tb\nc\x0B\n");
     check_word("<p><t>a</t><txbxContent><p><t>b</t></p></txbxContent><t>c</t></p>", "a\nb\nc\n");
+    check_word("<p><t>a</t><shape><textpath on='t'/><textpath string='Sale'/></shape></p>", "a\nSale\n");
 }
 
 #[test]

@@ -131,6 +131,12 @@ impl Part<'_, '_> {
             (_, "softHyphen") => self.out.push("\u{AD}")?,
             (_, "sym") => self.out.push(symbol(element).encode_utf8(&mut [0; 4]))?,
             (_, "fldChar") => self.out.push(&self.field.take_visible())?,
+            // WordArt of Word 2007 and earlier.
+            (_, "textpath") => {
+                self.out.end_line()?;
+                self.out.push(&own("string"))?;
+                self.out.end_line()?;
+            }
             (_, "relIds") => self.imports.diagram(&own("dm"), self.out)?,
             (_, "altChunk") => self.imports.chunk(&own("id"), self.depth + 1, self.out)?,
             // Footnote separators and continuation notices.

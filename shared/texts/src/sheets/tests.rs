@@ -21,7 +21,6 @@ fn text(parts: &[(&str, &str)], column: Option<&str>) -> Result<String, Refusal>
 fn ods(rows: &str) -> Vec<u8> {
     zip_of(&[
         ("mimetype", "application/vnd.oasis.opendocument.spreadsheet"),
-        ("META-INF/manifest.xml", "<x/>"),
         ("content.xml", &format!("<table>{rows}</table>")),
     ])
 }
