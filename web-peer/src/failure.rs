@@ -28,6 +28,10 @@ pub fn report_panics(report: impl Fn(String) + 'static) {
 
 /// The message of a JavaScript exception.
 pub fn text_of(thrown: &JsValue) -> String {
-    let message = Reflect::get(thrown, &"message".into()).ok().and_then(|message| message.as_string());
-    message.unwrap_or_else(|| format!("{thrown:?}"))
+    message_of(thrown).unwrap_or_else(|| format!("{thrown:?}"))
+}
+
+/// The message of an exception or an error event, if it has one.
+pub fn message_of(error: &JsValue) -> Option<String> {
+    Reflect::get(error, &"message".into()).ok()?.as_string()
 }

@@ -378,10 +378,8 @@ impl Client {
         });
         let client = self.clone();
         let on_error = Closure::new(move |event: JsValue| {
-            let message =
-                js_sys::Reflect::get(&event, &"message".into()).ok().and_then(|text| text.as_string());
             client.take(ToPage::Failed {
-                message: message
+                message: crate::failure::message_of(&event)
                     .unwrap_or_else(|| "its script could not be loaded: reload the page".to_owned()),
             });
         });

@@ -1,7 +1,7 @@
 //! Extracts texts from the user's files. Plain UTF-8 is used directly; other files go to a worker loaded on demand.
 
 use crate::bridge::{Attachment, READY, from_value, post_with};
-use crate::failure::text_of;
+use crate::failure::{message_of, text_of};
 use crate::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
@@ -50,6 +50,12 @@ impl Reading {
         let blob = match plain {
             Plain::Text(text) => return vec![Ok(*text)],
             Plain::Other(blob) => blob,
+            // Chromium lists such a file with an empty name.
+            Plain::Unreadable(_) if file.name.ends_with('/') => {
+                let message = "the browser cannot open a file in it whose name is not UTF-8".to_owned();
+                let hint = "rename that file, or add the folder as a zip archive";
+                return vec![Err(refused(&file.name, message, hint))];
+            }
             Plain::Unreadable(why) => {
                 let hint = "it may have been changed or deleted: choose it again";
                 return vec![Err(refused(&file.name, format!("it cannot be read: {why}"), hint))];
@@ -183,7 +189,9 @@ impl Files {
             let _gone = sender.unbounded_send(Ok(event.unchecked_into::<MessageEvent>().data()));
         });
         let on_error = Closure::new(move |event: JsValue| {
-            let _gone = broken.unbounded_send(Err(text_of(&event)));
+            // Only an exception has a message.
+            let why = message_of(&event).unwrap_or_else(|| "the download failed".to_owned());
+            let _gone = broken.unbounded_send(Err(why));
         });
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
