@@ -87,7 +87,7 @@ else:
         SELECT w, a, b, {G2} AS g2, log2((if(a = 0, 0.5, a) / c) / (if(b = 0, 0.5, b) / d)) AS ratio, a / c > b / d AS is_of_a
         FROM cells"""
     )
-    side = "SELECT w, a, b, if(is_of_a, g2, -g2), ratio FROM keys WHERE {} ORDER BY g2 DESC, w LIMIT 20"
+    side = "SELECT w, a, b, if(is_of_a, g2, -g2), ratio FROM keys WHERE g2 >= 3.84 AND {} ORDER BY g2 DESC, w LIMIT 20"
     answer = [rows(side.format("is_of_a")), rows(side.format("a / (SELECT sum(a) FROM sides) < b / (SELECT sum(b) FROM sides)"))]
 
 seconds = [time.perf_counter() - begun, time.process_time() - cpu_begun]

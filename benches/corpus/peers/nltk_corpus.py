@@ -62,7 +62,8 @@ else:
         a, b = (side[key] for side in sides)
         if max(a, b) >= 2 and a * d != b * c:
             evidence = g2([a, b], [c - a, d - b])
-            typical[a * d < b * c].append((evidence, key, a, b, math.log2((a or 0.5) / c / ((b or 0.5) / d))))
+            if evidence >= 3.84:
+                typical[a * d < b * c].append((evidence, key, a, b, math.log2((a or 0.5) / c / ((b or 0.5) / d))))
     answer = [
         [[key, a, b, -g if at else g, ratio] for g, key, a, b, ratio in sorted(side, key=lambda x: (-x[0], x[1]))[:20]]
         for at, side in enumerate(typical)

@@ -27,6 +27,10 @@ fn everybody_has_the_same_answers() {
         .collect();
     let corpus = room.join("same-answers");
     texts::write(&corpus, 300_000, source.trim_end()).unwrap();
+    // Only significant keywords are listed, so the sides must differ.
+    for (name, words) in [("a/9998.txt", "north wind "), ("b/9999.txt", "south ")] {
+        std::fs::write(corpus.join(name), words.repeat(30).trim_end()).unwrap();
+    }
     for question in Question::ALL {
         let printed = quietly(&mut question.command(&wordraft, &corpus)).unwrap();
         let ours = question.answer(&String::from_utf8(printed).unwrap()).unwrap();
