@@ -431,8 +431,7 @@ impl Upload {
 
     /// Chunks may arrive out of order, within a window that bounds this node's memory. One slow chunk does not hold up the window.
     fn takes(&self, position: u32) -> bool {
-        let window = 2 * limits::UPLOAD_WINDOW_CHUNKS;
-        !self.is_finished && self.under_way.len() < window && (position as usize) < self.stored.len() + window
+        !self.is_finished && (position as usize) < self.stored.len() + 2 * limits::UPLOAD_WINDOW_CHUNKS
     }
 
     /// Handles a repeated request for a known chunk.

@@ -107,7 +107,11 @@ fn chunks_may_overtake_a_slow_one_but_not_leave_the_window() {
     for position in 2..3 * window {
         assert_eq!(send(position, CHUNK), Some(Ok(Reply::Done)), "{position}");
     }
-    assert_eq!(send(4 * window, CHUNK), Some(Err(ErrorCode::Conflict)));
+    // With the slow one, these fill the window.
+    for position in 3 * window..4 * window - 1 {
+        assert_eq!(send(position, position.to_string().into()), None, "{position}");
+    }
+    assert_eq!(send(4 * window - 1, CHUNK), Some(Err(ErrorCode::Conflict)));
 }
 
 #[test]
