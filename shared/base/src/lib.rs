@@ -6,6 +6,7 @@ pub mod codec;
 pub mod histogram;
 pub mod ids;
 pub mod limits;
+pub mod read_buffer;
 pub mod relay_list;
 pub mod rng;
 pub mod time;

@@ -3,7 +3,7 @@
 //! Keywords are ranked by log-likelihood, because effect sizes alone favour rare words.
 
 use crate::figures::{cells, explain_g2, g2, number, per_million};
-use words::Top;
+use words::{Table, Top};
 
 /// A word's frequencies in a target and a reference corpus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -130,6 +130,31 @@ pub struct Keyword<W> {
 
 /// The critical value of G2 for p < 0.05.
 pub const EVIDENCE_MIN: f64 = 3.84;
+
+impl Keywords<String> {
+    /// Returns all keywords of the target and of the reference corpus, strongest evidence first. Like `wordraft compare`, it
+    /// leaves out words that occur at most once in each.
+    ///
+    /// ```
+    /// use measures::Keywords;
+    /// use words::{Mode, count_all};
+    ///
+    /// let count = |text: &str| count_all(Mode::Words, [text.repeat(10)]);
+    /// let [sailor, farmer] = Keywords::of(&count("The sea, the sea, the ship. ")?, &count("The barn, the hay. ")?);
+    ///
+    /// assert_eq!(sailor.iter().map(|it| &it.word).collect::<Vec<_>>(), ["sea", "ship"]);
+    /// assert_eq!((&*farmer[0].word, farmer[0].comparison.there), ("barn", 10));
+    /// # Ok::<(), words::CountError>(())
+    /// ```
+    pub fn of(target: &Table, reference: &Table) -> [Vec<Keyword<String>>; 2] {
+        let mut keywords =
+            Keywords::new([target, reference].map(|table| table.totals().total), 2, usize::MAX);
+        target.for_each_with(reference, |word, counts| {
+            keywords.offer(counts, || String::from_utf8_lossy(word).into())
+        });
+        keywords.finish()
+    }
+}
 
 impl<W> Keywords<W> {
     /// `words` holds the corpus sizes. Keeps up to `limit` keywords per corpus, among words that occur at least

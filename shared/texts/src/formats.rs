@@ -9,7 +9,7 @@ use crate::gutenberg::WithoutLicence;
 use crate::markup::Document;
 use crate::writer::TextWriter;
 use crate::{DetectedEncoding, Encoding, Kind, Metadata, Note, Reader, Refusal, TextColumn, TextSink};
-use crate::{html, json, kind, latex, load, mail, markdown, normalize_newlines, notebook, office, pdf, rtf};
+use crate::{html, json, kind, latex, load, mail, markdown, normalize_newlines, notebook, office, rtf};
 use crate::{subtitles, tokens};
 use std::cell::Cell;
 use std::io::Read;
@@ -68,7 +68,13 @@ impl Reader<'_> {
                     Kind::RichText => rtf::read(&without_bom(load(text.source(), permit)?), out)?,
                     Kind::WebArchive => mail::web_archive(&load(text.source(), permit)?, out)?,
                     Kind::OpenDocument => office::flat_document(text.source(), out)?,
-                    Kind::Pdf => notes = pdf::read(load(text.source(), permit)?, out)?,
+                    #[cfg(feature = "pdf")]
+                    Kind::Pdf => notes = crate::pdf::read(load(text.source(), permit)?, out)?,
+                    #[cfg(not(feature = "pdf"))]
+                    Kind::Pdf => {
+                        let hint = "build wordraft-texts with the feature pdf";
+                        return Err(Refusal::Unread { what: "a PDF document", hint });
+                    }
                     _ => {}
                 }
                 if !matches!(kind, Kind::RichText | Kind::WebArchive | Kind::OpenDocument | Kind::Pdf) {

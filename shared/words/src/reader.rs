@@ -112,7 +112,9 @@ impl Position {
     }
 }
 
-/// Iterates over an in-memory table, which is already validated.
+/// A position in an in-memory table, which is already validated. Call [`Cursor::next_entry`] until it returns `None`.
+///
+/// It is not an `Iterator`, because each word is borrowed from the cursor. [`Table::iter`](crate::Table::iter) is one.
 #[derive(Clone, Debug)]
 pub struct Cursor<'a> {
     table: &'a [u8],

@@ -97,7 +97,13 @@ impl Table {
         self.totals
     }
 
-    /// Returns a cursor over the entries, in byte order.
+    /// Iterates over the words and their counts, in byte order. Words are bytes, because a text may not be valid UTF-8.
+    pub fn iter(&self) -> impl Iterator<Item = (Vec<u8>, u64)> + '_ {
+        let mut entries = self.entries();
+        std::iter::from_fn(move || entries.next_entry().map(|entry| (entry.word.to_vec(), entry.count)))
+    }
+
+    /// Returns a cursor over the entries, in byte order. Unlike [`Table::iter`], it lends each word instead of copying it.
     pub fn entries(&self) -> Cursor<'_> {
         Cursor::over_checked(&self.encoded)
     }

@@ -98,10 +98,7 @@ impl Condition {
     }
 }
 
-pub fn value_of<'a>(fields: &'a TextFields, name: &str) -> Option<&'a String> {
-    let name = neat(name).to_lowercase();
-    fields.iter().find(|(known, _)| neat(known).to_lowercase() == name).map(|(_, value)| value)
-}
+pub use local::value_of;
 
 /// An error whose hint lists the existing fields.
 pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str) -> RequestError {

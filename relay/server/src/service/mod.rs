@@ -13,7 +13,6 @@ mod one_text;
 mod report;
 mod requests;
 mod sides;
-mod stop_words;
 mod table;
 mod upload;
 
@@ -22,6 +21,7 @@ pub use conditions::value_of;
 pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};
 pub use files::{SMALL_TEXTS_AT_ONCE, Taken, TakenText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
+pub use local::{stop_list, stop_lists};
 pub use names::some_of;
 #[doc(hidden)] // The released names.
 pub use questions::{
@@ -30,7 +30,6 @@ pub use questions::{
 };
 pub use report::report;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
-pub use stop_words::{stop_list, stop_lists};
 pub use table::{StoredTable, deleted_result, result_of};
 
 use node::api::{ErrorCode, RequestError};

@@ -1,8 +1,8 @@
 //! The commands for questions about texts. One generic implementation serves every [`Question`].
 
 use super::client::Client;
-use super::corpus::{CorpusArguments, Files};
-use super::failure::{Failure, Kind};
+use super::corpus::CorpusArguments;
+use super::failure::Failure;
 use super::hiding::Hiding;
 use super::output::Output;
 use super::reading::{check_refused, first_text};
@@ -12,7 +12,7 @@ use super::{Global, answer, progress};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::{self, Stream, StreamExt as _};
-use questions::{Answer as _, ErrorKind, Options, Paging, Question, Registry};
+use questions::{Answer as _, Options, Paging, Question, Registry};
 use reqwest::{Method, RequestBuilder};
 use std::path::PathBuf;
 use std::pin::pin;
@@ -126,14 +126,13 @@ async fn run<Q: Question + Args>(
     let (answer, refused) = if texts.local {
         let limit = limit.try_into().unwrap_or(usize::MAX);
         let options = Options { hidden: hiding.read(texts.mode)?, limit, ..Options::default() };
-        let files = Files { arguments: &texts, refused: Default::default(), fields: Default::default() };
         if let Some((file, field)) = streamed {
             let write =
                 |first, more: &mut dyn Iterator<Item = _>| file.write_pages(field, first, more.map(Ok));
-            block_in_place(|| question.ask_for_all(&files, &options, write))??;
-            return check_refused(&files.refused.into_inner());
+            let (written, refused) = texts.locally(|files| question.ask_for_all(files, &options, write))?;
+            return written.and_then(|()| check_refused(&refused));
         }
-        (block_in_place(|| question.ask(&files, &options))?, files.refused.into_inner())
+        texts.locally(|files| question.ask(files, &options))?
     } else {
         let (client, hiding) = (Client::new(global.relay.clone())?, hiding.parameters()?);
         let (selection, refused) = texts.on_cluster(&client).await?;
@@ -195,15 +194,4 @@ fn pages<Q: Question>(
             Ok(Some((page, next.filter(|(rows, _)| *rows < limit))))
         }
     }))
-}
-
-impl From<questions::Error> for Failure {
-    fn from(error: questions::Error) -> Failure {
-        let kind = match error.kind {
-            ErrorKind::Invalid => Kind::Usage,
-            ErrorKind::NotFound => Kind::NotFound,
-            ErrorKind::TooLarge => Kind::Failed,
-        };
-        Failure::new(kind, error.message).hint(error.hint)
-    }
 }

@@ -248,7 +248,7 @@ async fn upload_files(
     let inputs = input::all(arguments.files.clone())?;
     check_number(inputs.len())?;
     let mut documents = Vec::with_capacity(inputs.len());
-    let names = input::document_names(&inputs);
+    let names = local::document_names(&inputs);
     let refused = upload::all(client, &inputs, names, &arguments.reading, arguments.keep, |_, document| {
         documents.push(document.document.id);
         if !arguments.keep {

@@ -1,14 +1,13 @@
 //! `wordraft compare`: chooses the two corpora, as files or stored texts, and prints their keywords.
 
 use super::client::Client;
-use super::count::{all_texts, mode_parser};
+use super::count::mode_parser;
 use super::failure::{Failure, Kind};
 use super::hiding::Hiding;
-use super::local::{self, Words};
 use super::output::Output;
 use super::reading::{self, Reading};
 use super::table_file::TableFile;
-use super::{Global, answer, input, progress, report};
+use super::{Global, answer, input, report};
 use base::limits;
 use questions::Options;
 use questions::keywords::{Compare, Compared};
@@ -103,16 +102,13 @@ fn count(
     refused: &mut Vec<RefusedFile>,
 ) -> Result<(String, Table), Failure> {
     let Arguments { mode, threads, reading, .. } = arguments;
-    let threads = local::threads(*threads);
     let inputs = input::all(vec![path.to_owned()]).map_err(|failure| match failure.kind() {
         Kind::NotFound => failure.hint("check the path, or use --stored for stored texts"),
         _ => failure,
     })?;
-    let bar = progress::bytes("counting", inputs.iter().map(|input| input.bytes()).sum());
-    let counted = tokio::task::block_in_place(|| local::count(*mode, None, &inputs, reading, threads, &bar));
-    bar.finish_and_clear();
-    let (Words::Table(table), per_input) = counted? else { unreachable!("a table was requested") };
-    let (_, unreadable) = all_texts(&inputs, per_input);
+    let settings = reading.settings(*mode, *threads);
+    let (local::Counts { table, .. }, unreadable) =
+        tokio::task::block_in_place(|| input::read("counting", inputs, settings, local::Files::count))?;
     if table.totals().total == 0 {
         reading::check_refused(&unreadable)?;
     }

@@ -2,25 +2,16 @@
 
 use super::client::Client;
 use super::cluster_job::{self, check_number};
-use super::count::{all_texts, mode_parser};
+use super::count::mode_parser;
 use super::failure::{Failure, Kind};
-use super::input::{self, Input};
-use super::name_fields::{self, NamePattern};
-use super::pieces::Pieces;
+use super::name_fields;
 use super::reading::Reading;
-use super::{fields, local, progress, texts, upload};
-use indicatif::ProgressBar;
-use node::state_machine::TextFields;
-use node::storage::ReadBuffer;
-use parking_lot::Mutex;
-use questions::{Corpus, Error, Scan, Text};
-use search::{Segment, Segmenter};
+use super::{fields, input, upload};
+use local::{Files, Input, NamePattern, Settings};
 use server::api::{DescribedText, Options, RefusedFile, Submission};
-use server::service::{sort_key, value_of};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
-use std::sync::Arc;
-use words::{Mode, Table};
+use words::Mode;
 
 #[derive(Debug, clap::Args)]
 pub struct CorpusArguments {
@@ -42,7 +33,7 @@ pub struct CorpusArguments {
     pub mode: Mode,
     #[command(flatten)]
     reading: Reading,
-    #[arg(long, value_name = "PATTERN", requires = "files", help = name_fields::HELP)]
+    #[arg(long, value_name = "PATTERN", requires = "files", help = name_fields::HELP, value_parser = name_fields::parse)]
     fields: Option<NamePattern>,
 }
 
@@ -55,6 +46,16 @@ impl CorpusArguments {
             Kind::NotFound => failure.hint("check the path, or use --documents for stored texts"),
             _ => failure,
         })
+    }
+
+    /// Runs `ask` on the files in this process.
+    pub fn locally<T>(
+        &self,
+        ask: impl FnOnce(&Files) -> Result<T, local::Error>,
+    ) -> Result<(T, Vec<RefusedFile>), Failure> {
+        let settings =
+            Settings { fields: self.fields.clone(), ..self.reading.settings(self.mode, self.threads) };
+        tokio::task::block_in_place(|| input::read("searching", self.inputs()?, settings, ask))
     }
 
     /// The parameters that name the texts on the cluster. Files are sent there first.
@@ -73,10 +74,10 @@ impl CorpusArguments {
         }
         let inputs = self.inputs()?;
         check_number(inputs.len())?;
-        let (names, mut sent, mut described) = (input::document_names(&inputs), Vec::new(), Vec::new());
+        let (names, mut sent, mut described) = (local::document_names(&inputs), Vec::new(), Vec::new());
         let refused = upload::all(client, &inputs, names, &self.reading, false, |input, uploaded| {
             let (id, path) = (uploaded.document.id, input.path_of(&uploaded.document.name));
-            let fields = self.fields.iter().map(|pattern| pattern.fields(path));
+            let fields = self.fields.iter().map(|pattern| name_fields::fields(pattern, path));
             described.extend(fields.map(|fields| DescribedText { text: id.to_string(), fields }));
             sent.push(id);
             Ok(())
@@ -97,112 +98,4 @@ impl CorpusArguments {
         parameters.push(("documents", which));
         Ok((parameters, refused))
     }
-}
-
-/// The corpus of `--local`.
-pub struct Files<'a> {
-    pub arguments: &'a CorpusArguments,
-    /// Files that a scan skipped because they have no readable text.
-    pub refused: Mutex<Vec<RefusedFile>>,
-    /// The fields of each text of the last scan.
-    pub fields: Mutex<Vec<Arc<TextFields>>>,
-}
-
-impl Corpus for Files<'_> {
-    type Error = Failure;
-    type Count = Table;
-
-    fn mode(&self) -> Mode {
-        self.arguments.mode
-    }
-
-    fn scan<S: Send + Sync, T: Send>(
-        &self,
-        scan: &Scan,
-        begin: impl Fn(Option<usize>) -> S + Sync,
-        add: impl Fn(&S, &Segment) -> Result<(), Error> + Sync,
-        end: impl Fn(S) -> Result<T, Error> + Sync,
-    ) -> Result<Vec<(Text, T)>, Failure> {
-        let (CorpusArguments { threads, reading, .. }, inputs) = (self.arguments, self.arguments.inputs()?);
-        let threads = local::threads(*threads);
-        let progress = &progress::bytes("searching", inputs.iter().map(Input::bytes).sum());
-        let results = local::for_each(&inputs, threads, |input, threads| {
-            let search = |pieces: &Pieces, threads| {
-                let (state, segmenter) = (begin(None), Some(Segmenter::new(&scan.query, scan.span)));
-                let source = Source { input, pieces, segmenter, buffer: ReadBuffer::new(), progress };
-                source.for_each(threads, &|segment| add(&state, segment))?;
-                Ok(state)
-            };
-            texts::for_each(input, reading, threads, search, &end)
-        });
-        progress.finish_and_clear();
-        let (mut results, refused) = all_texts(&inputs, results?);
-        *self.refused.lock() = refused;
-        results.sort_by_cached_key(|(name, _)| sort_key(name));
-        let (mut texts, mut all_fields) = (Vec::new(), Vec::new());
-        for (name, text) in results {
-            let named = self.arguments.fields.iter().flat_map(|pattern| pattern.fields(&text.name));
-            let fields: Arc<TextFields> = Arc::new(text.about.fields.into_iter().chain(named).collect());
-            all_fields.push(fields.clone());
-            texts.push((Text { id: text.name, name, fields }, text.made?));
-        }
-        *self.fields.lock() = all_fields;
-        Ok(texts)
-    }
-
-    fn field(&self, name: &str) -> Result<Vec<Option<String>>, Failure> {
-        let values: Vec<_> =
-            self.fields.lock().iter().map(|fields| value_of(fields, name).cloned()).collect();
-        if !values.is_empty() && values.iter().all(Option::is_none) {
-            return Err(Failure::usage(format!("none of these texts has the field \"{name}\" for --by"))
-                .hint("take fields from the file names, as with --fields 'author year'"));
-        }
-        Ok(values)
-    }
-}
-
-/// A text, which threads read in turn.
-struct Source<'a> {
-    input: &'a Input,
-    pieces: &'a Pieces,
-    /// `None` once the text has ended.
-    segmenter: Option<Segmenter>,
-    buffer: Box<ReadBuffer>,
-    progress: &'a ProgressBar,
-}
-
-impl Source<'_> {
-    fn for_each(
-        self,
-        threads: usize,
-        add: &(dyn Fn(&Segment) -> Result<(), Error> + Sync),
-    ) -> Result<(), Failure> {
-        let (input, pieces, source) = (self.input, self.pieces, Mutex::new(self));
-        let work = || loop {
-            let Some(segment) = source.lock().next()? else { return Ok(()) };
-            add(&segment).inspect_err(|_| pieces.end()).map_err(|error| unsearchable(input, &error))?;
-        };
-        std::thread::scope(|scope| {
-            let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
-            work()?;
-            others.into_iter().try_for_each(|other| other.join().expect("searching does not panic"))
-        })
-    }
-
-    fn next(&mut self) -> Result<Option<Segment>, Failure> {
-        while let Some(segmenter) = &mut self.segmenter {
-            let piece = self.pieces.next(&mut self.buffer);
-            let piece = piece.map_err(|error| Failure::input(self.input.name(), &error))?;
-            let Some((_, bytes)) = piece else { return Ok(self.segmenter.take().map(Segmenter::finish)) };
-            self.progress.inc(bytes.len() as u64);
-            if let Some(segment) = segmenter.push(bytes).map_err(|error| unsearchable(self.input, &error))? {
-                return Ok(Some(segment));
-            }
-        }
-        Ok(None)
-    }
-}
-
-fn unsearchable(input: &Input, error: &impl std::fmt::Display) -> Failure {
-    Failure::failed(format!("{} cannot be searched: {error}", input.name()))
 }

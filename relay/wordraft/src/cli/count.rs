@@ -3,25 +3,20 @@
 use super::cluster_job;
 use super::failure::Failure;
 use super::hiding::Hiding;
-use super::input::Input;
-use super::local::{Counted, Words};
 use super::output::Output;
 use super::reading::{self, Reading};
 use super::table_file::TableFile;
-use super::texts::{InputResults, TextResult};
-use super::{Global, input, local, progress, report};
+use super::{Global, input, report};
 use base::limits;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
+use local::{Counts, Files};
 use questions::Hidden;
 use server::api::RefusedFile;
 use std::ffi::OsStr;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Instant;
-use words::{
-    ByCount, CSV_HEADER, CountReport, CountedWord, Mode, Overview, ReportDocument, Sums, Table, Top, Totals,
-    WordOptions, put_csv_line,
-};
+use words::{ByCount, CSV_HEADER, CountReport, Mode, Sums, WordOptions, put_csv_line};
 
 const TOP_DEFAULT: u32 = 10;
 
@@ -102,8 +97,23 @@ impl CountOptions {
         }
     }
 
-    pub fn threads(&self) -> NonZeroUsize {
-        local::threads(self.threads)
+    /// Runs `count` on the files in this process.
+    pub fn locally<T>(
+        &self,
+        count: impl FnOnce(&Files) -> Result<T, local::Error>,
+    ) -> Result<(T, Vec<RefusedFile>), Failure> {
+        input::read(
+            "counting",
+            input::all(self.files.clone())?,
+            self.reading.settings(self.mode, self.threads),
+            count,
+        )
+    }
+
+    /// Adds the time to a local report, and applies `--min`.
+    pub fn complete(&self, mut report: CountReport, start: Instant) -> CountReport {
+        report.top.retain(|word| word.count >= self.min);
+        CountReport { seconds: start.elapsed().as_secs_f64(), ..report }
     }
 
     /// Returns the number of entries in a report.
@@ -154,104 +164,38 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let Arguments { counting: arguments, totals } = arguments;
     arguments.check_local()?;
-    let (threads, top, hidden) =
-        (arguments.threads(), arguments.top(), arguments.hiding.read(arguments.mode)?);
-    let file = arguments.output.as_deref().map(TableFile::create).transpose()?;
-    let inputs = input::all(arguments.files.clone())?;
-    let bar = progress::bytes("counting", inputs.iter().map(|input| input.bytes()).sum());
-    let start = Instant::now();
+    let (top, hidden) = (arguments.top(), arguments.hiding.read(arguments.mode)?);
+    let (file, start) = (arguments.output.as_deref().map(TableFile::create).transpose()?, Instant::now());
     if totals {
-        let sums = local::sums(arguments.mode, &inputs, &arguments.reading, threads, &bar);
-        bar.finish_and_clear();
-        let (texts, refused) = all_texts(&inputs, sums?);
+        let (texts, refused) = arguments.locally(Files::sums)?;
         if !texts.is_empty() {
             let mut all = Sums::default();
-            texts.iter().for_each(|(_, text)| all += text.made);
+            texts.iter().for_each(|text| all += text.value);
             write_sums(arguments.mode, all, output)?;
         }
         return reading::check_refused(&refused);
     }
-    let wants_table = arguments.csv || file.is_some() || !hidden.is_empty();
-    let report_top = (!wants_table).then_some(top);
-    let counted = local::count(arguments.mode, report_top, &inputs, &arguments.reading, threads, &bar);
-    let seconds = start.elapsed().as_secs_f64();
-    bar.finish_and_clear();
-    let (words, per_input) = counted?;
-    let (texts, refused) = all_texts(&inputs, per_input);
-    if !texts.is_empty() {
-        match words {
-            Words::Table(table) if arguments.csv => write_csv(&table, &arguments, &hidden, output)?,
-            Words::Table(table) => {
-                let mut overview = Overview::of(&table, top);
-                if !hidden.is_empty() {
-                    overview.top = top_of(&table, top, &hidden);
-                }
-                let report = local_report(&arguments, &overview, &texts, seconds);
-                if let Some(file) = file {
-                    let words = ByCount::of(&mut table.entries());
-                    let words = words.iter().take_while(|(_, count)| *count >= arguments.min);
-                    let words = words.filter(|(word, _)| !hidden.hides(word));
-                    file.write(&report, words.map(|(word, count)| Ok((word.into(), count))))?;
-                }
-                write_report(&report, &hidden, output)?;
-            }
-            Words::Overview(overview) => {
-                write_report(&local_report(&arguments, &overview, &texts, seconds), &hidden, output)?;
-            }
+    if !arguments.csv && file.is_none() && hidden.is_empty() {
+        let (report, refused) = arguments.locally(|files| files.report(top))?;
+        if !report.documents.is_empty() {
+            write_report(&arguments.complete(report, start), &hidden, output)?;
         }
+        return reading::check_refused(&refused);
+    }
+    let (counts, refused) = arguments.locally(Files::count)?;
+    if !counts.is_empty() && arguments.csv {
+        write_csv(&counts, &arguments, &hidden, output)?;
+    } else if !counts.is_empty() {
+        let report = arguments.complete(counts.report(top, &hidden), start);
+        if let Some(file) = file {
+            let words = ByCount::of(&mut counts.table.entries());
+            let words = words.iter().take_while(|(_, count)| *count >= arguments.min);
+            let words = words.filter(|(word, _)| !hidden.hides(word));
+            file.write(&report, words.map(|(word, count)| Ok((word.into(), count))))?;
+        }
+        write_report(&report, &hidden, output)?;
     }
     reading::check_refused(&refused)
-}
-
-/// Returns the texts of all inputs with their document names, and the unreadable files.
-pub fn all_texts<T>(
-    inputs: &[Input],
-    per_input: Vec<InputResults<T>>,
-) -> (Vec<(String, TextResult<T>)>, Vec<RefusedFile>) {
-    let (mut texts, mut refused) = (Vec::new(), Vec::new());
-    for ((input, name), found) in inputs.iter().zip(input::document_names(inputs)).zip(per_input) {
-        let is_one = found.made.len() == 1;
-        // A document's name is its input's path without the directories common to all inputs.
-        let shared = input.name().len() - name.len();
-        for text in found.made {
-            reading::remark(&text.name, &text.about);
-            let inner = text.name.get(shared..).filter(|_| !is_one).unwrap_or(&name).to_owned();
-            texts.push((inner, text));
-        }
-        refused.extend(found.refused);
-    }
-    (texts, refused)
-}
-
-/// Returns each text's totals, if there are several texts.
-pub fn per_document<T>(
-    texts: &[(String, TextResult<T>)],
-    totals: impl Iterator<Item = Totals>,
-) -> Vec<ReportDocument> {
-    let of = |((name, text), totals): (&(String, TextResult<T>), Totals)| {
-        ReportDocument::new(text.name.clone(), Some(name.clone()), totals)
-    };
-    texts.iter().filter(|_| texts.len() > 1).zip(totals).map(of).collect()
-}
-
-fn local_report(
-    arguments: &CountOptions,
-    overview: &Overview,
-    texts: &[(String, TextResult<Counted>)],
-    seconds: f64,
-) -> CountReport {
-    let documents: Vec<String> = texts.iter().map(|(_, text)| text.name.clone()).collect();
-    let by_space = || texts.iter().map(|(_, text)| text.made.sums.by_space).sum();
-    let mut report = CountReport {
-        total_by_space: arguments.mode.is_words().then(by_space),
-        seconds,
-        per_document: per_document(texts, texts.iter().map(|(_, text)| text.made.totals)),
-        ..CountReport::of(arguments.mode, documents, overview)
-    };
-    report.top.retain(|word| word.count >= arguments.min);
-    report.with_characters(
-        texts.iter().map(|(_, text)| arguments.mode.is_words().then_some(text.made.sums.characters)),
-    )
 }
 
 /// Like `wc`: lines, words, bytes.
@@ -268,30 +212,19 @@ pub fn write_report(report: &CountReport, hidden: &Hidden, output: &mut Output) 
     if output.is_json() { output.json(report) } else { report::write(report, hidden.is_empty(), output) }
 }
 
-/// Returns the most frequent words that are not hidden.
-fn top_of(table: &Table, limit: usize, hidden: &Hidden) -> Vec<CountedWord> {
-    let (mut top, mut entries) = (Top::new(limit), table.entries());
-    while let Some(entry) = entries.next_entry() {
-        if !hidden.hides(entry.word) {
-            top.add(entry);
-        }
-    }
-    top.finish()
-}
-
 fn write_csv(
-    table: &Table,
+    counts: &Counts,
     arguments: &CountOptions,
     hidden: &Hidden,
     output: &mut Output,
 ) -> Result<(), Failure> {
     match arguments.top {
         Some(top) => {
-            let words = top_of(table, top as usize, hidden);
+            let words = counts.top(top as usize, hidden);
             let words = words.iter().map(|word| (word.word.as_slice(), word.count));
             write_rows(words, arguments, hidden, output)
         }
-        None => write_rows(ByCount::of(&mut table.entries()).iter(), arguments, hidden, output),
+        None => write_rows(ByCount::of(&mut counts.table.entries()).iter(), arguments, hidden, output),
     }
 }
 

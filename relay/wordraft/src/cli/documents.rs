@@ -3,7 +3,6 @@
 use super::client::Client;
 use super::failure::Failure;
 use super::fields::Fields;
-use super::input::Input;
 use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
@@ -11,6 +10,7 @@ use super::text_table::{Align, TextTable};
 use super::{Global, fields, input, time, upload};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
+use local::Input;
 use reqwest::Method;
 use server::api::{DescribedText, DocumentList, DocumentView, MissingChunks};
 use server::service::{some_of, sort_key};
@@ -167,7 +167,7 @@ async fn add(
     }
     let fields_of = |input: &Input| if by_folder { fields.with_folder(input) } else { fields.all() };
     inputs.iter().try_for_each(|input| fields::check(&fields_of(input)))?;
-    let names = name.map_or_else(|| input::document_names(&inputs), |name| vec![name]);
+    let names = name.map_or_else(|| local::document_names(&inputs), |name| vec![name]);
     let mut described = Vec::new();
     let mut documents = Vec::with_capacity(inputs.len());
     let sent = upload::all(client, &inputs, names, reading, true, |input, document| {

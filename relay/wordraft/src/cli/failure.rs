@@ -79,6 +79,29 @@ pub struct Failure {
     is_cut: bool,
 }
 
+impl From<local::Error> for Failure {
+    fn from(local::Error { kind, message, hint }: local::Error) -> Failure {
+        let kind = match kind {
+            local::ErrorKind::NoField => {
+                return Failure::usage(format!("{message} for --by"))
+                    .hint("take fields from the file names, as with --fields 'author year'");
+            }
+            local::ErrorKind::Invalid => Kind::Usage,
+            local::ErrorKind::NotFound => Kind::NotFound,
+            local::ErrorKind::NotAllowed => Kind::NotAllowed,
+            local::ErrorKind::Cancelled => Kind::Interrupted,
+            local::ErrorKind::Failed => Kind::Failed,
+        };
+        Failure::new(kind, message).hint(hint)
+    }
+}
+
+impl From<questions::Error> for Failure {
+    fn from(error: questions::Error) -> Failure {
+        local::Error::from(error).into()
+    }
+}
+
 impl Failure {
     pub fn new(kind: Kind, message: impl Into<String>) -> Failure {
         Failure { kind, code: None, message: message.into(), hint: None, is_cut: false }
@@ -114,13 +137,7 @@ impl Failure {
 
     /// Reading the file or stream called `name` failed.
     pub fn input(name: &str, error: &io::Error) -> Failure {
-        let (kind, hint) = match error.kind() {
-            io::ErrorKind::NotFound => (Kind::NotFound, "check the path"),
-            io::ErrorKind::PermissionDenied => (Kind::NotAllowed, "check its permissions with ls -l"),
-            io::ErrorKind::IsADirectory => (Kind::Failed, "name a file in it"),
-            _ => (Kind::Failed, "try again, or copy it to another disk first"),
-        };
-        Failure::new(kind, format!("{name} cannot be read: {error}")).hint(hint)
+        local::Error::input(name, error).into()
     }
 
     pub fn unwritable(path: &Path, error: &io::Error) -> Failure {

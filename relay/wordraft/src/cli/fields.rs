@@ -2,10 +2,10 @@
 
 use super::client::Client;
 use super::failure::Failure;
-use super::input::Input;
-use super::name_fields::{self, NamePattern};
+use super::name_fields;
 use super::output::Output;
 use super::reading::first_text;
+use local::{Input, NamePattern};
 use node::state_machine::{TextFields, check_fields};
 use reqwest::Method;
 use serde_json::json;
@@ -28,7 +28,7 @@ pub struct Fields {
     /// Short for --field group=NAME
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
-    #[arg(long = "fields", value_name = "PATTERN", help = name_fields::HELP)]
+    #[arg(long = "fields", value_name = "PATTERN", help = name_fields::HELP, value_parser = name_fields::parse)]
     pub pattern: Option<NamePattern>,
 }
 
@@ -45,7 +45,7 @@ impl Fields {
 
     /// The fields in a text's path, and the `given` ones, which take precedence.
     pub fn with_path(&self, path: &str, given: TextFields) -> TextFields {
-        self.pattern.iter().flat_map(|pattern| pattern.fields(path)).chain(given).collect()
+        self.pattern.iter().flat_map(|pattern| name_fields::fields(pattern, path)).chain(given).collect()
     }
 
     /// All fields, with the input's folder as the group.

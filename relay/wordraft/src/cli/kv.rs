@@ -2,7 +2,6 @@
 
 use super::client::Client;
 use super::failure::Failure;
-use super::input::Input;
 use super::output::{Output, printable, printable_lines};
 use super::size::thousands;
 use super::text_table::{Align, TextTable};
@@ -10,6 +9,7 @@ use super::watch::Event;
 use super::{Global, watch};
 use base::limits;
 use clap::builder::NonEmptyStringValueParser;
+use local::Input;
 use node::state_machine::{Key, Version};
 use percent_encoding::percent_decode;
 use reqwest::{Method, RequestBuilder, Response, header};
@@ -130,8 +130,8 @@ impl Value {
     fn read(self) -> Result<Vec<u8>, Failure> {
         let input = match (self.value, self.file) {
             (Some(value), _) if value != "-" => return Ok(value.into_bytes()),
-            (_, Some(file)) => Input::new(PathBuf::from(file)),
-            _ => Input::new(PathBuf::from("-")),
+            (_, Some(file)) => super::input::one(PathBuf::from(file)),
+            _ => Input::standard_input(),
         };
         let mut value = Vec::new();
         // One extra byte is enough to detect an oversized value.

@@ -3,12 +3,11 @@
 use super::cluster_job;
 use super::count::{self, CountOptions};
 use super::failure::Failure;
-use super::local_phrases;
 use super::output::Output;
 use super::table_file::TableFile;
-use super::{Global, input, progress, reading};
+use super::{Global, reading};
 use std::time::Instant;
-use words::{CountReport, NgramLength};
+use words::NgramLength;
 
 /// Count the phrases (n-grams) of files
 ///
@@ -36,29 +35,15 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
     let Arguments { length, counting } = arguments;
     counting.check_local()?;
     let file = counting.output.as_deref().map(TableFile::create).transpose()?;
-    let inputs = input::all(counting.files.clone())?;
     let length = NgramLength::new(length).ok_or_else(|| Failure::usage("a phrase has 2 to 5 words"))?;
-    let bar = progress::bytes("counting", inputs.iter().map(|input| input.bytes()).sum());
     let (start, hidden) = (Instant::now(), counting.hiding.read(counting.mode)?);
-    let found =
-        local_phrases::find(counting.mode, length, &inputs, &counting.reading, counting.threads(), &bar);
-    bar.finish_and_clear();
-    let (phrases, per_input) = found?;
-    let (texts, refused) = count::all_texts(&inputs, per_input);
-    if !texts.is_empty() {
+    let (phrases, refused) = counting.locally(|files| files.ngrams(length))?;
+    if !phrases.is_empty() {
         if counting.csv {
             count::write_rows(phrases.by_count(counting.min)?, &counting, &hidden, output)?;
             return reading::check_refused(&refused);
         }
-        let (overview, per_document) = phrases.overview(counting.top(), &hidden)?;
-        let names = texts.iter().map(|(_, text)| text.name.clone()).collect();
-        let mut report = CountReport {
-            seconds: start.elapsed().as_secs_f64(),
-            per_document: count::per_document(&texts, per_document.into_iter()),
-            ..CountReport::of(counting.mode, names, &overview)
-        }
-        .of_ngrams(Some(length.get()));
-        report.top.retain(|phrase| phrase.count >= counting.min);
+        let report = counting.complete(phrases.report(counting.top(), &hidden)?, start);
         if let Some(file) = file {
             let phrases = phrases.by_count(counting.min)?.filter(|(phrase, _)| !hidden.hides(phrase));
             file.write(&report, phrases.map(|(phrase, count)| Ok((phrase.into(), count))))?;

@@ -2,10 +2,13 @@
 
 use super::failure::Failure;
 use super::output::{printable, printable_lines};
+use local::{Note, Settings};
 use server::api::RefusedFile;
-use server::intake::{self, ENCODINGS_HINT, Encoding, Evidence, Metadata, Options, TextColumn};
+use server::intake::{self, ENCODINGS_HINT, Encoding, Options, TextColumn};
 use std::fs::File;
+use std::num::NonZeroUsize;
 use std::path::Path;
+use words::Mode;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Reading {
@@ -33,10 +36,11 @@ fn encoding(name: &str) -> Result<&'static Encoding, String> {
 }
 
 impl Reading {
-    /// `None`: use the raw bytes.
-    pub fn options(&self) -> Option<Options> {
+    /// The settings for reading in this process.
+    pub fn settings(&self, mode: Mode, threads: Option<NonZeroUsize>) -> Settings {
         let column = self.column.clone().map(|name| TextColumn { name, by_row: self.by_row });
-        self.taken_as.is_none().then_some(Options { encoding: self.encoding, column })
+        let reading = self.taken_as.is_none().then_some(Options { encoding: self.encoding, column });
+        Settings { mode, reading, fields: None, threads }
     }
 
     /// The options as query parameters.
@@ -52,12 +56,20 @@ impl Reading {
     }
 }
 
-/// Warns about a guessed encoding, and prints the notes from text extraction.
-pub fn remark(name: &str, about: &Metadata) {
-    let guess = about.encoding.filter(|found| found.by == Evidence::Guess).map(|found| found.encoding.name());
-    remark_on(name, guess, &about.notes);
+pub fn print_notes(notes: Vec<Note>) {
+    for note in notes {
+        match note {
+            Note::GuessedEncoding { name, encoding } => remark_on(&name, Some(encoding), &[""; 0]),
+            Note::Reader { name, note } => remark_on(&name, None, &[note]),
+            Note::NoFields(path) => {
+                print_message!("wordraft: {}: its name does not match --fields", printable(&path))
+            }
+            Note::PageParts(note) => print_message!("wordraft: {}", printable(&note)),
+        }
+    }
 }
 
+/// Warns about a guessed encoding, and prints the notes from text extraction.
 pub fn remark_on(name: &str, guess: Option<&str>, notes: &[impl ToString]) {
     let name = printable(name);
     if let Some(encoding) = guess {

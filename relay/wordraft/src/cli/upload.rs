@@ -3,13 +3,13 @@
 
 use super::client::Client;
 use super::failure::{Failure, Kind};
-use super::input::Input;
 use super::reading::{Reading, remark_on};
 use super::rollback::rollback;
 use super::{parts, progress, retry};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use indicatif::ProgressBar;
+use local::Input;
 use parking_lot::Mutex;
 use reqwest::{Body, Method, RequestBuilder};
 use serde::de::DeserializeOwned;
@@ -71,7 +71,7 @@ pub async fn all(
     keep: bool,
     mut stored: impl FnMut(&Input, AddedDocument) -> Result<(), Failure>,
 ) -> Result<Vec<RefusedFile>, Failure> {
-    let bar = progress::bytes("sending", inputs.iter().map(Input::bytes).sum());
+    let bar = progress::bytes("sending", inputs.iter().map(Input::size).sum());
     let failure = OnceCell::new();
     let texts = inputs.iter().zip(names).take_while(|_| failure.get().is_none());
     let sent = &bar;
@@ -144,7 +144,7 @@ async fn upload(
         Some(error) => Err(Failure::input(input.name(), &error)),
         None => answer,
     };
-    let added = if !client.is_on_this_machine() || input.bytes().is_none() {
+    let added = if !client.is_on_this_machine() || input.size().is_none() {
         explain(parts::send(&transfer, parts::PART_BYTES, open).await)
     } else {
         // Resending over loopback is cheap, and a resumable upload takes 50% longer.
@@ -160,7 +160,7 @@ async fn upload(
 
 /// Fails unless the input can be read again to restart an upload.
 fn check_rereadable(input: &Input) -> Result<(), Failure> {
-    if input.bytes().is_some() {
+    if input.size().is_some() {
         return Ok(());
     }
     let message = format!("the relay has lost its part of {}, which cannot be read again", input.name());
@@ -293,7 +293,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("text");
         std::fs::File::create(&path).unwrap().set_len(bytes).unwrap();
-        (directory, Input::new(path))
+        (directory, Input::file(path))
     }
 
     async fn upload_text(timeouts: Timeouts, client: &Client, input: &Input) -> Result<AddedFile, Failure> {

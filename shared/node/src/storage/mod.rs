@@ -17,7 +17,8 @@ mod space;
 #[cfg(test)]
 mod tests;
 
-pub use blocks::{BlockStore, READ_BYTES, ReadBuffer};
+pub use base::read_buffer::{READ_BYTES, ReadBuffer};
+pub use blocks::BlockStore;
 pub use copy_on_write::CopyOnWrite;
 pub use index::{CopiedFile, IndexFile};
 pub use log::LogStore;

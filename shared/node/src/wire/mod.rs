@@ -1,6 +1,6 @@
 //! The wire protocols: [`session`] between a node and its relay, and [`peer`] between members.
 //!
-//! [`identity`] and [`invitation`] authenticate; [`fragment`] and [`host`] parse links. [`outbox`] queues outgoing frames,
+//! [`identity`] and [`invitation`] authenticate; [`link`], [`fragment`] and [`host`] parse links. [`outbox`] queues outgoing frames,
 //! and [`cutter`] splits them into [`pieces`].
 //!
 //! Every encoded value is a version byte followed by postcard. Decoders never panic: they reject unknown versions, trailing
@@ -11,6 +11,7 @@ pub mod fragment;
 pub mod host;
 pub mod identity;
 pub mod invitation;
+pub mod link;
 pub mod minute;
 pub mod outbox;
 pub mod peer;

@@ -1,8 +1,9 @@
 //! Hands out numbered pieces of an input to the counting threads, and validates UTF-8 on the way.
 
-use super::failure::Failure;
-use super::input::Input;
-use node::storage::{READ_BYTES, ReadBuffer};
+use crate::{Error, Input};
+#[cfg(unix)]
+use base::read_buffer::READ_BYTES;
+use base::read_buffer::ReadBuffer;
 use parking_lot::Mutex;
 #[cfg(unix)]
 use std::fs::File;
@@ -77,12 +78,13 @@ const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
 
 impl Pieces {
     /// Opens a file that looks like plain UTF-8. Confirm with [`Pieces::were_utf_8`] after reading it.
-    pub fn of_utf_8(input: &Input) -> Result<Option<(Pieces, Vec<Note>)>, Failure> {
+    #[cfg_attr(not(unix), allow(unused_variables))]
+    pub fn of_utf_8(input: &Input) -> Result<Option<(Pieces, Vec<Note>)>, Error> {
         #[cfg(unix)]
-        if let Some(bytes) = input.bytes()
+        if let Some(bytes) = input.size()
             && let Some(mut file) = input.open_file()?
         {
-            let failure = |error| Failure::input(input.name(), &error);
+            let failure = |error| Error::input(input.name(), &error);
             if bytes <= READ_BYTES as u64 {
                 let mut text = Vec::with_capacity(bytes as usize + 1);
                 file.read_to_end(&mut text).map_err(failure)?;
@@ -106,7 +108,7 @@ impl Pieces {
         }
     }
 
-    pub fn of(input: &Input) -> Result<Pieces, Failure> {
+    pub fn of(input: &Input) -> Result<Pieces, Error> {
         #[cfg(unix)]
         if let Some(file) = input.open_file()? {
             // Virtual files, as in /proc, report no length or a wrong one.
@@ -252,7 +254,7 @@ mod tests {
         let is_utf_8 = |text: &[u8]| {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), text).unwrap();
-            let Some((pieces, _)) = Pieces::of_utf_8(&Input::new(file.path().to_owned())).unwrap() else {
+            let Some((pieces, _)) = Pieces::of_utf_8(&Input::file(file.path().to_owned())).unwrap() else {
                 return false;
             };
             let (mut buffer, mut bytes) = (ReadBuffer::new(), 0);
@@ -283,7 +285,7 @@ mod tests {
     fn a_file_that_becomes_shorter_is_an_error() {
         let text = tempfile::NamedTempFile::new().unwrap();
         text.as_file().set_len(3 * READ_BYTES as u64).unwrap();
-        let pieces = Pieces::of(&Input::new(text.path().to_owned())).unwrap();
+        let pieces = Pieces::of(&Input::file(text.path().to_owned())).unwrap();
         let mut buffer = ReadBuffer::new();
         buffer.fill(1);
         assert_eq!(pieces.next(&mut buffer).unwrap(), Some((0, &[0; READ_BYTES][..])));

@@ -8,6 +8,7 @@ pub fn stop_lists() -> impl Iterator<Item = (&'static str, usize)> {
     STOP_WORDS.iter().map(|(language, words)| (*language, words.lines().count()))
 }
 
+/// The stop words of a language such as `english`, one per line.
 pub fn stop_list(language: &str) -> Option<&'static str> {
     STOP_WORDS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim())).map(|(_, words)| *words)
 }

@@ -1,27 +1,21 @@
 //! Counts n-grams locally, in two passes to bound memory. The first partitions the n-grams and spills them to a
 //! temporary file; the second counts one partition at a time per thread.
 
-use super::failure::Failure;
-use super::input::Input;
-use super::local;
-use super::pieces::Pieces;
-use super::reading::Reading;
-use super::texts::{self, InputResults, TextResult};
-use indicatif::ProgressBar;
-use node::storage::ReadBuffer;
+use crate::pieces::Pieces;
+use crate::{Error, ErrorKind, Files, Input, Text, count};
+use base::read_buffer::ReadBuffer;
 use parking_lot::Mutex;
 use questions::Hidden;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
-use std::num::NonZeroUsize;
 use tempfile::SpooledTempFile;
 use words::{
-    Blocks, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter, Overview,
-    Totals,
+    Blocks, CountReport, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter,
+    Overview, Totals,
 };
 
-/// The spill file stays in memory up to this size.
-const MEMORY_BYTES: usize = 64 << 20;
+/// The spill file stays in memory up to this size. Wasm has no temporary files.
+const MEMORY_BYTES: usize = if cfg!(target_family = "wasm") { usize::MAX } else { 64 << 20 };
 
 /// Bytes of text per partition, so that its distinct n-grams fit in the CPU cache.
 const PART_BYTES: u64 = 256 << 10;
@@ -30,59 +24,60 @@ const PARTS_MAX: u64 = 1024;
 const BLOCK_BYTES: usize = 8 << 10;
 
 /// The partitioned n-grams of all texts.
-pub struct Phrases {
+pub struct Ngrams {
     found: NgramPartitions,
     spill: SpillFile,
     parts: usize,
     counters: usize,
     threads: usize,
-}
-
-/// The first pass. Also returns the texts found in each input.
-pub fn find(
     mode: Mode,
     length: NgramLength,
-    inputs: &[Input],
-    reading: &Reading,
-    threads: NonZeroUsize,
-    progress: &ProgressBar,
-) -> Result<(Phrases, Vec<InputResults<()>>), Failure> {
-    let bytes: Option<u64> = inputs.iter().map(Input::bytes).sum();
-    let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
-    let parts = parts.next_power_of_two() as usize;
-    let (counters, spill) =
-        (Mutex::new(CounterPool { idle: Vec::new(), made: 0, texts: 0 }), SpillFile::default());
-    let new_counter = || NgramThreadCounter::new(mode, length, parts);
-    let per_input = local::for_each(inputs, threads, |input, threads| {
-        let count = |pieces: &Pieces, threads| {
-            let (text, mut taken) = counters.lock().take(threads, new_counter);
-            let pass = TextPass { input, pieces, merger: Mutex::default(), spill: &spill, progress };
+    /// With the numbers that the counters know them by.
+    texts: Vec<Text<u32>>,
+}
+
+impl Files {
+    /// Collects the n-grams, which [`Ngrams`] then counts.
+    pub fn ngrams(&self, length: NgramLength) -> Result<Ngrams, Error> {
+        let bytes: Option<u64> = self.inputs.iter().map(Input::size).sum();
+        let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
+        let (parts, mode) = (parts.next_power_of_two() as usize, self.settings.mode);
+        let (counters, spill) =
+            (Mutex::new(CounterPool { idle: Vec::new(), made: 0, texts: 0 }), SpillFile::default());
+        let collect = |input: &Input, pieces: &Pieces, threads| {
+            let (text, mut taken) =
+                counters.lock().take(threads, || NgramThreadCounter::new(mode, length, parts));
+            let pass = TextPass { input, pieces, merger: Mutex::default(), spill: &spill, files: self };
             let counted = pass.count(&mut taken);
             counters.lock().idle.extend(taken);
             counted.map(|()| text)
         };
-        texts::for_each(input, reading, threads, count, |text| text)
-    })?;
-    let mut counters = counters.into_inner().idle;
-    counters.sort_unstable_by_key(|(number, _)| *number);
-    counters.iter_mut().try_for_each(|(number, counter)| {
-        counter.take_blocks(0, |part, bytes| spill.put(part, *number, bytes))
-    })?;
-    let numbers: Vec<u32> = per_input.iter().flat_map(|texts| &texts.made).map(|text| text.made).collect();
-    let count = counters.len();
-    let found = NgramPartitions::of(counters.into_iter().map(|(_, counter)| counter).collect(), &numbers);
-    let without_number =
-        |TextResult { name, about, .. }: TextResult<u32>| TextResult { name, about, made: () };
-    let per_input = per_input.into_iter().map(|InputResults { made, refused }| InputResults {
-        made: made.into_iter().map(without_number).collect(),
-        refused,
-    });
-    Ok((Phrases { found, spill, parts, counters: count, threads: threads.get() }, per_input.collect()))
+        let texts = self.for_each_text(collect, |text| text)?;
+        let mut counters = counters.into_inner().idle;
+        counters.sort_unstable_by_key(|(number, _)| *number);
+        counters.iter_mut().try_for_each(|(number, counter)| {
+            counter.take_blocks(0, |part, bytes| spill.put(part, *number, bytes))
+        })?;
+        let (numbers, count): (Vec<u32>, _) = (texts.iter().map(|text| text.value).collect(), counters.len());
+        let found = NgramPartitions::of(counters.into_iter().map(|(_, counter)| counter).collect(), &numbers);
+        Ok(Ngrams { found, spill, parts, counters: count, threads: self.threads, mode, length, texts })
+    }
 }
 
-impl Phrases {
-    /// An overview with the `top` most frequent n-grams that are not hidden, and the totals of each text.
-    pub fn overview(&self, top: usize, hidden: &Hidden) -> Result<(Overview, Vec<Totals>), Failure> {
+impl Ngrams {
+    /// Whether no text could be read.
+    pub fn is_empty(&self) -> bool {
+        self.texts.is_empty()
+    }
+
+    /// The totals, and the `top` most frequent n-grams that are not hidden.
+    pub fn report(&self, top: usize, hidden: &Hidden) -> Result<CountReport, Error> {
+        let (overview, totals) = self.overview(top, hidden)?;
+        Ok(count::report(self.mode, &overview, &self.texts, totals.into_iter())
+            .of_ngrams(Some(self.length.get())))
+    }
+
+    fn overview(&self, top: usize, hidden: &Hidden) -> Result<(Overview, Vec<Totals>), Error> {
         let mut looked_at = top;
         loop {
             let (mut overview, documents) =
@@ -98,11 +93,11 @@ impl Phrases {
     }
 
     /// All n-grams that occur at least `min` times, most frequent first.
-    pub fn by_count(&self, min: u64) -> Result<impl Iterator<Item = (Vec<u8>, u64)>, Failure> {
+    pub fn by_count(&self, min: u64) -> Result<impl Iterator<Item = (Vec<u8>, u64)>, Error> {
         Ok(self.found.by_count(self.count_partitions(0, min)?))
     }
 
-    fn count_partitions(&self, top: usize, all_from: u64) -> Result<NgramStats, Failure> {
+    fn count_partitions(&self, top: usize, all_from: u64) -> Result<NgramStats, Error> {
         let parts = Mutex::new(0..self.parts);
         let count_partitions = || {
             let mut seen = NgramStats::new(top, all_from);
@@ -160,12 +155,12 @@ struct TextPass<'a> {
     pieces: &'a Pieces,
     merger: Mutex<NgramEdgeMerger>,
     spill: &'a SpillFile,
-    progress: &'a ProgressBar,
+    files: &'a Files,
 }
 
 impl TextPass<'_> {
     /// Runs one thread per counter.
-    fn count(self, counters: &mut [(usize, NgramThreadCounter)]) -> Result<(), Failure> {
+    fn count(self, counters: &mut [(usize, NgramThreadCounter)]) -> Result<(), Error> {
         let [first, others @ ..] = counters else { return Ok(()) };
         std::thread::scope(|scope| {
             let others: Vec<_> =
@@ -185,7 +180,7 @@ impl TextPass<'_> {
     }
 
     /// Counts pieces until none is left. An error also stops the other threads.
-    fn count_in(&self, (number, counter): &mut (usize, NgramThreadCounter)) -> Result<(), Failure> {
+    fn count_in(&self, (number, counter): &mut (usize, NgramThreadCounter)) -> Result<(), Error> {
         let mut buffer = ReadBuffer::new();
         loop {
             let counted = self.count_next(*number, counter, &mut buffer);
@@ -202,10 +197,10 @@ impl TextPass<'_> {
         number: usize,
         counter: &mut NgramThreadCounter,
         buffer: &mut ReadBuffer,
-    ) -> Result<bool, Failure> {
-        let next = self.pieces.next(buffer).map_err(|error| Failure::input(self.input.name(), &error))?;
+    ) -> Result<bool, Error> {
+        let next = self.pieces.next(buffer).map_err(|error| Error::input(self.input.name(), &error))?;
         let Some((index, bytes)) = next else { return Ok(false) };
-        self.progress.inc(bytes.len() as u64);
+        self.files.advance(bytes)?;
         let edges = counter.count(bytes);
         (edges.and_then(|edges| self.merger.lock().add(index, edges, counter)))
             .map_err(|error| uncountable(self.input, &error))?;
@@ -214,8 +209,8 @@ impl TextPass<'_> {
     }
 }
 
-fn uncountable(input: &Input, error: &dyn std::fmt::Display) -> Failure {
-    Failure::failed(format!("{} cannot be counted: {error}", input.name()))
+fn uncountable(input: &Input, error: &dyn std::fmt::Display) -> Error {
+    Error::failed(format!("{} cannot be counted: {error}", input.name()))
 }
 
 /// An append-only temporary file with the blocks of all partitions.
@@ -238,7 +233,7 @@ impl Default for SpillFile {
 }
 
 impl SpillFile {
-    fn put(&self, part: usize, counter: usize, bytes: &[u8]) -> Result<(), Failure> {
+    fn put(&self, part: usize, counter: usize, bytes: &[u8]) -> Result<(), Error> {
         let mut spilled = self.0.lock();
         let Spilled { file, end, extents, .. } = &mut *spilled;
         file.write_all(bytes).map_err(spill_failure)?;
@@ -265,15 +260,20 @@ impl SpillFile {
     }
 }
 
-fn spill_failure(error: io::Error) -> Failure {
-    Failure::failed(format!("a temporary file failed: {error}"))
-        .hint("phrases need up to four times the size of the texts. Set TMPDIR to use another folder")
+fn spill_failure(error: io::Error) -> Error {
+    let hint = "phrases need up to four times the size of the texts. Set TMPDIR to use another folder";
+    Error::new(ErrorKind::Failed, format!("a temporary file failed: {error}"), hint)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use words::{ByCount, NgramCounter, Table};
+
+    fn collect(inputs: Vec<Input>, length: NgramLength, threads: usize) -> Ngrams {
+        let settings = crate::Settings { threads: threads.try_into().ok(), ..Default::default() };
+        Files::new(inputs, settings).ngrams(length).unwrap()
+    }
 
     #[test]
     fn many_threads_and_texts_come_to_what_one_counts() {
@@ -286,7 +286,7 @@ mod tests {
         let input = |(number, text): (usize, &&[u8])| {
             let path = directory.path().join(number.to_string());
             std::fs::write(&path, text).unwrap();
-            Input::new(path)
+            Input::file(path)
         };
         let inputs: Vec<Input> = texts.iter().enumerate().map(input).collect();
         let length = NgramLength::new(3).unwrap();
@@ -298,9 +298,7 @@ mod tests {
         let expected = Table::merge(Mode::Words, &tables);
         let by_count = ByCount::of(&mut expected.entries());
         for threads in [1, 3] {
-            let (reading, bar) = (Reading::default(), ProgressBar::hidden());
-            let threads = NonZeroUsize::new(threads).unwrap();
-            let (phrases, _) = find(Mode::Words, length, &inputs, &reading, threads, &bar).unwrap();
+            let phrases = collect(inputs.clone(), length, threads);
             let (overview, documents) = phrases.overview(5, &Hidden::default()).unwrap();
             assert_eq!(overview, Overview::of(&expected, 5));
             assert_eq!(documents, tables.each_ref().map(Table::totals));
@@ -321,10 +319,7 @@ mod tests {
         let text = ["one two three ".repeat(400_000).as_bytes(), b"caf\xe9 \xe0 la carte"].concat();
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), &text).unwrap();
-        let inputs = [Input::new(file.path().to_owned())];
-        let (length, threads) = (NgramLength::new(2).unwrap(), NonZeroUsize::new(2).unwrap());
-        let (reading, bar) = (Reading::default(), ProgressBar::hidden());
-        let (phrases, _) = find(Mode::Words, length, &inputs, &reading, threads, &bar).unwrap();
+        let phrases = collect(vec![Input::file(file.path().to_owned())], NgramLength::new(2).unwrap(), 2);
         let (overview, _) = phrases.overview(1, &Hidden::default()).unwrap();
         assert_eq!((overview.totals.total, overview.top[0].count), (1_200_003, 400_000));
     }

@@ -1,0 +1,102 @@
+// A room of a cluster: its texts, its keys and its events. index.d.ts describes the methods.
+
+import { Connection } from "./connection.js";
+import { disk, inputs } from "./disk.js";
+import * as all from "./questions.js";
+import { table, withWasm } from "./wasm.js";
+
+const { ask, STORED, ...questions } = all;
+
+export async function connect(link) {
+  const cluster = new Cluster(new Connection(JSON.parse(await withWasm((wasm) => wasm.address(String(link))))));
+  await cluster.status();
+  return cluster;
+}
+
+const keyPath = (key) => `kv/${encodeURIComponent(key)}`;
+
+class Cluster {
+  #connection;
+  #selection;
+
+  constructor(connection, selection = null) {
+    this.#connection = connection;
+    this.#selection = selection;
+  }
+
+  get [STORED]() {
+    return { connection: this.#connection, selection: this.#selection };
+  }
+
+  where(selection) {
+    if (this.#selection !== null) throw new TypeError("these texts are already selected; join the conditions with &");
+    return new Cluster(this.#connection, String(selection));
+  }
+
+  async add(source, options = {}) {
+    const files = await disk();
+    const sources = await inputs(source, files);
+    return table(options, (wasm, encoded) => wasm.add(this.#connection, files, sources, encoded));
+  }
+
+  documents() {
+    return ask("documents", [this]);
+  }
+
+  async remove(document) {
+    await this.#connection.fetch(`documents/${encodeURIComponent(document)}`, { method: "DELETE" });
+  }
+
+  status() {
+    return this.#connection.json("cluster");
+  }
+
+  async get(key) {
+    try {
+      const { headers, body } = await this.#connection.fetch(keyPath(key));
+      return { value: body, version: Number(headers.get("ETag").match(/\d+/)[0]) };
+    } catch (error) {
+      if (error.code === "not_found") return undefined;
+      throw error;
+    }
+  }
+
+  async put(key, value, { ttl, ifVersion } = {}) {
+    if (typeof value !== "string" && !(value instanceof Uint8Array)) {
+      throw new TypeError("a value must be a string or a Uint8Array; convert objects with JSON.stringify");
+    }
+    const path = keyPath(key) + (ttl === undefined ? "" : `?ttl=${Math.round(ttl * 1000)}ms`);
+    const condition = ifVersion === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${ifVersion}"` };
+    const headers = ifVersion === undefined ? {} : condition;
+    return (await this.#connection.json(path, { method: "PUT", body: value, headers })).version;
+  }
+
+  async delete(key) {
+    await this.#connection.fetch(keyPath(key), { method: "DELETE" });
+  }
+
+  async *keys(prefix = "") {
+    const query = new URLSearchParams({ prefix, limit: 1000 });
+    for (;;) {
+      const { keys, cursor } = await this.#connection.json(`kv?${query}`);
+      yield* keys.map((entry) => entry.key);
+      if (cursor === null) return;
+      query.set("cursor", cursor);
+    }
+  }
+
+  watch(prefix = "", { after, signal } = {}) {
+    const query = new URLSearchParams({ watch: true, prefix, ...(after !== undefined && { after }) });
+    return this.#connection.events(`kv?${query}`, signal);
+  }
+
+  events({ signal } = {}) {
+    return this.#connection.events("cluster/events", signal);
+  }
+}
+
+for (const [name, question] of Object.entries(questions)) {
+  Cluster.prototype[name] = function (...rest) {
+    return question(this, ...rest);
+  };
+}

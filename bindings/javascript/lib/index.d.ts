@@ -1,0 +1,282 @@
+/**
+ * Texts. A string is the path of a file or folder, or a pattern such as `novels/*.docx` (not in browsers). Pass a
+ * string itself as `{ text }`. The name of `{ name, bytes }` helps to detect its format.
+ */
+export type Source =
+  | string
+  | Blob
+  | Uint8Array
+  | { text: string; name?: string }
+  | { bytes: Uint8Array | ArrayBuffer; name?: string }
+  | Iterable<Source>;
+
+/** Rows, with the names of their columns and the rest of the answer. */
+export type Table<Row, Summary = object> = Row[] & { readonly columns: string[]; readonly summary: Summary };
+
+/** The fields of a text, such as author and year, as further columns. */
+export type Fields = { [field: string]: unknown };
+
+/** The options of every function. */
+export interface Options {
+  /** The word rules: `words` (the default), `words+case`, `unicode`, `ascii`, `whitespace` and others. */
+  mode?: string;
+  /** Takes fields from file names: `author year` for `Austen 1815.txt`, or `author/title` to use the folder. */
+  fields?: string;
+  /** The encoding of plain texts, if it is not detected correctly. */
+  encoding?: string;
+  /** Reads only this column of tables. */
+  column?: string | number;
+  /** With `column`: each row is a text, and its other cells are its fields. */
+  rows?: boolean;
+  /** Is told about files that were left out, or may not have been read as intended. By default `console.warn`. */
+  onWarning?: (message: string) => void;
+}
+
+/** The options of functions that list words. Hiding words changes no total. */
+export interface ListOptions extends Options {
+  /** The maximum number of rows. By default there is none. */
+  limit?: number;
+  /** The minimum frequency. */
+  min?: number;
+  /** Hides the function words of languages such as `english`. */
+  stopWords?: string | Iterable<string>;
+  /** Hides these words. */
+  without?: string | Iterable<string>;
+}
+
+export interface WordsOptions extends ListOptions {
+  /** Only words that begin with this. */
+  prefix?: string;
+  order?: "count" | "word";
+}
+
+export interface FindOptions extends Options {
+  /** Words of context on each side. */
+  width?: number;
+  sort?: "text" | "left" | "right";
+  /** The maximum number of rows. By default there is none. */
+  limit?: number;
+}
+
+export interface CollocatesOptions extends ListOptions {
+  /** Words before a hit. */
+  left?: number;
+  /** Words after a hit. */
+  right?: number;
+  sort?: "log_dice" | "mi" | "g2" | "together";
+}
+
+export interface GroupOptions extends Options {
+  /** Groups the texts by this field, which becomes a column instead of `name`. */
+  by?: string;
+}
+
+export interface VarietyOptions extends Options {
+  /** The number of words that the standardised and the moving ratio look at. */
+  window?: number;
+}
+
+/** `total` is the number of tokens, and `unique` the number of types. */
+export type Counts = Table<{ word: string; count: number }, { mode: string; total: number; unique: number }>;
+
+export interface Word {
+  word: string;
+  count: number;
+  per_million: number;
+  /** The number of texts that have it. */
+  texts: number;
+  /** Gries' DP: 0 is even. `null` for a single text. */
+  dp: number | null;
+}
+
+export interface Hit extends Fields {
+  /** The name of the text. */
+  name: string;
+  /** The byte offset. */
+  at: number;
+  left: string;
+  match: string;
+  right: string;
+}
+
+export interface Collocate {
+  word: string;
+  /** Its frequency near the hits, which is `left + right`. */
+  together: number;
+  left: number;
+  right: number;
+  /** Its frequency in the texts. */
+  count: number;
+  log_dice: number;
+  mi: number;
+  g2: number;
+  t: number;
+}
+
+/** The hits in a text, or in a group of texts. */
+export interface Frequency extends Fields {
+  /** The name of the text. */
+  name?: string;
+  /** The number of its words. */
+  total: number;
+  hits: number;
+  per_million: number | null;
+}
+
+export interface Variety {
+  name: string;
+  total: number;
+  different: number;
+  /** The number of words that occur once (hapaxes). */
+  once: number;
+  ttr: number;
+  /** `null` if the text is shorter than the window. */
+  standardised_ttr: number | null;
+  moving_ttr: number | null;
+}
+
+export interface Keyword {
+  /** The side where it is more frequent. */
+  side: "a" | "b";
+  word: string;
+  count_a: number;
+  count_b: number;
+  per_million_a: number;
+  per_million_b: number;
+  /** The evidence. Like `log_ratio`, it is positive for the keywords of `a`. */
+  g2: number;
+  /** The effect size: 1 is twice as often. */
+  log_ratio: number;
+}
+
+export type Document = { id: string; name: string; kind: string | null; bytes: number } & Fields;
+
+/** Returns the text of a file. Several texts are joined by blank lines. */
+export function read(source: Source | Cluster, options?: Options): Promise<string>;
+
+/** Returns a row for each text. */
+export function texts(source: Source | Cluster, options?: Options): Promise<Table<{ name: string; text: string } & Fields>>;
+
+/** Counts words, most frequent first. */
+export function count(source: Source | Cluster, options?: ListOptions): Promise<Counts>;
+
+/** Counts phrases of 2 to 5 words, by default 3. A phrase is hidden if it begins or ends with a hidden word. */
+export function ngrams(source: Source | Cluster, length?: number, options?: ListOptions): Promise<Counts>;
+
+/** Lists words with their frequency, range and dispersion. */
+export function words(source: Source | Cluster, options?: WordsOptions): Promise<Table<Word, { total: number; texts: number }>>;
+
+/** Finds a word or phrase in context. `*` matches any letters or a whole word, `?` one letter, and `|` either side. */
+export function find(source: Source | Cluster, phrase: string, options?: FindOptions): Promise<Table<Hit, { hits: number | null }>>;
+
+/** Finds the words that occur near another more often than by chance. */
+export function collocates(
+  source: Source | Cluster,
+  word: string,
+  options?: CollocatesOptions,
+): Promise<Table<Collocate, { hits: number; total: number }>>;
+
+/** Shows how often a word or phrase occurs in each text or group. `places` has positions from 0 (the start) to 1. */
+export function dispersion(
+  source: Source | Cluster,
+  phrase: string,
+  options?: GroupOptions,
+): Promise<
+  Table<
+    Frequency & { places?: number[]; texts?: number },
+    { hits: number; dp: number | null; dp_norm: number | null; juilland_d: number | null }
+  >
+>;
+
+/** Returns a row for each of the words or phrases in each text or group. */
+export function frequencies(
+  source: Source | Cluster,
+  words: string | Iterable<string>,
+  options?: GroupOptions,
+): Promise<Table<Frequency & { word: string }>>;
+
+/** Measures each text's vocabulary. */
+export function variety(
+  source: Source | Cluster,
+  options?: VarietyOptions,
+): Promise<Table<Variety, { together: Pick<Variety, "total" | "different" | "once" | "ttr">; zipf: { slope: number | null } }>>;
+
+/** Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05). */
+export function compare(
+  a: Source | Cluster,
+  b: Source | Cluster,
+  options?: ListOptions,
+): Promise<Table<Keyword, { texts: { total: number; unique: number }[] }>>;
+
+/** Connects to the room of a link, such as `http://127.0.0.1:3000/r/lobby#SECRET`. */
+export function connect(link: string | URL): Promise<Cluster>;
+
+/** Loads the Wasm module. Other functions do this themselves; call it first to load it early, or from another place. */
+export function init(module?: string | URL | Response | BufferSource | WebAssembly.Module): Promise<void>;
+
+/** A call failed. `code` is that of the HTTP API, such as `not_found`, and `hint` says what to do. */
+export class WordraftError extends Error {
+  readonly code: string;
+  readonly hint: string;
+}
+
+type Method<F> = F extends (source: Cluster, ...rest: infer Rest) => infer Result ? (...rest: Rest) => Result : never;
+
+/** The texts and keys of a room. It has the package's functions as methods. */
+export interface Cluster {
+  read: Method<typeof read>;
+  texts: Method<typeof texts>;
+  count: Method<typeof count>;
+  ngrams: Method<typeof ngrams>;
+  words: Method<typeof words>;
+  find: Method<typeof find>;
+  collocates: Method<typeof collocates>;
+  dispersion: Method<typeof dispersion>;
+  frequencies: Method<typeof frequencies>;
+  variety: Method<typeof variety>;
+  /** `cluster.where(a).compare(cluster)` compares a selection with all other texts. */
+  compare: Method<typeof compare>;
+  /** Selects texts by ids, names or conditions, such as `author=Austen & year<1815`. A comma means "or". */
+  where(selection: string): Cluster;
+  /** Stores texts, and lists them. Identical texts count once. */
+  add(source: Source, options?: Options): Promise<Table<Document>>;
+  /** Lists the stored texts. */
+  documents(): Promise<Table<Document>>;
+  /** Deletes the text with this id. */
+  remove(document: string): Promise<void>;
+  /** Returns the members, the leader and the health of the cluster. */
+  status(): Promise<Status>;
+  /** Reads a key, linearizably. */
+  get(key: string): Promise<{ value: Uint8Array; version: number } | undefined>;
+  /**
+   * Sets a key for `ttl` seconds or for good, and returns its version. With `ifVersion`, it fails with the code
+   * `conflict` unless the key has that version. 0 means that it must not exist.
+   */
+  put(key: string, value: string | Uint8Array, options?: { ttl?: number; ifVersion?: number }): Promise<number>;
+  /** Deletes a key. It fails with the code `not_found` if there is none. */
+  delete(key: string): Promise<void>;
+  /** Lists the keys in order. */
+  keys(prefix?: string): AsyncGenerator<string>;
+  /** Yields each change after a version, once and in order. It ends when the loop is left, or `signal` aborts. */
+  watch(prefix?: string, options?: { after?: number; signal?: AbortSignal }): AsyncGenerator<KeyEvent>;
+  /** Yields what happens, starting with the state of the cluster. */
+  events(options?: { signal?: AbortSignal }): AsyncGenerator<ClusterEvent>;
+}
+
+/** The main properties. A relay describes all of them at `/api/openapi.json`. */
+export interface Status extends Fields {
+  term: number;
+  leader: string | null;
+  quorum: { voters: number; online: number; needed: number };
+  members: ({ id: string; name: string } & Fields)[];
+}
+
+export type KeyEvent =
+  | { name: "put" | "delete" | "expire"; data: { key: string; version: number } & Fields }
+  | { name: "watching" | "missed" | "cut"; data: { version: number } & Fields };
+
+export type ClusterEvent =
+  | { name: "cluster"; data: Status }
+  | { name: "document"; data: { id: string; name: string; bytes: number } & Fields }
+  | { name: "job"; data: { id: string; state: "running" | "done" | "cancelled" | "failed" } & Fields }
+  | { name: "progress" | "forgotten" | "removed" | "fields" | "happened"; data: unknown };

@@ -1,0 +1,15 @@
+export { connect } from "./cluster.js";
+export {
+  collocates,
+  compare,
+  count,
+  dispersion,
+  find,
+  frequencies,
+  ngrams,
+  read,
+  texts,
+  variety,
+  words,
+} from "./questions.js";
+export { init, WordraftError } from "./wasm.js";

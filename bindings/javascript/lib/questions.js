@@ -1,0 +1,36 @@
+// The functions that read texts and answer questions about them, in Wasm or on a cluster. index.d.ts describes them.
+
+import { disk, inputs } from "./disk.js";
+import { table } from "./wasm.js";
+
+/** The key of a cluster's `{connection, selection}`. */
+export const STORED = Symbol("stored texts");
+
+export async function ask(name, sides, options = {}) {
+  const stored = sides.map((side) => side?.[STORED]);
+  if (stored.some(Boolean)) {
+    const connection = stored[0]?.connection;
+    if (!stored.every((side) => side?.connection === connection)) {
+      throw new TypeError("both sides must be files, or both be texts of the same connection");
+    }
+    const selections = JSON.stringify(stored.map((side) => side.selection));
+    return table(options, (wasm, encoded) => wasm.onCluster(connection, name, selections, encoded));
+  }
+  const files = await disk();
+  const [a, b] = await Promise.all(sides.map((side) => inputs(side, files)));
+  return table(options, (wasm, encoded) => wasm.onFiles(files, name, a, b, encoded));
+}
+
+export const texts = (source, options) => ask("texts", [source], options);
+export const read = async (source, options) => (await texts(source, options)).map((row) => row.text).join("\n\n");
+export const count = (source, options) => ask("count", [source], options);
+export const ngrams = (source, length, options) => ask("ngrams", [source], { ...options, length });
+export const words = (source, options) => ask("words", [source], options);
+export const find = (source, phrase, options) => ask("find", [source], { ...options, phrase });
+export const collocates = (source, word, options) => ask("collocates", [source], { ...options, word });
+export const dispersion = (source, phrase, options) => ask("dispersion", [source], { ...options, phrase });
+export const variety = (source, options) => ask("variety", [source], options);
+export const compare = (a, b, options) => ask("compare", [a, b], options);
+
+export const frequencies = async (source, words, options) =>
+  ask("frequencies", [source], { ...options, words: typeof words === "string" ? words : [...words].join(",") });

@@ -1,0 +1,179 @@
+//! The module `wordraft._native`. It converts between Python's values and those of the crate `bindings`.
+
+// A test program has no interpreter to link to. The tests are in Python.
+#![cfg(not(test))]
+
+use bindings::{Address, Call, Error, Http, Request, Response, Source, Table};
+use local::{Disk, Input};
+use pyo3::IntoPyObjectExt as _;
+use pyo3::prelude::*;
+use pyo3::pybacked::PyBackedBytes;
+use pyo3::types::{PyBytes, PyDict, PyList, PyString};
+use serde_json::Value;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+/// How often a long call looks for Ctrl-C.
+const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
+
+#[pymodule]
+mod _native {
+    #[pymodule_export]
+    use super::{add, address, on_cluster, on_files, response_error};
+
+    #[pymodule_export]
+    const VERSION: &str = env!("CARGO_PKG_VERSION");
+}
+
+#[derive(FromPyObject)]
+enum PySource {
+    Text(String, String),
+    Bytes(String, PyBackedBytes),
+    Path(PathBuf),
+}
+
+/// Columns, rows, summary and warnings.
+type PyTable<'py> = (Vec<String>, Bound<'py, PyList>, Bound<'py, PyAny>, Vec<String>);
+
+#[pyfunction]
+fn on_files<'py>(
+    py: Python<'py>,
+    function: &str,
+    sides: Vec<Vec<PySource>>,
+    options: &str,
+) -> PyResult<PyTable<'py>> {
+    let table = interruptible(py, |cancelled| {
+        let call = Call::new(function, options)?;
+        let (sides, warnings): (_, Vec<_>) = sides.into_iter().map(inputs).collect::<Result<_, _>>()?;
+        Ok(call.on_files(sides, cancelled)?.after(warnings.concat()))
+    })?;
+    to_python(py, table.map_err(|error| exception(py, error))?)
+}
+
+#[pyfunction]
+fn on_cluster<'py>(
+    send: Bound<'py, PyAny>,
+    function: &str,
+    sides: Vec<Option<String>>,
+    options: &str,
+) -> PyResult<PyTable<'py>> {
+    let py = send.py();
+    let call = Call::new(function, options).map_err(|error| exception(py, error))?;
+    to_python(py, ready(call.on_cluster(&Client(send), &sides))?)
+}
+
+#[pyfunction]
+fn add<'py>(send: Bound<'py, PyAny>, sources: Vec<PySource>, options: &str) -> PyResult<PyTable<'py>> {
+    let py = send.py();
+    let call = Call::new("add", options).map_err(|error| exception(py, error))?;
+    let (inputs, warnings) = inputs(sources).map_err(|error| exception(py, error))?;
+    to_python(py, ready(call.add(&Client(send), inputs))?.after(warnings))
+}
+
+#[pyfunction]
+fn address<'py>(py: Python<'py>, link: &str) -> PyResult<Bound<'py, PyAny>> {
+    value(py, &serde_json::json!(Address::parse(link).map_err(|error| exception(py, error))?))
+}
+
+#[pyfunction]
+fn response_error(py: Python<'_>, status: u16, body: Vec<u8>) -> PyErr {
+    exception(py, Response { status, body }.error())
+}
+
+fn inputs(sources: Vec<PySource>) -> Result<(Vec<Input>, Vec<String>), Error> {
+    let sources = sources.into_iter().map(|source| match source {
+        PySource::Text(name, text) => Source::Memory(Input::text(name, text)),
+        PySource::Bytes(name, bytes) => Source::Memory(Input::bytes(name, bytes.to_vec())),
+        PySource::Path(path) => Source::Path(path),
+    });
+    let open = |path| {
+        let input = Input::file(path);
+        input.check().map(|()| input)
+    };
+    bindings::inputs(sources.collect(), &Disk, open, "wordraft.Text(\"...\")")
+}
+
+/// Runs `work` on another thread without the interpreter lock. Python handles signals only on the main thread.
+fn interruptible<T: Send>(py: Python<'_>, work: impl FnOnce(&Arc<AtomicBool>) -> T + Send) -> PyResult<T> {
+    let cancelled = &Arc::new(AtomicBool::new(false));
+    py.detach(|| {
+        std::thread::scope(|scope| {
+            let (running, ended) = mpsc::channel::<()>();
+            let worker = scope.spawn(move || {
+                let _running = running;
+                work(cancelled)
+            });
+            while ended.recv_timeout(SIGNAL_INTERVAL) == Err(mpsc::RecvTimeoutError::Timeout) {
+                Python::attach(|py| py.check_signals())
+                    .inspect_err(|_| cancelled.store(true, Ordering::Relaxed))?;
+            }
+            Ok(worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        })
+    })
+}
+
+/// A Python function that sends a request and waits for the response.
+struct Client<'py>(Bound<'py, PyAny>);
+
+impl Http for Client<'_> {
+    type Error = PyErr;
+
+    async fn send(&self, request: Request) -> PyResult<Response> {
+        let (py, Request { method, path, content_type, body, delay_milliseconds }) = (self.0.py(), request);
+        py.detach(|| std::thread::sleep(Duration::from_millis(delay_milliseconds.into())));
+        let body = body.map(|body| PyBytes::new(py, &body));
+        let (status, body): (u16, PyBackedBytes) =
+            self.0.call1((method, path, body, content_type))?.extract()?;
+        Ok(Response { status, body: body.to_vec() })
+    }
+
+    fn exception(&self, error: Error) -> PyErr {
+        exception(self.0.py(), error)
+    }
+}
+
+/// [`Client`] blocks, so a call is complete when it is first polled.
+fn ready<T>(future: impl Future<Output = T>) -> T {
+    match std::pin::pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(result) => result,
+        Poll::Pending => unreachable!("the client never waits for a waker"),
+    }
+}
+
+fn exception(py: Python<'_>, Error { code, message, hint }: Error) -> PyErr {
+    let made =
+        py.import("wordraft._results").and_then(|module| module.call_method1("Error", (code, message, hint)));
+    made.map_or_else(|error| error, PyErr::from_value)
+}
+
+fn to_python(py: Python<'_>, Table { columns, rows, summary, warnings }: Table) -> PyResult<PyTable<'_>> {
+    let (keys, list): (Vec<_>, _) =
+        (columns.iter().map(|name| PyString::intern(py, name)).collect(), PyList::empty(py));
+    for row in rows {
+        let dict = PyDict::new(py);
+        keys.iter().zip(&row).try_for_each(|(key, cell)| dict.set_item(key, value(py, cell)?))?;
+        list.append(dict)?;
+    }
+    Ok((columns, list, value(py, &Value::Object(summary))?, warnings))
+}
+
+fn value<'py>(py: Python<'py>, json: &Value) -> PyResult<Bound<'py, PyAny>> {
+    match json {
+        Value::Null => Ok(py.None().into_bound(py)),
+        Value::Bool(flag) => flag.into_bound_py_any(py),
+        Value::Number(number) if number.is_u64() => number.as_u64().into_bound_py_any(py),
+        Value::Number(number) => number.as_f64().into_bound_py_any(py),
+        Value::String(text) => text.into_bound_py_any(py),
+        Value::Array(items) => {
+            items.iter().map(|item| value(py, item)).collect::<PyResult<Vec<_>>>()?.into_bound_py_any(py)
+        }
+        Value::Object(object) => {
+            let dict = PyDict::new(py);
+            object.iter().try_for_each(|(name, item)| dict.set_item(name, value(py, item)?))?;
+            Ok(dict.into_any())
+        }
+    }
+}

@@ -1,0 +1,54 @@
+"""Read, count, search and compare texts.
+
+>>> import wordraft
+>>> wordraft.count(wordraft.Text("The sea, the open sea."), limit=2)
+word  count
+sea       2
+the       2
+
+Every function takes its texts first: a file, a folder, a pattern such as ``"novels/*.docx"``, a `Text`, an open binary
+file, a dict of names and contents, a list of these, or a `Cluster`. It returns a `Table`, which ``pandas.DataFrame``
+takes directly.
+
+The functions also accept these options:
+
+mode
+    The word rules: ``"words"`` (the default), ``"words+case"``, ``"unicode"``, ``"ascii"``, ``"whitespace"`` and others.
+fields
+    Takes fields from file names: ``"author year"`` for ``Austen 1815.txt``, or ``"author/title"`` to use the folder.
+encoding
+    The encoding of plain texts, if it is not detected correctly.
+column
+    Reads only this column of tables. With ``rows=True``, each row is a text, and its other cells are its fields.
+threads
+    By default, one per core.
+"""
+
+from ._cluster import Cluster, Entry, Event, connect
+from ._native import VERSION as __version__
+from ._questions import collocates, compare, count, dispersion, find, frequencies, ngrams, read, texts, variety, words
+from ._results import Error, ReadWarning, Table
+from ._sources import Text
+
+__all__ = [
+    "Cluster",
+    "Entry",
+    "Error",
+    "Event",
+    "ReadWarning",
+    "Table",
+    "Text",
+    "__version__",
+    "collocates",
+    "compare",
+    "connect",
+    "count",
+    "dispersion",
+    "find",
+    "frequencies",
+    "ngrams",
+    "read",
+    "texts",
+    "variety",
+    "words",
+]

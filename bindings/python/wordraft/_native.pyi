@@ -1,0 +1,16 @@
+from collections.abc import Callable
+from typing import Any, TypeAlias
+
+from ._results import Error
+
+VERSION: str
+
+Input: TypeAlias = str | tuple[str, str | bytes]
+Result: TypeAlias = tuple[list[str], list[dict[str, Any]], dict[str, Any], list[str]]
+Send: TypeAlias = Callable[[str, str, bytes | None, str], tuple[int, bytes]]
+
+def on_files(function: str, sides: list[list[Input]], options: str) -> Result: ...
+def on_cluster(send: Send, function: str, sides: list[str | None], options: str) -> Result: ...
+def add(send: Send, sources: list[Input], options: str) -> Result: ...
+def address(link: str) -> dict[str, Any]: ...
+def response_error(status: int, body: bytes) -> Error: ...

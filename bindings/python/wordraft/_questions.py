@@ -1,0 +1,215 @@
+"""The functions that read texts and answer questions about them, in this process or on a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+
+from . import _native
+from ._results import Table, table
+from ._sources import Options, Source, encode, inputs
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+class Stored:
+    """Texts on a cluster."""
+
+    _send: _native.Send
+    _selection: str | None
+
+
+Words: TypeAlias = str | Iterable[str] | None
+
+
+def _ask(function: str, sides: list[Source | Stored], options: Mapping[str, Any], **own: Any) -> Table:
+    encoded = encode({**options, **own})
+    stored = [side for side in sides if isinstance(side, Stored)]
+    if not stored:
+        return table(_native.on_files(function, [inputs(side) for side in sides], encoded), stacklevel=2)
+    if len(stored) < len(sides) or stored[0]._send != stored[-1]._send:
+        raise TypeError("both sides must be files, or both be texts of the same connection")
+    return table(_native.on_cluster(stored[0]._send, function, [side._selection for side in stored], encoded), 2)
+
+
+def read(source: Source | Stored, **options: Unpack[Options]) -> str:
+    """Returns the text of a file. Several texts are joined by blank lines.
+
+    >>> read({"menu.html": b"<h1>Caf&eacute;</h1><script>track()</script>"}).strip()
+    'Café'
+    """
+    return "\n\n".join(row["text"] for row in _ask("texts", [source], options))
+
+
+def texts(source: Source | Stored, **options: Unpack[Options]) -> Table:
+    """Returns a row for each text: its name, the text and its fields.
+
+    >>> texts({"Birch 1901": "The sea."}, fields="author year")
+    name        text      author  year
+    Birch 1901  The sea.  Birch   1901
+    """
+    return _ask("texts", [source], options)
+
+
+def count(
+    source: Source | Stored,
+    *,
+    limit: int | None = None,
+    min: int = 1,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[Options],
+) -> Table:
+    """Counts words, most frequent first. The summary has `total` (tokens) and `unique` (types).
+
+    `stop_words` hides the function words of languages such as ``"english"``, and `without` your own words. Totals stay
+    the same.
+
+    >>> count(Text("The sea, the open sea."), stop_words="english")
+    word  count
+    sea       2
+    open      1
+    """
+    return _ask("count", [source], options, limit=limit, min=min, stop_words=stop_words, without=without)
+
+
+def ngrams(
+    source: Source | Stored,
+    length: int = 3,
+    *,
+    limit: int | None = None,
+    min: int = 1,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[Options],
+) -> Table:
+    """Counts phrases of 2 to 5 words. A phrase is hidden if it begins or ends with a hidden word.
+
+    >>> ngrams(Text("To be, or not to be."), 2, min=2)
+    word   count
+    to be      2
+    """
+    return _ask(
+        "ngrams", [source], options, length=length, limit=limit, min=min, stop_words=stop_words, without=without
+    )
+
+
+def words(
+    source: Source | Stored,
+    *,
+    prefix: str = "",
+    order: Literal["count", "word"] = "count",
+    limit: int | None = None,
+    min: int = 1,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[Options],
+) -> Table:
+    """Lists words with their frequency, the number of texts that have them, and Gries' DP (0 is even).
+
+    >>> words({"a": "sea ship", "b": "sea barn"}, prefix="s")
+    word  count  per_million  texts     dp
+    sea       2   500000.000      2  0.000
+    ship      1   250000.000      1  0.500
+    """
+    own = {"limit": limit, "min": min, "stop_words": stop_words, "without": without}
+    return _ask("words", [source], options, prefix=prefix, order=order, **own)
+
+
+def find(
+    source: Source | Stored,
+    phrase: str,
+    *,
+    width: int | None = None,
+    sort: Literal["text", "left", "right"] = "text",
+    limit: int | None = None,
+    **options: Unpack[Options],
+) -> Table:
+    """Finds a word or phrase, with `width` words of context on each side (a concordance). `at` is its byte offset.
+
+    ``*`` matches any letters or a whole word, ``?`` one letter, and ``|`` either side.
+
+    >>> find({"log": "We saw the open sea at dawn."}, "the * sea", width=1)
+    name  at  left  match         right
+    log    7   saw  the open sea  at
+    """
+    return _ask("find", [source], options, phrase=phrase, width=width, sort=sort, limit=limit)
+
+
+def collocates(
+    source: Source | Stored,
+    word: str,
+    *,
+    left: int | None = None,
+    right: int | None = None,
+    min: int | None = None,
+    sort: Literal["log_dice", "mi", "g2", "together"] = "log_dice",
+    limit: int | None = None,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[Options],
+) -> Table:
+    """Finds the words that occur at least `min` times within `left` words before and `right` words after another.
+
+    >>> [row["word"] for row in collocates(Text("The open sea. A barn. " * 5), "sea", left=1, right=0)]
+    ['open']
+    """
+    own = {"limit": limit, "min": min, "stop_words": stop_words, "without": without}
+    return _ask("collocates", [source], options, word=word, left=left, right=right, sort=sort, **own)
+
+
+def dispersion(source: Source | Stored, phrase: str, *, by: str | None = None, **options: Unpack[Options]) -> Table:
+    """Shows how often a word or phrase occurs in each text, or for each value of the field `by`.
+
+    `places` has positions from 0 (the start) to 1. The summary has `dp`, `dp_norm` and `juilland_d`.
+
+    >>> dispersion({"A 1901": "sea sea", "B 1902": "sea barn"}, "sea", by="year", fields="author year")
+    year  texts  total  hits  per_million
+    1901      1      2     2  1000000.000
+    1902      1      2     1   500000.000
+    """
+    return _ask("dispersion", [source], options, phrase=phrase, by=by)
+
+
+def frequencies(
+    source: Source | Stored, words: str | Iterable[str], *, by: str | None = None, **options: Unpack[Options]
+) -> Table:
+    """Returns a row for each of the words or phrases in each text, or for each value of the field `by`.
+
+    >>> frequencies({"log": "sea sea ship barn"}, ["sea", "s*"])
+    word  name  total  hits  per_million
+    sea   log       4     2   500000.000
+    s*    log       4     3   750000.000
+    """
+    return _ask("frequencies", [source], options, words=words if isinstance(words, str) else ",".join(words), by=by)
+
+
+def variety(source: Source | Stored, *, window: int | None = None, **options: Unpack[Options]) -> Table:
+    """Measures each text's vocabulary. The standardised and the moving type-token ratio look at `window` words at a time.
+
+    >>> variety({"log": "sea sea ship barn"}, window=2)
+    name  total  different  once    ttr  standardised_ttr  moving_ttr
+    log       4          3     2  0.750             0.750       0.833
+    """
+    return _ask("variety", [source], options, window=window)
+
+
+def compare(
+    a: Source | Stored,
+    b: Source | Stored,
+    *,
+    limit: int | None = None,
+    min: int | None = None,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[Options],
+) -> Table:
+    """Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05).
+
+    `g2` is the evidence and `log_ratio` the effect size. Both are positive for the keywords of `a`.
+
+    >>> [(row["side"], row["word"]) for row in compare(Text("the sea " * 9), Text("the barn " * 9))]
+    [('a', 'sea'), ('b', 'barn')]
+    """
+    return _ask("compare", [a, b], options, limit=limit, min=min, stop_words=stop_words, without=without)

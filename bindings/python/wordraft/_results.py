@@ -1,0 +1,90 @@
+"""What a call gives back: a table, warnings, or an error."""
+
+from __future__ import annotations
+
+import html
+import warnings
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from ._native import Result
+
+SHOWN_ROWS = 20
+SHOWN_CHARACTERS = 60
+
+
+class Error(Exception):
+    """A call failed. `code` is that of the HTTP API, such as ``not_found``, and `hint` says what to do."""
+
+    __module__ = "wordraft"
+
+    def __init__(self, code: str, message: str, hint: str = "") -> None:
+        super().__init__(code, message, hint)
+        self.code, self.message, self.hint = code, message, hint
+
+    def __str__(self) -> str:
+        return f"{self.message}\n  {self.hint}" if self.hint else self.message
+
+
+class ReadWarning(UserWarning):
+    """A file was left out, or may not have been read as intended."""
+
+    __module__ = "wordraft"
+
+
+class Table(list[dict[str, Any]]):
+    """A list of rows, each a dict. ``pandas.DataFrame(table)`` and ``polars.DataFrame(table)`` take it as it is.
+
+    `columns` names the keys, even if there are no rows. `summary` has the rest of the answer, such as totals.
+    """
+
+    __module__ = "wordraft"
+
+    def __init__(self, rows: Iterable[dict[str, Any]], columns: list[str], summary: dict[str, Any]) -> None:
+        super().__init__(rows)
+        self.columns, self.summary = columns, summary
+
+    def __repr__(self) -> str:
+        columns = []
+        for name in self.columns:
+            cells = [name, *(_shown(row.get(name)) for row in self[:SHOWN_ROWS])]
+            align = str.rjust if self._is_right_aligned(name) else str.ljust
+            width = max(map(len, cells))
+            columns.append([align(cell, width) for cell in cells])
+        lines = ["  ".join(cells).rstrip() for cells in zip(*columns, strict=True)]
+        return "\n".join(lines + self._rest())
+
+    def _repr_html_(self) -> str:
+        def line(tag: str, row: dict[str, Any]) -> str:
+            cells = (
+                f'<{tag} style="text-align: {"right" if self._is_right_aligned(name) else "left"}">'
+                # Jupyter would typeset the text between two dollar signs as a formula.
+                f"{html.escape(_shown(row.get(name))).replace('$', '<span>$</span>')}</{tag}>"
+                for name in self.columns
+            )
+            return f"<tr>{''.join(cells)}</tr>"
+
+        head = line("th", {name: name for name in self.columns})
+        body = "".join(line("td", row) for row in self[:SHOWN_ROWS])
+        return f"<table><thead>{head}</thead><tbody>{body}</tbody></table>{''.join(self._rest())}"
+
+    def _is_right_aligned(self, name: str) -> bool:
+        return name == "left" or any(isinstance(row.get(name), (int, float)) for row in self[:SHOWN_ROWS])
+
+    def _rest(self) -> list[str]:
+        return [f"... {len(self):,} rows in all"] if len(self) > SHOWN_ROWS else []
+
+
+def _shown(cell: object) -> str:
+    text = f"{cell:.3f}" if isinstance(cell, float) else " ".join(str(cell)[: 4 * SHOWN_CHARACTERS].split())
+    text = "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)
+    return text if len(text) <= SHOWN_CHARACTERS else text[: SHOWN_CHARACTERS - 3] + "..."
+
+
+def table(result: Result, stacklevel: int) -> Table:
+    """Issues the warnings of a result. `stacklevel` is the number of calls between the user's code and this one."""
+    columns, rows, summary, messages = result
+    for message in messages:
+        warnings.warn(message, ReadWarning, stacklevel=stacklevel + 2)
+    return Table(rows, columns, summary)

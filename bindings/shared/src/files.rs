@@ -1,0 +1,195 @@
+//! Runs a call on files, in this process.
+
+use crate::call::{Count, NoOptions};
+use crate::{Call, Error, Table};
+use base::limits;
+use local::{ErrorKind, FileSystem, Files, Input, Refused, Text};
+use questions::collocates::Collocates;
+use questions::concordance::Find;
+use questions::dispersion::Dispersion;
+use questions::frequencies::Frequencies;
+use questions::keywords::Compare;
+use questions::variety::Variety;
+use questions::word_list::WordList;
+use questions::{Answer, Options, Question};
+use serde_json::{Value, json};
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use words::{ByCount, CountReport, Totals};
+
+/// What a user passed as texts.
+pub enum Source {
+    /// A file, a folder or a pattern.
+    Path(PathBuf),
+    Memory(Input),
+}
+
+/// Expands folders and patterns, and calls `open` on each file. Also returns warnings. `usage` shows how to pass a string,
+/// which is easily mistaken for a path.
+pub fn inputs(
+    sources: Vec<Source>,
+    system: &impl FileSystem,
+    open: impl Fn(PathBuf) -> Result<Input, local::Error>,
+    usage: &str,
+) -> Result<(Vec<Input>, Vec<String>), Error> {
+    let (mut inputs, mut warnings) = (Vec::new(), Vec::new());
+    for source in sources {
+        let path = match source {
+            Source::Path(path) => path,
+            Source::Memory(input) => {
+                inputs.push(input);
+                continue;
+            }
+        };
+        let expanded = local::expand(vec![path.clone()], system).and_then(|(paths, notes)| {
+            warnings.extend(notes.iter().map(ToString::to_string));
+            paths.into_iter().map(&open).collect::<Result<Vec<_>, _>>()
+        });
+        match expanded {
+            Ok(found) => inputs.extend(found),
+            Err(error) if error.kind == ErrorKind::NotAllowed || system.is_folder(&path).is_some() => {
+                return Err(error.into());
+            }
+            Err(_) => {
+                let shown: String = path.to_string_lossy().chars().take(200).collect();
+                let hint = format!("check the path. To pass a text instead of a path, write {usage}");
+                return Err(Error::new("not_found", format!("no file matches {shown:?}"), hint));
+            }
+        }
+    }
+    if inputs.is_empty() {
+        return Err(Error::invalid("there are no texts", "pass at least one file or text"));
+    }
+    Ok((inputs, warnings))
+}
+
+impl Call {
+    /// `sides` has one list of inputs, or two for `compare`. Setting `cancelled` ends the call early.
+    pub fn on_files(&self, sides: Vec<Vec<Input>>, cancelled: &Arc<AtomicBool>) -> Result<Table, Error> {
+        let sides: Vec<_> =
+            sides.into_iter().map(|inputs| self.files(inputs, cancelled)).collect::<Result<_, _>>()?;
+        let table = match (self.function.as_str(), &sides[..]) {
+            ("compare", [a, b]) => self.compare([a, b]),
+            (_, [files]) => self.on_one_side(files),
+            _ => Err(self.unknown()),
+        };
+        let mut warnings = Vec::new();
+        for files in &sides {
+            warnings.extend(take_warnings(files)?);
+        }
+        let mut table = table?;
+        table.warnings.append(&mut warnings);
+        Ok(table)
+    }
+
+    fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
+        let cancelled = cancelled.clone();
+        Ok(Files::new(inputs, self.options.settings()?).with_progress(move |_| {
+            if cancelled.load(Ordering::Relaxed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        }))
+    }
+
+    fn on_one_side(&self, files: &Files) -> Result<Table, Error> {
+        match self.function.as_str() {
+            "count" => self.count(files),
+            "ngrams" => self.ngrams(files),
+            "words" => self.ask::<WordList>(files),
+            "find" => self.ask::<Find>(files),
+            "collocates" => self.ask::<Collocates>(files),
+            "dispersion" => self.ask::<Dispersion>(files),
+            "frequencies" => self.ask::<Frequencies>(files),
+            "variety" => self.ask::<Variety>(files),
+            "texts" => {
+                self.own::<NoOptions>()?;
+                let text = |Text { name, fields, value, .. }| {
+                    let mut text = json!({ "name": name, "fields": fields });
+                    text["text"] = Value::String(value);
+                    text
+                };
+                let texts = files.read()?.into_iter().map(text).collect();
+                Ok(Table::of("texts", [("texts", Value::Array(texts))].into_iter().collect()))
+            }
+            _ => Err(self.unknown()),
+        }
+    }
+
+    fn question_options(&self) -> Result<Options, Error> {
+        Ok(Options { hidden: self.options.hidden()?, limit: self.options.limit()?, ..Options::default() })
+    }
+
+    fn ask<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
+        let (question, options) = (self.own::<Q>()?, self.question_options()?);
+        question.check(self.options.mode)?;
+        let answer = match self.options.limit {
+            Some(_) => question.ask(files, &options)?,
+            None => question.ask_for_all(files, &options, |mut answer, pages| {
+                pages.for_each(|page| answer.append(page));
+                answer
+            })?,
+        };
+        let warnings = question.warning(&answer).into_iter().map(str::to_owned).collect();
+        Ok(Table { warnings, ..Table::of(Q::NAME, json!(answer)) })
+    }
+
+    fn compare(&self, sides: [&Files; 2]) -> Result<Table, Error> {
+        let (question, mut options) = (self.own::<Compare>()?, self.question_options()?);
+        options.limit = options.limit.min(limits::REPORT_TOP_MAX as usize);
+        let sides = [("a".to_owned(), sides[0].count()?.table), ("b".to_owned(), sides[1].count()?.table)];
+        Ok(Table::of("compare", json!(question.ask(sides, &options)?)))
+    }
+
+    fn count(&self, files: &Files) -> Result<Table, Error> {
+        let (Count { min, .. }, options) = (self.own()?, self.question_options()?);
+        if let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) {
+            // This does not sort the other words.
+            let CountReport { top, total, unique, .. } = files.report(limit)?;
+            let top = top.into_iter().map(|word| (word.word, word.count));
+            return Ok(self.counts(top, min, &options, [total, unique]));
+        }
+        let table = files.count()?.table;
+        let Totals { total, unique, .. } = table.totals();
+        Ok(self.counts(ByCount::of(&mut table.entries()).iter(), min, &options, [total, unique]))
+    }
+
+    fn ngrams(&self, files: &Files) -> Result<Table, Error> {
+        let (own, options) = (self.own::<Count>()?, self.question_options()?);
+        let ngrams = files.ngrams(own.length()?)?;
+        let CountReport { total, unique, .. } = ngrams.report(0, &Default::default())?;
+        Ok(self.counts(ngrams.by_count(own.min)?, own.min, &options, [total, unique]))
+    }
+
+    /// Builds the rows directly: there may be millions, and JSON objects would take longer than counting.
+    fn counts(
+        &self,
+        by_count: impl Iterator<Item = (impl AsRef<[u8]>, u64)>,
+        min: u64,
+        options: &Options,
+        [total, unique]: [u64; 2],
+    ) -> Table {
+        let rows = (by_count.take_while(|(_, count)| *count >= min))
+            .filter(|(word, _)| !options.hidden.hides(word.as_ref()))
+            .map(|(word, count)| vec![String::from_utf8_lossy(word.as_ref()).into(), count.into()]);
+        let summary = json!({ "mode": self.options.mode, "total": total, "unique": unique });
+        Table { rows: rows.take(options.limit).collect(), ..Table::of("count", summary) }
+    }
+}
+
+/// An unreadable file is a warning, unless no other could be read.
+fn take_warnings(files: &Files) -> Result<Vec<String>, Error> {
+    let refused = files.take_refused();
+    if let Some(Refused { name, message, hint }) = refused.first().filter(|_| files.texts_read() == 0) {
+        return Err(Error::new("unreadable_file", format!("{name} cannot be read: {message}"), hint));
+    }
+    let notes = files.take_notes();
+    Ok(notes
+        .iter()
+        .map(ToString::to_string)
+        .chain(refused.iter().map(|it| left_out(&it.name, &it.message, &it.hint)))
+        .collect())
+}
+
+pub(crate) fn left_out(name: &str, why: &str, hint: &str) -> String {
+    format!("{name} was left out: {why}\n  {hint}")
+}

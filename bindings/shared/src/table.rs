@@ -1,0 +1,124 @@
+//! Flattens answers into tables with one value per cell, as data frames and plotting libraries expect.
+
+use serde::Serialize;
+use serde_json::{Map, Value};
+use std::collections::BTreeSet;
+
+/// The result of a call.
+#[derive(Debug, Default, Serialize)]
+pub struct Table {
+    pub columns: Vec<String>,
+    pub rows: Vec<Vec<Value>>,
+    /// The rest of the answer, such as totals.
+    pub summary: Map<String, Value>,
+    /// Files that were left out, and anything else that the user should know.
+    pub warnings: Vec<String>,
+}
+
+impl Table {
+    /// Flattens the answer of a function.
+    pub(crate) fn of(function: &str, answer: Value) -> Table {
+        let Value::Object(mut summary) = answer else { return Table::default() };
+        summary.remove("cursor");
+        let by = summary.get("by").and_then(Value::as_str).map(str::to_owned);
+        let mut take = |name: &str| list(summary.remove(name).unwrap_or_default());
+        let table = match function {
+            "count" | "ngrams" => Table::pick(take("words"), "word count"),
+            "words" => Table::pick(take("words"), "word count per_million texts dp"),
+            "find" => Table::pick(take("lines"), "name at left match right"),
+            "collocates" => {
+                Table::pick(take("collocates"), "word together left right count log_dice mi g2 t")
+            }
+            "dispersion" if by.is_some() => {
+                Table::pick(take("groups"), "value texts total hits per_million").rename(0, by)
+            }
+            "dispersion" => Table::pick(take("texts"), "name total hits per_million places"),
+            "variety" => {
+                Table::pick(take("texts"), "name total different once ttr standardised_ttr moving_ttr")
+            }
+            "frequencies" => frequencies(&take("columns"), &take("rows")).rename(1, by),
+            "compare" => keywords(&summary.remove("typical").unwrap_or_default()),
+            "texts" => Table::pick(take("texts"), "name text"),
+            _ => Table::pick(take("documents"), "id name kind bytes"),
+        };
+        Table { summary, ..table }
+    }
+
+    /// Puts earlier warnings first.
+    pub fn after(self, warnings: Vec<String>) -> Table {
+        Table { warnings: [warnings, self.warnings].concat(), ..self }
+    }
+
+    fn new(columns: &str, rows: Vec<Vec<Value>>) -> Table {
+        Table { columns: columns.split(' ').map(str::to_owned).collect(), rows, ..Table::default() }
+    }
+
+    /// Takes these properties of each object, followed by the fields of its text.
+    fn pick(objects: Vec<Value>, columns: &str) -> Table {
+        let fields = objects.iter().filter_map(|object| object["fields"].as_object()).flat_map(Map::keys);
+        let fields: BTreeSet<String> = fields.cloned().collect();
+        let row = |mut object: Value| {
+            let take = |name: &str| object.get_mut(name).map(Value::take).unwrap_or_default();
+            let mut row: Vec<Value> = columns.split(' ').map(take).collect();
+            row.extend(fields.iter().map(|name| object["fields"][name].clone()));
+            row
+        };
+        let mut table = Table::new(columns, objects.into_iter().map(row).collect());
+        fields.into_iter().for_each(|name| table.columns.push(table.unused(name)));
+        table
+    }
+
+    /// Names a column after the field whose values it has.
+    fn rename(mut self, column: usize, field: Option<String>) -> Table {
+        if let Some(field) = field {
+            self.columns[column].clear();
+            self.columns[column] = self.unused(field);
+        }
+        self
+    }
+
+    /// Users name fields freely, so `name` may become `name_`.
+    fn unused(&self, mut name: String) -> String {
+        while self.columns.contains(&name) {
+            name.push('_');
+        }
+        name
+    }
+}
+
+pub(crate) fn list(value: Value) -> Vec<Value> {
+    if let Value::Array(items) = value { items } else { Vec::new() }
+}
+
+/// One row for each word in each text or group.
+fn frequencies(groups: &[Value], words: &[Value]) -> Table {
+    let rows = words.iter().flat_map(|word| {
+        groups.iter().enumerate().map(move |(at, group)| {
+            let row =
+                [&word["word"], &group["name"], &group["total"], &word["hits"][at], &word["per_million"][at]];
+            row.map(Value::clone).into()
+        })
+    });
+    Table::new("word name total hits per_million", rows.collect())
+}
+
+/// The keywords of A, then those of B.
+fn keywords(sides: &Value) -> Table {
+    let rows = ["a", "b"].into_iter().flat_map(|side| {
+        sides[side].as_array().into_iter().flatten().map(move |word| {
+            let (side, count, rate) = (&side.into(), &word["count"], &word["per_million"]);
+            let row = [
+                side,
+                &word["word"],
+                &count[0],
+                &count[1],
+                &rate[0],
+                &rate[1],
+                &word["g2"],
+                &word["log_ratio"],
+            ];
+            row.map(Value::clone).into()
+        })
+    });
+    Table::new("side word count_a count_b per_million_a per_million_b g2 log_ratio", rows.collect())
+}

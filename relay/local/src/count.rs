@@ -1,0 +1,267 @@
+//! Counts words on all cores.
+
+use crate::pieces::{Claim, Pieces};
+use crate::{Error, Files, HAS_THREADS, Input, Text};
+use base::read_buffer::ReadBuffer;
+use parking_lot::Mutex;
+use questions::{Hidden, MergedCounts};
+use words::{
+    CountReport, CountedWord, EdgeMerger, Mode, Overview, ReportDocument, Sums, Table, Task, ThreadCounter,
+    Top, Totals, WordCounts,
+};
+
+/// The words of all texts together. A word never spans two texts.
+pub struct Counts {
+    /// Every word with its frequency.
+    pub table: Table,
+    texts: Vec<Text<Counted>>,
+}
+
+struct Counted {
+    totals: Totals,
+    sums: Sums,
+}
+
+impl Counts {
+    /// The totals, and the `top` most frequent words that are not hidden.
+    pub fn report(&self, top: usize, hidden: &Hidden) -> CountReport {
+        let mut overview = Overview::of(&self.table, top);
+        if !hidden.is_empty() {
+            overview.top = self.top(top, hidden);
+        }
+        word_report(self.table.mode(), &overview, &self.texts)
+    }
+
+    /// The `limit` most frequent words that are not hidden.
+    pub fn top(&self, limit: usize, hidden: &Hidden) -> Vec<CountedWord> {
+        let (mut top, mut entries) = (Top::new(limit), self.table.entries());
+        while let Some(entry) = entries.next_entry() {
+            if !hidden.hides(entry.word) {
+                top.add(entry);
+            }
+        }
+        top.finish()
+    }
+
+    /// Whether no text could be read.
+    pub fn is_empty(&self) -> bool {
+        self.texts.is_empty()
+    }
+}
+
+impl Files {
+    /// Counts every word.
+    pub fn count(&self) -> Result<Counts, Error> {
+        let (words, texts) = self.count_words()?;
+        Ok(Counts { table: words.into_table(&at_once), texts })
+    }
+
+    /// The same as [`Counts::report`], but faster, because it does not sort all words.
+    pub fn report(&self, top: usize) -> Result<CountReport, Error> {
+        let (words, texts) = self.count_words()?;
+        Ok(word_report(self.settings.mode, &words.overview(top, &at_once), &texts))
+    }
+
+    /// Counts only the words, lines and bytes of each text, which is as fast as reading it.
+    pub fn sums(&self) -> Result<Vec<Text<Sums>>, Error> {
+        let mode = self.settings.mode;
+        let count = |input: &Input, pieces: &Pieces, threads| {
+            let mut counters: Vec<_> = (0..threads).map(|_| ThreadCounter::of_sums(mode)).collect();
+            Ok(count_text(EdgeMerger::of_sums(mode), input, pieces, &mut counters, self)?.sums(&counters))
+        };
+        self.for_each_text(count, |sums| sums)
+    }
+
+    fn count_words(&self) -> Result<(WordCounts, Vec<Text<Counted>>), Error> {
+        let mode = self.settings.mode;
+        let whole = MergedCounts::new(mode);
+        let count = |input: &Input, pieces: &Pieces, threads| {
+            let mut counters: Vec<_> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
+            Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut counters, self)?
+                .find(&at_once, counters))
+        };
+        let texts = self.for_each_text(count, |words| {
+            let counted = Counted { totals: words.totals(&at_once), sums: words.sums() };
+            whole.add(words);
+            counted
+        })?;
+        Ok((whole.take(), texts))
+    }
+}
+
+/// Builds a report, with each text's totals if there are several.
+pub(crate) fn report<T>(
+    mode: Mode,
+    overview: &Overview,
+    texts: &[Text<T>],
+    totals: impl Iterator<Item = Totals>,
+) -> CountReport {
+    let document = |(text, totals): (&Text<T>, Totals)| {
+        ReportDocument::new(text.path.clone(), Some(text.name.clone()), totals)
+    };
+    let per_document = texts.iter().filter(|_| texts.len() > 1).zip(totals).map(document).collect();
+    let paths = texts.iter().map(|text| text.path.clone()).collect();
+    CountReport { per_document, ..CountReport::of(mode, paths, overview) }
+}
+
+fn word_report(mode: Mode, overview: &Overview, texts: &[Text<Counted>]) -> CountReport {
+    let sums = || texts.iter().map(|text| text.value.sums);
+    let mut report = report(mode, overview, texts, texts.iter().map(|text| text.value.totals));
+    report.total_by_space = mode.is_words().then(|| sums().map(|sums| sums.by_space).sum());
+    report.with_characters(sums().map(|sums| mode.is_words().then_some(sums.characters)))
+}
+
+/// Runs each task on its own thread.
+fn at_once(tasks: Vec<Task<'_>>) {
+    std::thread::scope(|scope| {
+        let mut tasks = tasks.into_iter();
+        let own = tasks.next();
+        tasks.for_each(|task| if HAS_THREADS { _ = scope.spawn(task) } else { task() });
+        own.into_iter().for_each(|task| task());
+    });
+}
+
+fn count_text(
+    merger: EdgeMerger,
+    input: &Input,
+    pieces: &Pieces,
+    counters: &mut [ThreadCounter],
+    files: &Files,
+) -> Result<EdgeMerger, Error> {
+    let text = SharedCount { input, pieces, merger: Mutex::new(merger), files, threads: counters.len() };
+    match counters {
+        [counter] => text.count(counter)?,
+        counters => std::thread::scope(|scope| {
+            let threads: Vec<_> =
+                counters.iter_mut().map(|counter| scope.spawn(|| text.count(counter))).collect();
+            threads.into_iter().try_for_each(|thread| thread.join().expect("counting does not panic"))
+        })?,
+    }
+    if !pieces.were_utf_8() {
+        // Pieces are missing, so the merger cannot finish. The caller reads the file again in another encoding.
+        return Err(Error::failed(format!("{} is not UTF-8", input.name())));
+    }
+    Ok(text.merger.into_inner())
+}
+
+/// The state shared by the threads that count one text.
+struct SharedCount<'a> {
+    input: &'a Input,
+    pieces: &'a Pieces,
+    merger: Mutex<EdgeMerger>,
+    files: &'a Files,
+    threads: usize,
+}
+
+impl SharedCount<'_> {
+    /// Counts pieces until none are left. An error stops the other threads too.
+    fn count(&self, counter: &mut ThreadCounter) -> Result<(), Error> {
+        let (mut claim, mut buffer) = (Claim::new(self.threads), ReadBuffer::new());
+        loop {
+            let counted = self.count_next(counter, &mut claim, &mut buffer);
+            if !matches!(counted, Ok(true)) {
+                self.pieces.end();
+                return counted.map(drop);
+            }
+        }
+    }
+
+    /// Whether there was another piece.
+    fn count_next(
+        &self,
+        counter: &mut ThreadCounter,
+        claim: &mut Claim,
+        buffer: &mut ReadBuffer,
+    ) -> Result<bool, Error> {
+        let next =
+            self.pieces.next_in(claim, buffer).map_err(|error| Error::input(self.input.name(), &error))?;
+        let Some((index, bytes)) = next else { return Ok(false) };
+        self.files.advance(bytes)?;
+        let edges = counter.count(bytes);
+        let mut merger = self.merger.lock();
+        (edges.and_then(|edges| merger.add(index, edges)))
+            .map_err(|error| Error::failed(format!("{} cannot be counted: {error}", self.input.name())))?;
+        Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{ErrorKind, Settings};
+    use base::limits::OPEN_EDGE_BYTES_MAX;
+    use base::read_buffer::READ_BYTES;
+    use std::num::NonZeroUsize;
+    use std::ops::ControlFlow;
+    use words::count_all;
+
+    fn count_texts(mode: Mode, texts: &[&[u8]], threads: usize) -> Table {
+        let directory = tempfile::tempdir().unwrap();
+        let inputs: Vec<Input> = (texts.iter().enumerate())
+            .map(|(number, text)| {
+                let path = directory.path().join(number.to_string());
+                std::fs::write(&path, text).unwrap();
+                Input::file(path)
+            })
+            .collect();
+        let files =
+            Files::new(inputs, Settings { mode, threads: NonZeroUsize::new(threads), ..Settings::default() });
+        let counts = files.count().unwrap();
+        assert_eq!(files.report(3).unwrap(), counts.report(3, &Hidden::default()));
+        for ((text, counted), sums) in texts.iter().zip(&counts.texts).zip(files.sums().unwrap()) {
+            let totals = count_all(mode, [text]).unwrap().totals();
+            assert_eq!(counted.value.totals, totals);
+            let Totals { total, bytes, lines, .. } = totals;
+            assert_eq!(sums.value, Sums { bytes, lines, total, ..Sums::default() });
+        }
+        counts.table
+    }
+
+    #[test]
+    fn many_threads_count_what_one_counts() {
+        let text = "Ein Text, naïvely cut anywhere; e.g. here\u{2028}or 3,4 there\r\n".repeat(100_000);
+        for mode in Mode::ALL {
+            let whole = count_all(mode, [text.as_bytes()]).unwrap();
+            for threads in [1, 2, 7] {
+                assert_eq!(count_texts(mode, &[text.as_bytes()], threads), whole, "{mode} on {threads}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_text_that_cannot_be_counted_ends_the_count() {
+        let text = tempfile::NamedTempFile::new().unwrap();
+        text.as_file().set_len(OPEN_EDGE_BYTES_MAX as u64 + 16 * READ_BYTES as u64).unwrap();
+        let input = Input::file(text.path().to_owned());
+        let (ended, has_ended) = std::sync::mpsc::channel();
+        std::thread::spawn(move || {
+            let settings =
+                Settings { mode: Mode::Whitespace, threads: NonZeroUsize::new(2), ..Settings::default() };
+            ended.send(Files::new(vec![input], settings).count().map(drop)).unwrap();
+        });
+        let counted = has_ended.recv_timeout(std::time::Duration::from_secs(60)).expect("the count ends");
+        assert!(counted.unwrap_err().to_string().contains("cannot be counted"));
+    }
+
+    #[test]
+    fn progress_can_cancel_a_count() {
+        let inputs = vec![Input::bytes("page.html", "<p>word".repeat(READ_BYTES))];
+        let files = Files::new(inputs, Settings::default()).with_progress(|_| ControlFlow::Break(()));
+        assert_eq!(files.count().map(drop).unwrap_err().kind, ErrorKind::Cancelled);
+    }
+
+    #[test]
+    fn a_word_ends_with_its_file() {
+        let table = count_texts(Mode::Unicode, &[b"some", b"thing", b""], 2);
+        assert_eq!((table.totals().total, table.totals().unique, table.totals().bytes), (2, 2, 9));
+    }
+
+    #[test]
+    fn a_word_longer_than_many_pieces_is_one_word() {
+        let word = vec![b'x'; 5 * READ_BYTES + 1];
+        for mode in Mode::ALL {
+            let totals = count_texts(mode, &[&word], 3).totals();
+            assert_eq!((totals.total, totals.bytes), (1, word.len() as u64), "{mode}");
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! One source of bytes: a file, the standard input, or memory.
+
+use crate::Error;
+use bytes::Bytes;
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// A file to read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Input {
+    source: Source,
+    /// `None` if it has no place among folders.
+    path: Option<PathBuf>,
+    name: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Source {
+    File,
+    StandardInput,
+    Bytes(Bytes),
+    Text(Bytes),
+}
+
+impl Input {
+    /// A file on disk.
+    pub fn file(path: PathBuf) -> Input {
+        Input { source: Source::File, name: decoded(&path), path: Some(path) }
+    }
+
+    /// The standard input of this process, which can be read only once.
+    pub fn standard_input() -> Input {
+        Input { source: Source::StandardInput, path: None, name: "standard input".to_owned() }
+    }
+
+    /// The content of a file. Its name helps to detect the format.
+    pub fn bytes(name: impl Into<String>, content: impl Into<Bytes>) -> Input {
+        let name = name.into();
+        Input { source: Source::Bytes(content.into()), path: Some(name.clone().into()), name }
+    }
+
+    /// A plain text, whatever it looks like.
+    pub fn text(name: impl Into<String>, text: impl Into<String>) -> Input {
+        Input { source: Source::Text(text.into().into()), path: None, name: name.into() }
+    }
+
+    /// The name used in messages and reports.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Whether it is the standard input.
+    pub fn is_standard_input(&self) -> bool {
+        self.source == Source::StandardInput
+    }
+
+    /// Whether it was made by [`Input::text`].
+    pub fn is_text(&self) -> bool {
+        matches!(self.source, Source::Text(_))
+    }
+
+    /// Opens it for reading.
+    pub fn open(&self) -> Result<Box<dyn Read + Send>, Error> {
+        Ok(match (self.open_file()?, &self.source) {
+            (Some(file), _) => Box::new(file),
+            (None, Source::Bytes(bytes) | Source::Text(bytes)) => Box::new(io::Cursor::new(bytes.clone())),
+            (None, _) => Box::new(io::stdin()),
+        })
+    }
+
+    /// Opens it, if it is a file on disk.
+    pub fn open_file(&self) -> Result<Option<File>, Error> {
+        self.on_disk().map(File::open).transpose().map_err(|error| Error::input(&self.name, &error))
+    }
+
+    /// Its size in bytes, unless it is a stream.
+    pub fn size(&self) -> Option<u64> {
+        if let Source::Bytes(bytes) | Source::Text(bytes) = &self.source {
+            return Some(bytes.len() as u64);
+        }
+        let metadata = self.on_disk()?.metadata().ok()?;
+        metadata.is_file().then_some(metadata.len())
+    }
+
+    /// Fails if it is missing or may not be read. A named pipe is not tried, since it can be opened only once.
+    pub fn check(&self) -> Result<(), Error> {
+        let is_pipe = self.on_disk().is_some_and(|path| path.metadata().is_ok_and(|found| !found.is_file()));
+        if is_pipe { Ok(()) } else { self.open_file().map(drop) }
+    }
+
+    /// The fullest name of one of its documents: the input's path, unless the document is inside it.
+    pub fn path_of<'a>(&'a self, document: &'a str) -> &'a str {
+        if self.name.ends_with(document) { &self.name } else { document }
+    }
+
+    /// The name of the folder that it is in.
+    pub fn folder(&self) -> Option<String> {
+        self.path.as_deref()?.parent()?.file_name().map(decoded)
+    }
+
+    fn on_disk(&self) -> Option<&Path> {
+        self.path.as_deref().filter(|_| self.source == Source::File)
+    }
+}
+
+pub(crate) fn decoded(path: impl AsRef<OsStr>) -> String {
+    texts::decode_path(path.as_ref().as_encoded_bytes())
+}
+
+/// The names to show for the inputs: their paths without the common parent directory.
+pub fn document_names(inputs: &[Input]) -> Vec<String> {
+    let directories = inputs.iter().filter_map(|input| input.path.as_deref()?.parent());
+    let shared = directories.reduce(|shared, directory| {
+        let is_in = |ancestor: &&Path| directory.starts_with(ancestor);
+        shared.ancestors().find(is_in).unwrap_or(Path::new(""))
+    });
+    let name = |input: &Input| {
+        let path = input.path.as_deref()?.strip_prefix(shared?).ok()?;
+        Some(decoded(path))
+    };
+    inputs.iter().map(|input| name(input).unwrap_or_else(|| input.name.clone())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check_names(paths: &[&str], expected: &[&str]) {
+        let inputs: Vec<Input> = paths.iter().map(|path| Input::file(path.into())).collect();
+        assert_eq!(document_names(&inputs), expected, "{paths:?}");
+    }
+
+    #[test]
+    fn documents_are_named_without_what_their_paths_share() {
+        check_names(&["/a/b/one.txt"], &["one.txt"]);
+        check_names(&["/a/b/one.txt", "/a/b/two.txt"], &["one.txt", "two.txt"]);
+        check_names(
+            &["/a/b/c/one.txt", "/a/b/d/one.txt", "/a/b/two.txt"],
+            &["c/one.txt", "d/one.txt", "two.txt"],
+        );
+        check_names(&["a/one.txt", "/b/one.txt"], &["a/one.txt", "/b/one.txt"]);
+        let mixed = [Input::file("a/one.txt".into()), Input::standard_input()];
+        assert_eq!(document_names(&mixed), ["one.txt", "standard input"]);
+    }
+}

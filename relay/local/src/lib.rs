@@ -1,0 +1,126 @@
+#![doc = include_str!("../README.md")]
+#![warn(missing_docs)]
+
+mod corpus;
+mod count;
+mod error;
+mod extract;
+mod input;
+mod name_fields;
+mod ngrams;
+mod paths;
+mod pieces;
+mod stop_words;
+
+pub use corpus::value_of;
+pub use count::Counts;
+pub use error::{Error, ErrorKind, Note, Refused};
+pub use extract::Text;
+pub use input::{Input, document_names};
+pub use name_fields::NamePattern;
+pub use ngrams::Ngrams;
+pub use paths::{Disk, FileSystem, FolderEntry, expand};
+pub use stop_words::{stop_list, stop_lists};
+pub use {questions, texts, words};
+
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use words::Mode;
+
+/// A text's metadata, such as author and year.
+pub type Fields = BTreeMap<String, String>;
+
+/// How files are read and split into words.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// The word rules.
+    pub mode: Mode,
+    /// How text is extracted. `None` takes the bytes of each file as they are.
+    pub reading: Option<texts::Options>,
+    /// Takes fields from the names of the files.
+    pub fields: Option<NamePattern>,
+    /// `None` is one per core.
+    pub threads: Option<NonZeroUsize>,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings { mode: Mode::default(), reading: Some(Default::default()), fields: None, threads: None }
+    }
+}
+
+/// Files to count or to ask a [question](questions::Question) about. Each call reads them again.
+pub struct Files {
+    inputs: Vec<Input>,
+    settings: Settings,
+    threads: usize,
+    progress: Box<dyn Fn(u64) -> ControlFlow<()> + Send + Sync>,
+    notes: Mutex<Vec<Note>>,
+    refused: Mutex<Vec<Refused>>,
+    texts_read: AtomicUsize,
+    /// The fields of each text of the last scan.
+    fields: Mutex<Vec<Arc<Fields>>>,
+}
+
+impl Files {
+    /// Takes the inputs as they are.
+    pub fn new(inputs: Vec<Input>, settings: Settings) -> Files {
+        let threads = settings.threads.or_else(|| std::thread::available_parallelism().ok());
+        Files {
+            inputs,
+            settings,
+            threads: threads.filter(|_| HAS_THREADS).map_or(1, NonZeroUsize::get),
+            progress: Box::new(|_| ControlFlow::Continue(())),
+            notes: Mutex::default(),
+            refused: Mutex::default(),
+            texts_read: AtomicUsize::new(0),
+            fields: Mutex::default(),
+        }
+    }
+
+    /// Takes files, folders and patterns such as `novels/**/*.txt`. See [`expand`].
+    pub fn open<P: Into<PathBuf>>(
+        paths: impl IntoIterator<Item = P>,
+        settings: Settings,
+    ) -> Result<Files, Error> {
+        let (paths, notes) = expand(paths.into_iter().map(Into::into).collect(), &Disk)?;
+        Ok(Files {
+            notes: Mutex::new(notes),
+            ..Files::new(paths.into_iter().map(Input::file).collect(), settings)
+        })
+    }
+
+    /// Calls `progress` with the size of each piece of text, on any thread. `Break` cancels the work.
+    pub fn with_progress(self, progress: impl Fn(u64) -> ControlFlow<()> + Send + Sync + 'static) -> Files {
+        Files { progress: Box::new(progress), ..self }
+    }
+
+    /// Removes and returns the warnings so far.
+    pub fn take_notes(&self) -> Vec<Note> {
+        std::mem::take(&mut self.notes.lock())
+    }
+
+    /// Removes and returns the files that the last call could not read, and left out.
+    pub fn take_refused(&self) -> Vec<Refused> {
+        std::mem::take(&mut self.refused.lock())
+    }
+
+    /// The number of texts that the last call read.
+    pub fn texts_read(&self) -> usize {
+        self.texts_read.load(Ordering::Relaxed)
+    }
+
+    fn advance(&self, bytes: &[u8]) -> Result<(), Error> {
+        match (self.progress)(bytes.len() as u64) {
+            ControlFlow::Continue(()) => Ok(()),
+            ControlFlow::Break(()) => Err(Error::new(ErrorKind::Cancelled, "cancelled", "")),
+        }
+    }
+}
+
+const HAS_THREADS: bool = !cfg!(target_family = "wasm");

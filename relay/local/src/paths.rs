@@ -1,0 +1,153 @@
+//! Expands folders and glob patterns into files. The file system is a trait, so that Wasm can use its host's.
+
+use crate::input::decoded;
+use crate::{Error, ErrorKind, Note};
+use glob::{MatchOptions, Pattern};
+use search::collation::compare_names;
+use std::ffi::OsString;
+use std::io;
+use std::path::{Component, Path, PathBuf};
+use texts::{is_system_file, remove_page_parts};
+
+/// What [`expand`] needs of a file system.
+pub trait FileSystem {
+    /// Whether the path leads to a folder. `None` if it leads nowhere.
+    fn is_folder(&self, path: &Path) -> Option<bool>;
+    /// The folders and regular files in a folder, in any order. Links to files count as files; links to folders are left out.
+    fn list(&self, folder: &Path) -> io::Result<Vec<FolderEntry>>;
+}
+
+/// A file or folder in a folder.
+#[derive(Debug)]
+pub struct FolderEntry {
+    /// Its name, without a path.
+    pub name: OsString,
+    /// Whether it is a folder.
+    pub is_folder: bool,
+}
+
+/// The file system of this process.
+pub struct Disk;
+
+impl FileSystem for Disk {
+    fn is_folder(&self, path: &Path) -> Option<bool> {
+        path.metadata().ok().map(|found| found.is_dir())
+    }
+
+    fn list(&self, folder: &Path) -> io::Result<Vec<FolderEntry>> {
+        let mut entries = Vec::new();
+        for entry in folder.read_dir()? {
+            let entry = entry?;
+            let is_folder = entry.file_type()?.is_dir();
+            if is_folder || entry.path().is_file() {
+                entries.push(FolderEntry { name: entry.file_name(), is_folder });
+            }
+        }
+        Ok(entries)
+    }
+}
+
+/// Replaces each folder or pattern with its files, sorted by name. Other paths stay as they are, even if they do not exist.
+///
+/// Wildcards and folders skip hidden files, and those that systems, open programs and saved web pages leave behind.
+pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<PathBuf>, Vec<Note>), Error> {
+    let (mut files, mut notes) = (Vec::new(), Vec::new());
+    // A shell expands `*.docx` to the lock files of open documents, too.
+    let is_lock =
+        |path: &PathBuf| path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"~$"));
+    let has_others = !paths.iter().all(is_lock);
+    for path in paths.into_iter().filter(|path| !(has_others && is_lock(path))) {
+        let mut found = match (system.is_folder(&path), split_pattern(&path)) {
+            (Some(true), _) => {
+                let all = matching(system, &path, "**/*")?;
+                let mut named: Vec<_> = all.into_iter().map(|file| (decoded(&file), file)).collect();
+                notes.extend(remove_page_parts(&mut named, |(name, _)| name).map(Note::PageParts));
+                named.into_iter().map(|(_, file)| file).collect()
+            }
+            (None, Some((folder, pattern))) => matching(system, &folder, &pattern)?,
+            _ => vec![path.clone()],
+        };
+        if found.is_empty() {
+            let message = format!("{} matches no files", path.display());
+            let hint = "check the path. Patterns do not match hidden files";
+            return Err(Error::new(ErrorKind::NotFound, message, hint));
+        }
+        files.append(&mut found);
+    }
+    Ok((files, notes))
+}
+
+/// Splits a path with wildcards into a folder and a relative pattern.
+fn split_pattern(path: &Path) -> Option<(PathBuf, String)> {
+    let is_pattern = |component: Component| component.as_os_str().to_string_lossy().contains(['*', '?', '[']);
+    let plain = path.components().position(is_pattern)?;
+    let pattern: PathBuf = path.components().skip(plain).collect();
+    Some((path.components().take(plain).collect(), pattern.to_string_lossy().into_owned()))
+}
+
+fn matching(system: &impl FileSystem, folder: &Path, pattern: &str) -> Result<Vec<PathBuf>, Error> {
+    let options = MatchOptions {
+        case_sensitive: true,
+        require_literal_separator: true,
+        require_literal_leading_dot: true,
+    };
+    let matcher = Pattern::new(pattern).map_err(|error| {
+        let message = format!("{} is not a valid file pattern: {error}", folder.join(pattern).display());
+        Error::new(ErrorKind::Invalid, message, "")
+    })?;
+    let depth = if pattern.contains("**") { usize::MAX } else { Path::new(pattern).components().count() };
+    let wants_hidden = Path::new(pattern).iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
+    let is_wanted = |entry: &FolderEntry| {
+        let name = entry.name.to_string_lossy();
+        (wants_hidden || !name.starts_with('.')) && (!is_system_file(&name) || is_system_file(pattern))
+    };
+    // Relative paths, with the next one last.
+    let (mut pending, mut files) = (vec![(PathBuf::new(), true)], Vec::new());
+    while let Some((path, is_folder)) = pending.pop() {
+        if is_folder && path.components().count() < depth {
+            let entries = sorted(system, folder.iter().chain(&path).collect())?.into_iter().filter(is_wanted);
+            pending.extend(entries.rev().map(|entry| (path.join(entry.name), entry.is_folder)));
+        } else if !is_folder && matcher.matches_with(&decoded(&path), options) {
+            files.push(folder.join(path));
+        }
+    }
+    Ok(files)
+}
+
+/// Lists a folder in the order that a cluster uses for texts.
+fn sorted(system: &impl FileSystem, folder: PathBuf) -> Result<Vec<FolderEntry>, Error> {
+    let folder = if folder.as_os_str().is_empty() { ".".into() } else { folder };
+    let mut entries = system.list(&folder).map_err(|error| Error::input(&decoded(&folder), &error))?;
+    entries.sort_by(|one, other| {
+        let [one, other] = [one, other].map(|entry| entry.name.to_string_lossy());
+        compare_names(&one, &other).then_with(|| one.cmp(&other))
+    });
+    Ok(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Input, document_names};
+
+    #[test]
+    fn a_directory_and_a_pattern_stand_for_the_files_in_them() {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path();
+        for path in ["b.txt", "a.md", "[odd]/c.txt", "[odd]/deep/d.txt", ".hidden/e.txt", "[odd]/.f.txt"] {
+            std::fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
+            std::fs::write(root.join(path), path).unwrap();
+        }
+        #[cfg(unix)]
+        std::os::unix::fs::symlink(root, root.join("loop")).unwrap();
+        let found = |path: PathBuf| {
+            let (files, _) = expand(vec![path], &Disk).unwrap();
+            document_names(&files.into_iter().map(Input::file).collect::<Vec<_>>())
+        };
+        assert_eq!(found(root.into()), ["[odd]/c.txt", "[odd]/deep/d.txt", "a.md", "b.txt"]);
+        assert_eq!(found(root.join("[odd]")), ["c.txt", "deep/d.txt"]);
+        assert_eq!(found(root.join("**/*.txt")), ["[odd]/c.txt", "[odd]/deep/d.txt", "b.txt"]);
+        assert_eq!(found(root.join("?.md")), ["a.md"]);
+        assert_eq!(expand(vec![root.join("*.pdf")], &Disk).unwrap_err().kind, ErrorKind::NotFound);
+    }
+}

@@ -1,0 +1,54 @@
+//! Decodes concatenated Zstandard frames, which parallel compressors write.
+
+use base::limits;
+use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
+use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
+use std::io::{self, Read};
+
+pub struct Frames<R> {
+    source: R,
+    decoder: FrameDecoder,
+}
+
+impl<R: Read> Frames<R> {
+    pub fn new(source: R) -> Frames<R> {
+        let mut decoder = FrameDecoder::new();
+        decoder.set_max_window_size(u64::from(limits::UNPACKING_KIBIBYTES_MAX) << 10);
+        Frames { source, decoder }
+    }
+
+    /// Starts the next frame. Returns `false` at the end of the input.
+    fn open_next(&mut self) -> io::Result<bool> {
+        let mut first = Vec::new();
+        if (&mut self.source).take(1).read_to_end(&mut first)? == 0 {
+            return Ok(false);
+        }
+        match self.decoder.init(first.as_slice().chain(&mut self.source)) {
+            Ok(()) => {}
+            // Skippable frames hold application metadata.
+            Err(FrameDecoderError::ReadFrameHeaderError(ReadFrameHeaderError::SkipFrame {
+                length, ..
+            })) => drop(io::copy(&mut (&mut self.source).take(length.into()), &mut io::sink())?),
+            Err(error) => return Err(damaged(error)),
+        }
+        Ok(true)
+    }
+}
+
+impl<R: Read> Read for Frames<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.decoder.can_collect() == 0 {
+            if !self.decoder.is_finished() {
+                let some = BlockDecodingStrategy::UptoBlocks(1);
+                self.decoder.decode_blocks(&mut self.source, some).map_err(damaged)?;
+            } else if !self.open_next()? {
+                return Ok(0);
+            }
+        }
+        self.decoder.read(buffer)
+    }
+}
+
+fn damaged(error: FrameDecoderError) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, error)
+}
