@@ -5,6 +5,7 @@ mod bench;
 mod compilers;
 mod dist;
 mod fuzz;
+mod packages;
 mod page;
 mod released;
 mod run;
@@ -22,7 +23,8 @@ Usage: cargo xtask COMMAND
   run [--nodes N] [--port P]   set up what is missing, build, start a relay with nodes, count a sample, print the link
   test                         everything that CI runs
   ci                           the same as test
-  check                        static checks only: format, clippy, documentation, dependencies
+  check                        static checks only: format, linters, documentation, dependencies
+  test-packages                only build the packages, and test them in empty folders
   tools                        only install the Wasm target and the pinned tools
   page                         only build the page into dist/
   sim [ARGS]                   run a release build of the simulator (for example: sim --seeds 1000)
@@ -51,6 +53,7 @@ Usage: cargo xtask COMMAND
   bench browser [--rounds N]   one counting worker of a tab compared with native code
   install [ARGS]               install the program with its page; ARGS, such as --root DIR, go to cargo install
   dist                         build the release archive and the Debian package in target/package
+  packages                     build the crates, the Python wheel and the npm package in target/package
   tag                          tag this version, with the built page in the tagged commit";
 
 fn main() -> ExitCode {
@@ -77,6 +80,9 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         },
         "test" | "ci" => return test::test(&workspace),
         "check" => return test::static_checks_only(&workspace),
+        "test-packages" => return test::packages_only(&workspace),
+        test::background::COMMAND => return test::compilation_only(&workspace),
+        "packages" => packages::build(&workspace, "dist")?,
         "tools" => {
             page::ensure_target(&workspace)?;
             tools::ensure(&workspace)?;

@@ -5,7 +5,7 @@ use crate::workspace::{NATIVE, Step, Workspace, check, note};
 use anyhow::{Context, bail};
 use std::collections::BTreeSet;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::SystemTime;
 use wasm_build::{DEBIAN_PACKAGES, PAGE_VARIABLE, RELEASE_PROFILE, WASM_TARGET, WasmTarget, build_modules};
@@ -60,7 +60,7 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     // The tool writes index.html last, so an interrupted run does not count.
     let inputs = [&modules, &tool, &workspace.root().join("web-peer"), &workspace.root().join("index.html")];
     if inputs.iter().any(|input| modified(input) >= modified(&built.join("index.html"))) {
-        check(workspace.command(tool).arg(modules).arg(emptied(workspace, &name)?))
+        check(workspace.command(tool).arg(modules).arg(workspace.emptied(&name)?))
             .context("the page's files could not be assembled")?;
     }
     let dist = workspace.root().join("dist");
@@ -82,7 +82,7 @@ fn modified(path: &Path) -> Option<SystemTime> {
 pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
     let mut trunk = workspace.command("trunk");
     target.prepare(&mut trunk);
-    let built = emptied(workspace, "trunk-files")?;
+    let built = workspace.emptied("trunk-files")?;
     // Trunk takes NO_COLOR=1, as many set it, for a wrong value of its option.
     trunk.env_remove("NO_COLOR").args(["build", "--release", "--offline=true", "--locked=true", "--dist"]);
     check(trunk.arg(&built))?;
@@ -107,16 +107,6 @@ fn names_in(directory: &Path) -> io::Result<BTreeSet<String>> {
         })
     };
     std::fs::read_dir(directory)?.map(name).collect()
-}
-
-fn emptied(workspace: &Workspace, name: &str) -> anyhow::Result<PathBuf> {
-    let directory = workspace.target().join(name);
-    match std::fs::remove_dir_all(&directory) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => std::fs::create_dir_all(&directory),
-    }
-    .with_context(|| format!("cannot empty {}", directory.display()))?;
-    Ok(directory)
 }
 
 /// Makes `to` a copy of `from`. Unchanged files keep their timestamps, so that a server that embeds them is not recompiled.

@@ -2,12 +2,15 @@
 //!
 //! The run continues after a failed check or test. It stops after a failed build, since later steps would repeat the error.
 
+pub mod background;
+mod packages;
 mod tally;
 
 use crate::test_tools::{self, Chromium};
 use crate::workspace::{NATIVE, Workspace, check, note};
 use crate::{bench, fuzz, page, tools};
 use anyhow::{Context as _, bail};
+use background::Background;
 use std::path::Path;
 use std::process::{Command, ExitCode};
 use tally::Tally;
@@ -39,6 +42,30 @@ pub fn static_checks_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
     Ok(verdict(&tally))
 }
 
+/// The steps of [`Background`].
+pub fn compilation_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let mut tally = Tally::new();
+    static_checks(workspace, &mut tally, &page::ensure_target(workspace)?);
+    build_packages(workspace, &mut tally);
+    tally.check("Build the benchmarks' tests", "they are a separate workspace", || {
+        check(benchmark_tests(workspace).arg("--no-run"))
+    });
+    Ok(verdict(&tally))
+}
+
+pub fn packages_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let mut tally = Tally::new();
+    build_tests(workspace)?;
+    build_packages(workspace, &mut tally);
+    packages::test(workspace, &mut tally, Some(&test_tools::chromium(workspace)?));
+    Ok(verdict(&tally))
+}
+
+fn build_packages(workspace: &Workspace, tally: &mut Tally) {
+    tally.check("Packages", "crates, wheel and npm package", || crate::packages::build(workspace, "dev"));
+    tally.check("Packaged crates", "they must compile by themselves", || packages::crates(workspace));
+}
+
 fn verdict(tally: &Tally) -> ExitCode {
     tally.print();
     if tally.is_green() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -49,7 +76,6 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     let target = tally.must("Page and tools", why, || page_and_tools(workspace))?;
     let why = "the development build must produce the same files";
     tally.check("Trunk", why, || page::compare_with_trunk(workspace, &target));
-    static_checks(workspace, tally, &target);
     let why = "some tests need network namespaces, proxies or an ACME server";
     tally.check("Network tools", why, || test_tools::network_tools(workspace));
     tally.check("Promtool", "it checks the metrics and alerts", || test_tools::promtool(workspace));
@@ -64,14 +90,21 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
         Ok(chromium)
     });
     tally.check("Axe", "it checks the page's accessibility", || test_tools::axe(workspace));
-    match &chromium {
-        Some(chromium) => {
-            wasm_tests(workspace, tally, &target, chromium)?;
-            browser_tests(workspace, tally, chromium)?;
+    tally.check("Firefox", "a browser test needs it and its driver", || test_tools::firefox(workspace));
+    let background = Background::start(workspace)?;
+    // The browser tests come first: they need cargo's lock before the background steps hold it for minutes.
+    let browsers = match &chromium {
+        Some(chromium) => browser_tests(workspace, tally, chromium)
+            .and_then(|()| wasm_tests(workspace, tally, &target, chromium)),
+        None => {
+            ["Browser tests", "Wasm tests"].iter().for_each(|title| tally.skip(title));
+            Ok(())
         }
-        None => ["Wasm tests", "Browser tests"].iter().for_each(|title| tally.skip(title)),
-    }
-    benchmarks(workspace, tally);
+    };
+    tally.check("Static checks and packages", "waiting for them to finish", || background.finish());
+    browsers?;
+    packages::test(workspace, tally, chromium.as_ref());
+    tally.tests("Benchmarks", "testing that they work, without measuring", benchmark_tests(workspace));
     Ok(())
 }
 
@@ -103,12 +136,15 @@ fn simulate(workspace: &Workspace, tally: &mut Tally) {
 }
 
 fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) {
-    let wasm = ["--locked", "--package", "web-peer", "--target", WASM_TARGET];
+    let wasm =
+        ["--locked", "--package", "web-peer", "--package", "wordraft-javascript", "--target", WASM_TARGET];
     tally.check("Format", "checking with rustfmt", || {
         check(&mut workspace.cargo(&["fmt", "--all", "--check"]))?;
         check(&mut workspace.cargo(&["fmt", "--all", "--check", "--manifest-path", bench::MANIFEST]))?;
         check(&mut workspace.cargo(&["fmt", "--check", "--manifest-path", fuzz::MANIFEST]))
     });
+    tally.check("Python", "checking with ruff", || ruff(workspace));
+    tally.check("JavaScript", "checking with Biome", || biome(workspace));
     tally.check("Clippy, native", "warnings are errors", || clippy(workspace, &NATIVE));
     tally.check("Clippy, benchmarks", "they are a separate workspace", || {
         check(bench::cargo(workspace, "clippy").args([
@@ -137,6 +173,19 @@ fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) 
     } else {
         tally.skip("Advisories");
     }
+}
+
+fn ruff(workspace: &Workspace) -> anyhow::Result<()> {
+    test_tools::python_tools(workspace)?;
+    let ruff = || workspace.command(test_tools::python_tool(workspace, "ruff"));
+    check(ruff().args(["format", "--check", "--no-cache"]))?;
+    check(ruff().args(["check", "--no-cache"]))
+}
+
+fn biome(workspace: &Workspace) -> anyhow::Result<()> {
+    test_tools::javascript_tools(workspace)?;
+    let mut biome = workspace.command(test_tools::javascript_tool(workspace, "biome"));
+    check(biome.current_dir(workspace.root().join("bindings/javascript")).args(["ci", "--error-on-warnings"]))
 }
 
 fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<()> {
@@ -171,10 +220,12 @@ fn document(workspace: &Workspace, packages: &[&str]) -> anyhow::Result<()> {
     check(command.args(packages).env("RUSTDOCFLAGS", "-D warnings -A rustdoc::private-intra-doc-links"))
 }
 
+fn build_tests(workspace: &Workspace) -> anyhow::Result<()> {
+    check(workspace.cargo(&["test", "--no-run"]).args(NATIVE).args(["--lib", "--bins", "--tests"]))
+}
+
 fn native_tests(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
-    tally.must("Build the tests", "all but the page's", || {
-        check(workspace.cargo(&["test", "--no-run"]).args(NATIVE).args(["--lib", "--bins", "--tests"]))
-    })?;
+    tally.must("Build the tests", "all but the page's", || build_tests(workspace))?;
     let mut tests = native_test_command(workspace, |name| name != BROWSER_TESTS)?;
     tests.args(["--lib", "--bins"]).env("RUST_TEST_THREADS", TEST_THREADS);
     let why = "units, protocols, properties, small models, and real processes on real sockets";
@@ -185,13 +236,12 @@ fn native_tests(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// Tests the benchmarks. The profile matches that of the other tests, so that compiled dependencies are reused.
-fn benchmarks(workspace: &Workspace, tally: &mut Tally) {
+/// The profile matches that of the other tests, so that compiled dependencies are reused.
+fn benchmark_tests(workspace: &Workspace) -> Command {
     let mut benchmarks = bench::cargo(workspace, "test");
     benchmarks.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_PROFILE_DEV_LTO", "off");
     benchmarks.args(TESTED_BENCHMARKS.iter().flat_map(|package| ["--package", package]));
-    let why = "testing that they work, without measuring";
-    tally.tests("Benchmarks", why, benchmarks);
+    benchmarks
 }
 
 /// A command that runs the integration tests whose names pass the filter.

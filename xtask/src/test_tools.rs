@@ -3,11 +3,13 @@
 use crate::apt;
 use crate::workspace::{Step, Workspace, check, note, output_of};
 use anyhow::Context;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Installs all tools in advance. Errors are ignored here: the step that needs a tool tries again, and reports them.
 pub fn prefetch(workspace: &Workspace) {
-    for install in [network_tools, promtool, faketime, schemathesis, axe] {
+    for install in
+        [network_tools, promtool, faketime, schemathesis, axe, python_tools, javascript_tools, firefox]
+    {
         let _ = install(workspace);
     }
     let _ = chromium(workspace);
@@ -42,26 +44,85 @@ fn find_chromium(workspace: &Workspace) -> Option<Chromium> {
     Some(Chromium { browser, driver: workspace.which("chromedriver")? })
 }
 
-const AXE_VERSION: &str = "4.14.1";
+/// Finds Firefox, or installs it from the distribution. Installs its driver.
+pub fn firefox(workspace: &Workspace) -> anyhow::Result<()> {
+    if ["firefox", "firefox-esr"].iter().all(|name| workspace.which(name).is_none()) {
+        apt::install(workspace, &["firefox-esr"], "a hundred megabytes")
+            .context("Firefox is missing and could not be installed: put `firefox` on PATH")?;
+    }
+    crate::tools::GECKODRIVER.ensure(workspace)
+}
 
 /// Installs axe-core, the accessibility checker, where the tests expect it: in `target/tools/axe`.
 pub fn axe(workspace: &Workspace) -> anyhow::Result<()> {
-    let home = workspace.tools().join("axe");
-    let manifest = home.join("node_modules/axe-core/package.json");
-    let wanted = format!("\"version\": \"{AXE_VERSION}\"");
-    if std::fs::read_to_string(manifest).is_ok_and(|found| found.contains(&wanted)) {
+    from_npm(workspace, "axe", &["axe-core@4.14.1"])
+}
+
+pub fn javascript_tools(workspace: &Workspace) -> anyhow::Result<()> {
+    from_npm(workspace, "javascript", &["@biomejs/biome@2.6.11", "typescript@7.1.2"])
+}
+
+pub fn javascript_tool(workspace: &Workspace, program: &str) -> PathBuf {
+    workspace.tools().join("javascript/node_modules/.bin").join(program)
+}
+
+pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
+    if workspace.which("npm").is_some() {
         return Ok(());
     }
-    if workspace.which("npm").is_none() {
-        apt::install(workspace, &["npm"], "a few hundred megabytes")
-            .context("installing axe-core needs npm: put it on PATH")?;
+    apt::install(workspace, &["npm"], "a few hundred megabytes").context("npm is missing: put it on PATH")
+}
+
+/// Installs packages into `target/tools/NAME/node_modules`.
+pub fn from_npm(workspace: &Workspace, name: &str, packages: &[&str]) -> anyhow::Result<()> {
+    once(workspace, name, packages, |home| {
+        npm(workspace)?;
+        note(&format!("installing {} with npm: a few seconds, once", packages.join(", ")));
+        std::fs::create_dir_all(home)?;
+        let mut npm = workspace.command("npm");
+        npm.args([
+            "install",
+            "--silent",
+            "--no-save",
+            "--ignore-scripts",
+            "--no-audit",
+            "--no-fund",
+            "--prefix",
+        ]);
+        check(npm.arg(home).args(packages)).context("the installation failed. Is the npm registry reachable?")
+    })
+}
+
+/// Installs packages into the virtual environment `target/tools/NAME`.
+pub fn from_pypi(workspace: &Workspace, name: &str, packages: &[&str]) -> anyhow::Result<()> {
+    once(workspace, name, packages, |home| {
+        note(&format!("installing {} from PyPI: half a minute, once", packages.join(", ")));
+        let python = || workspace.command("python3");
+        if output_of(python().args(["-c", "import ensurepip"])).is_none() {
+            apt::install(workspace, &["python3-venv"], "a few megabytes")
+                .context("this needs Python 3 with its modules venv and ensurepip")?;
+        }
+        check(python().args(["-m", "venv", "--clear"]).arg(home))?;
+        let mut pip = workspace.command(home.join("bin/pip"));
+        check(pip.args(["install", "--quiet", "--disable-pip-version-check"]).args(packages))
+            .context("the installation failed. Is PyPI (or your mirror) reachable?")
+    })
+}
+
+/// Calls `install` with the folder `target/tools/NAME`, unless that has these packages.
+fn once(
+    workspace: &Workspace,
+    name: &str,
+    packages: &[&str],
+    install: impl FnOnce(&Path) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let home = workspace.tools().join(name);
+    let (installed, wanted) = (home.join("packages.txt"), packages.join("\n"));
+    if std::fs::read_to_string(&installed).is_ok_and(|found| found == wanted) {
+        return Ok(());
     }
-    note("installing it with npm: a few seconds, once");
-    std::fs::create_dir_all(&home)?;
-    let mut npm = workspace.command("npm");
-    npm.args(["install", "--silent", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix"]);
-    check(npm.arg(&home).arg(format!("axe-core@{AXE_VERSION}")))
-        .context("axe-core could not be installed. Is the npm registry reachable?")
+    install(&home)?;
+    Ok(std::fs::write(installed, wanted)?)
 }
 
 const FAKETIME: &str = "libfaketimeMT.so.1";
@@ -118,34 +179,29 @@ pub fn promtool(workspace: &Workspace) -> anyhow::Result<()> {
     )
 }
 
-/// Hypothesis is pinned too, because the requests that a seed generates depend on its version.
-const PYTHON_PACKAGES: [&str; 2] = ["schemathesis==4.32.5", "hypothesis==6.177.1"];
-
-const SCHEMATHESIS: &str = "schemathesis";
-
-/// Installs Schemathesis, which tests the API against its OpenAPI description, in a virtual environment.
+/// Installs Schemathesis, which tests the API against its OpenAPI description.
 pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
-    let home = workspace.tools().join(SCHEMATHESIS);
-    let installed = home.join("packages.txt");
-    let wanted = PYTHON_PACKAGES.join("\n");
-    if std::fs::read_to_string(&installed).is_ok_and(|found| found == wanted) {
-        return Ok(());
-    }
-    note("installing it from PyPI: half a minute, once");
-    let python = || workspace.command("python3");
-    if output_of(python().args(["-c", "import ensurepip"])).is_none() {
-        apt::install(workspace, &["python3-venv"], "a few megabytes")
-            .context("schemathesis needs Python 3 with its modules venv and ensurepip")?;
-    }
-    check(python().args(["-m", "venv", "--clear"]).arg(&home))?;
-    check(
-        workspace
-            .command(home.join("bin/pip"))
-            .args(["install", "--quiet", "--disable-pip-version-check"])
-            .args(PYTHON_PACKAGES),
-    )
-    .context("schemathesis could not be installed. Is PyPI (or your mirror) reachable?")?;
-    crate::tools::link(workspace, &home, SCHEMATHESIS)?;
-    std::fs::write(installed, wanted)?;
-    Ok(())
+    const NAME: &str = "schemathesis";
+    // Hypothesis is pinned too, because the requests that a seed generates depend on its version.
+    from_pypi(workspace, NAME, &["schemathesis==4.32.5", "hypothesis==6.177.1"])?;
+    crate::tools::link(workspace, &workspace.tools().join(NAME), NAME)
+}
+
+/// Installs what builds, checks and tests the Python package, and runs its notebook.
+pub fn python_tools(workspace: &Workspace) -> anyhow::Result<()> {
+    const PACKAGES: [&str; 8] = [
+        "ipykernel==7.4.0",
+        "matplotlib==3.11.2",
+        "maturin==1.17.1",
+        "mypy==2.5.0",
+        "nbclient==0.11.0",
+        "pandas==3.1.2",
+        "pytest==9.2.0",
+        "ruff==0.17.8",
+    ];
+    from_pypi(workspace, "python", &PACKAGES)
+}
+
+pub fn python_tool(workspace: &Workspace, program: &str) -> PathBuf {
+    workspace.tools().join("python/bin").join(program)
 }

@@ -39,6 +39,14 @@ pub const CARGO_FUZZ: Tool = Tool {
     why: "it instruments programs for libFuzzer",
 };
 
+pub const GECKODRIVER: Tool = Tool {
+    package: "geckodriver",
+    programs: &["geckodriver"],
+    version: "0.37.1",
+    arguments: &[],
+    why: "it drives Firefox",
+};
+
 pub struct Tool<'a> {
     /// The name on crates.io.
     package: &'a str,
@@ -51,6 +59,11 @@ pub struct Tool<'a> {
 
 /// Installs the tools that develop and test the page.
 pub fn ensure(workspace: &Workspace) -> anyhow::Result<()> {
+    TRUNK.ensure(workspace)?;
+    wasm_bindgen(workspace)
+}
+
+pub fn wasm_bindgen(workspace: &Workspace) -> anyhow::Result<()> {
     let wasm_bindgen = Tool {
         package: "wasm-bindgen-cli",
         programs: &["wasm-bindgen", "wasm-bindgen-test-runner"],
@@ -58,7 +71,6 @@ pub fn ensure(workspace: &Workspace) -> anyhow::Result<()> {
         arguments: &[],
         why: "it generates JavaScript bindings, and runs the Wasm tests",
     };
-    TRUNK.ensure(workspace)?;
     wasm_bindgen.ensure(workspace)
 }
 

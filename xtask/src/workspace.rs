@@ -42,6 +42,17 @@ impl Workspace {
         self.target.join("tools")
     }
 
+    /// Creates or empties a folder in `target`.
+    pub fn emptied(&self, name: &str) -> anyhow::Result<PathBuf> {
+        let directory = self.target.join(name);
+        match std::fs::remove_dir_all(&directory) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
+            _ => std::fs::create_dir_all(&directory),
+        }
+        .with_context(|| format!("cannot empty {}", directory.display()))?;
+        Ok(directory)
+    }
+
     /// A command that runs in the workspace's root and finds the pinned tools before any others.
     ///
     /// It does not inherit the package variables that `cargo run` sets. Build scripts that watch them would otherwise rerun

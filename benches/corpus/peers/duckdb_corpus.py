@@ -1,7 +1,10 @@
 # The fastest of what gives the right answers here. Lists that are taken apart side by side are phrases without a window function, and
 # the places beside a word are found by equality, where a join on a range takes twice as long. A table of all words is made only where
 # one is needed, and has numbers in place of names: so that of 1 GB stays in memory.
-import json, sys, time
+import json
+import sys
+import time
+
 import duckdb
 
 question, folder, word, spill = sys.argv[1:]
@@ -9,6 +12,7 @@ db = duckdb.connect()
 db.execute("SET threads = 2; SET enable_progress_bar = false; SET preserve_insertion_order = false")
 db.execute(f"SET memory_limit = '8GB'; SET temp_directory = '{spill}'")
 begun, cpu_begun = time.perf_counter(), time.process_time()
+
 
 def words_of(files):
     return f"""SELECT f, n, unnest(l) AS w, generate_subscripts(l, 1)::INTEGER AS i
@@ -88,7 +92,10 @@ else:
         FROM cells"""
     )
     side = "SELECT w, a, b, if(is_of_a, g2, -g2), ratio FROM keys WHERE g2 >= 3.84 AND {} ORDER BY g2 DESC, w LIMIT 20"
-    answer = [rows(side.format("is_of_a")), rows(side.format("a / (SELECT sum(a) FROM sides) < b / (SELECT sum(b) FROM sides)"))]
+    answer = [
+        rows(side.format("is_of_a")),
+        rows(side.format("a / (SELECT sum(a) FROM sides) < b / (SELECT sum(b) FROM sides)")),
+    ]
 
 seconds = [time.perf_counter() - begun, time.process_time() - cpu_begun]
 print(json.dumps({"answer": answer, "seconds": seconds}))

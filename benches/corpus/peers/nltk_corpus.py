@@ -1,5 +1,8 @@
 # As NLTK and SciPy have it, text by text: NLTK's windows would go on from one text to the next.
-import json, math, sys, time
+import json
+import math
+import sys
+import time
 from collections import Counter
 from pathlib import Path
 

@@ -1,4 +1,5 @@
-import json, sys
+import json
+import sys
 from collections import Counter
 
 table = Counter()

@@ -1,6 +1,8 @@
 # The fastest of what gives the right table here: regular expressions take three times as long. A line is one
 # column: no text holds the byte that would end it.
-import json, sys
+import json
+import sys
+
 import duckdb
 
 duckdb.execute("SET threads = 1; SET enable_progress_bar = false")

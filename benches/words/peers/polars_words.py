@@ -1,5 +1,7 @@
 # The fastest of what gives the right table here: split and streaming; regular expressions take twice as long.
-import json, sys
+import json
+import sys
+
 import polars as pl
 
 words = pl.first().str.to_lowercase().str.split(" ").list.explode().alias("word")

@@ -3,7 +3,9 @@
 /** The name is in a variable, so that bundlers for browsers do not look for the module. */
 export async function nodeFs() {
   const name = "node:fs";
-  return globalThis.process?.versions?.node ? await import(/* @vite-ignore */ /* webpackIgnore: true */ name) : undefined;
+  return globalThis.process?.versions?.node
+    ? await import(/* @vite-ignore */ /* webpackIgnore: true */ name)
+    : undefined;
 }
 
 export async function disk() {

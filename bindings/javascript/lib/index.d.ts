@@ -18,7 +18,7 @@ export type Fields = { [field: string]: unknown };
 
 /** The options of every function. */
 export interface Options {
-  /** The word rules: `words` (the default), `words+case`, `unicode`, `ascii`, `whitespace` and others. */
+  /** The word rules: `words` (the default), `words,case`, `unicode`, `ascii`, `whitespace` and others. */
   mode?: string;
   /** Takes fields from file names: `author year` for `Austen 1815.txt`, or `author/title` to use the folder. */
   fields?: string;
@@ -28,7 +28,7 @@ export interface Options {
   column?: string | number;
   /** With `column`: each row is a text, and its other cells are its fields. */
   rows?: boolean;
-  /** Is told about files that were left out, or may not have been read as intended. By default `console.warn`. */
+  /** Receives warnings about files that were left out, or may not have been read as intended. By default `console.warn`. */
   onWarning?: (message: string) => void;
 }
 
@@ -36,7 +36,7 @@ export interface Options {
 export interface ListOptions extends Options {
   /** The maximum number of rows. By default there is none. */
   limit?: number;
-  /** The minimum frequency. */
+  /** The minimum frequency. By default 1, but 3 for `collocates` and 2 for `compare`. */
   min?: number;
   /** Hides the function words of languages such as `english`. */
   stopWords?: string | Iterable<string>;
@@ -51,7 +51,7 @@ export interface WordsOptions extends ListOptions {
 }
 
 export interface FindOptions extends Options {
-  /** Words of context on each side. */
+  /** Words of context on each side. By default 8. */
   width?: number;
   sort?: "text" | "left" | "right";
   /** The maximum number of rows. By default there is none. */
@@ -59,9 +59,9 @@ export interface FindOptions extends Options {
 }
 
 export interface CollocatesOptions extends ListOptions {
-  /** Words before a hit. */
+  /** Words before a hit. By default 5. */
   left?: number;
-  /** Words after a hit. */
+  /** Words after a hit. By default 5. */
   right?: number;
   sort?: "log_dice" | "mi" | "g2" | "together";
 }
@@ -72,7 +72,7 @@ export interface GroupOptions extends Options {
 }
 
 export interface VarietyOptions extends Options {
-  /** The number of words that the standardised and the moving ratio look at. */
+  /** The number of words that the standardised and the moving ratio look at. By default 1,000. */
   window?: number;
 }
 
@@ -155,7 +155,10 @@ export type Document = { id: string; name: string; kind: string | null; bytes: n
 export function read(source: Source | Cluster, options?: Options): Promise<string>;
 
 /** Returns a row for each text. */
-export function texts(source: Source | Cluster, options?: Options): Promise<Table<{ name: string; text: string } & Fields>>;
+export function texts(
+  source: Source | Cluster,
+  options?: Options,
+): Promise<Table<{ name: string; text: string } & Fields>>;
 
 /** Counts words, most frequent first. */
 export function count(source: Source | Cluster, options?: ListOptions): Promise<Counts>;
@@ -164,10 +167,17 @@ export function count(source: Source | Cluster, options?: ListOptions): Promise<
 export function ngrams(source: Source | Cluster, length?: number, options?: ListOptions): Promise<Counts>;
 
 /** Lists words with their frequency, range and dispersion. */
-export function words(source: Source | Cluster, options?: WordsOptions): Promise<Table<Word, { total: number; texts: number }>>;
+export function words(
+  source: Source | Cluster,
+  options?: WordsOptions,
+): Promise<Table<Word, { total: number; texts: number }>>;
 
 /** Finds a word or phrase in context. `*` matches any letters or a whole word, `?` one letter, and `|` either side. */
-export function find(source: Source | Cluster, phrase: string, options?: FindOptions): Promise<Table<Hit, { hits: number | null }>>;
+export function find(
+  source: Source | Cluster,
+  phrase: string,
+  options?: FindOptions,
+): Promise<Table<Hit, { hits: number | null }>>;
 
 /** Finds the words that occur near another more often than by chance. */
 export function collocates(
@@ -199,7 +209,9 @@ export function frequencies(
 export function variety(
   source: Source | Cluster,
   options?: VarietyOptions,
-): Promise<Table<Variety, { together: Pick<Variety, "total" | "different" | "once" | "ttr">; zipf: { slope: number | null } }>>;
+): Promise<
+  Table<Variety, { together: Pick<Variety, "total" | "different" | "once" | "ttr">; zipf: { slope: number | null } }>
+>;
 
 /** Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05). */
 export function compare(

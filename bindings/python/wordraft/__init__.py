@@ -13,7 +13,7 @@ takes directly.
 The functions also accept these options:
 
 mode
-    The word rules: ``"words"`` (the default), ``"words+case"``, ``"unicode"``, ``"ascii"``, ``"whitespace"`` and others.
+    The word rules: ``"words"`` (the default), ``"words,case"``, ``"unicode"``, ``"ascii"`` and others.
 fields
     Takes fields from file names: ``"author year"`` for ``Austen 1815.txt``, or ``"author/title"`` to use the folder.
 encoding

@@ -78,8 +78,8 @@ class Cluster(_questions.Stored):
     def where(self, selection: str) -> Cluster:
         """Selects texts by ids, names or conditions, such as ``"author=Austen & year<1815"``. A comma means "or".
 
-        ``cluster.where(a).compare(cluster.where(b))`` compares two selections, and ``cluster.where(a).compare(cluster)``
-        one with all other texts.
+        ``cluster.where(a).compare(cluster.where(b))`` compares two selections, and
+        ``cluster.where(a).compare(cluster)`` one with all other texts.
         """
         if self._selection is not None:
             raise ValueError("these texts are already selected; join the conditions with & instead")
@@ -120,7 +120,9 @@ class Cluster(_questions.Stored):
         not exist.
         """
         path = _key_path(key) + ("" if ttl is None else f"?ttl={round(ttl * 1000)}ms")
-        condition = {} if if_version is None else {"If-Match": f'"{if_version}"'} if if_version else {"If-None-Match": "*"}
+        condition = (
+            {} if if_version is None else {"If-Match": f'"{if_version}"'} if if_version else {"If-None-Match": "*"}
+        )
         body = value.encode() if isinstance(value, str) else value
         return int(json.loads(self._fetch("PUT", path, body, condition)[1])["version"])
 
@@ -139,7 +141,7 @@ class Cluster(_questions.Stored):
             query["cursor"] = page["cursor"]
 
     def watch(self, prefix: str = "", *, after: int | None = None) -> Generator[Event, None, None]:
-        """Yields ``watching``, then ``put``, ``delete`` and ``expire`` for each change after a version, once and in order."""
+        """Yields ``watching``, then each change after a version, once and in order: ``put``, ``delete``, ``expire``."""
         query = {"watch": "true", "prefix": prefix} | ({} if after is None else {"after": after})
         return self._events(f"kv?{urlencode(query)}")
 

@@ -63,7 +63,7 @@ class Connection:
                 raise failure
 
     def trust(self, origin: str) -> ssl.SSLContext | None:
-        """A relay's own certificate authority is downloaded without TLS, and trusted if the link has its fingerprint."""
+        """Downloads a relay's own certificate authority without TLS, and trusts it if the link has its fingerprint."""
         if self.authority and not self.context and origin.startswith("https:"):
             url = f"http{origin.removeprefix('https')}/wordraft.crt"
             with urllib.request.urlopen(url, timeout=self.timeout) as response:

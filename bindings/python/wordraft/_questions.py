@@ -126,7 +126,7 @@ def find(
     limit: int | None = None,
     **options: Unpack[Options],
 ) -> Table:
-    """Finds a word or phrase, with `width` words of context on each side (a concordance). `at` is its byte offset.
+    """Finds a word or phrase, with `width` (8) words of context on each side. `at` is its byte offset.
 
     ``*`` matches any letters or a whole word, ``?`` one letter, and ``|`` either side.
 
@@ -150,7 +150,7 @@ def collocates(
     without: Words = None,
     **options: Unpack[Options],
 ) -> Table:
-    """Finds the words that occur at least `min` times within `left` words before and `right` words after another.
+    """Finds words that occur at least `min` (3) times within `left` (5) words before and `right` (5) after another.
 
     >>> [row["word"] for row in collocates(Text("The open sea. A barn. " * 5), "sea", left=1, right=0)]
     ['open']
@@ -186,7 +186,7 @@ def frequencies(
 
 
 def variety(source: Source | Stored, *, window: int | None = None, **options: Unpack[Options]) -> Table:
-    """Measures each text's vocabulary. The standardised and the moving type-token ratio look at `window` words at a time.
+    """Measures each text's vocabulary. The standardised and moving type-token ratios use `window` (1,000) words.
 
     >>> variety({"log": "sea sea ship barn"}, window=2)
     name  total  different  once    ttr  standardised_ttr  moving_ttr

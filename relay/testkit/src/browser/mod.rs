@@ -1,4 +1,4 @@
-//! A headless Chromium with one profile, and its tabs.
+//! A headless Chromium or Firefox with one profile, and its tabs.
 //!
 //! The tabs of a [`Browser`] share storage and locks. Each has its own renderer, so that it can crash alone. An extra
 //! empty window keeps the browser alive when all tabs are closed.
@@ -97,11 +97,36 @@ impl Browser {
         let mut driver = Process::start("chromedriver", command);
         let port = driver.logged("a port", driver_port).await;
         let capabilities = capabilities(profile.path(), excluded_switches, &preferences, switch);
+        Browser::connect(driver, port, capabilities, profile).await
+    }
+
+    /// Firefox has neither the console log nor the DevTools protocol that some methods use.
+    pub async fn start_firefox() -> Browser {
+        let profile = tempfile::tempdir().expect("a directory for a test can be made");
+        let (mut command, port) =
+            (Command::new(program("GECKODRIVER", &["geckodriver"])), crate::reserve_port());
+        command
+            .args(["--port", &port.to_string(), "--websocket-port", "0", "--profile-root"])
+            .arg(profile.path());
+        let mut driver = Process::start("geckodriver", command);
+        driver.logged("that it listens", |line| line.contains("Listening on").then_some(())).await;
+        let binary = program("FIREFOX", &["firefox", "firefox-esr"]);
+        let options = json!({ "binary": binary, "args": ["-headless", "--width=1280", "--height=900"] });
+        Browser::connect(
+            driver,
+            port,
+            [("moz:firefoxOptions".to_owned(), options)].into_iter().collect(),
+            profile,
+        )
+        .await
+    }
+
+    async fn connect(driver: Process, port: u16, capabilities: Capabilities, profile: TempDir) -> Browser {
         let client = ClientBuilder::new(HttpConnector::new())
             .capabilities(capabilities)
             .connect(&format!("http://127.0.0.1:{port}"))
             .await
-            .unwrap_or_else(|error| panic!("chromedriver gives no session: {error}"));
+            .unwrap_or_else(|error| panic!("{} gives no session: {error}", driver.name()));
         let empty_window = client.window().await.expect("a browser starts with a window");
         let session = Session { client: Mutex::new(client) };
         Browser { session: Arc::new(session), empty_window, profile, driver }
@@ -203,9 +228,9 @@ fn program(variable: &str, names: &[&str]) -> PathBuf {
         std::env::split_paths(&path).map(|directory| directory.join(name)).find(|path| path.is_file())
     };
     let named = std::env::var_os(variable).map(PathBuf::from);
-    named.or_else(|| names.iter().find_map(on_path)).unwrap_or_else(|| {
-        panic!("there is no {} on PATH. On Debian: apt-get install chromium chromium-driver", names[0])
-    })
+    named
+        .or_else(|| names.iter().find_map(on_path))
+        .unwrap_or_else(|| panic!("there is no {} on PATH. `cargo xtask test` installs it", names[0]))
 }
 
 /// `ChromeDriver was started successfully on port 39813.`

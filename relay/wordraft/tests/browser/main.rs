@@ -1,4 +1,4 @@
-//! Real tabs in a real Chromium.
+//! Real tabs in real browsers.
 
 #[path = "../servers/story/clients.rs"]
 mod clients;
@@ -20,6 +20,7 @@ mod counter;
 mod disturbed_counts;
 mod docs;
 mod files;
+mod firefox;
 mod first_minute;
 mod hosts;
 mod keys;

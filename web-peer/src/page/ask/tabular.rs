@@ -96,7 +96,7 @@ fn TableForm(props: &FormProps) -> Html {
         <form class="choices" onsubmit={ask.reform(SubmitEvent::into)}>
             <label for={id.clone()}>{ "Words, typed or pasted" }</label>
             <textarea {id} class="line" rows="1" spellcheck="false" required=true placeholder={*example} ref={list}
-                onkeydown={move |event| _ = on_key.emit(event)} />
+                autocomplete="off" onkeydown={move |event| _ = on_key.emit(event)} />
             <button type="submit">{ "Show" }</button>
         </form>
     }

@@ -1,0 +1,86 @@
+from contextlib import closing
+from urllib.parse import urlsplit
+
+import pytest
+import wordraft
+
+
+def test_answers_equal_those_for_the_files(cluster, letters):
+    assert len(cluster.add(letters, fields="author year")) == 30
+    for function, arguments, options in [
+        ("count", [], {"stop_words": "english"}),
+        ("ngrams", [2], {"min": 2}),
+        ("words", [], {}),
+        ("find", ["open sea"], {"sort": "left"}),
+        ("collocates", ["sea"], {}),
+        ("dispersion", ["sea"], {"by": "year"}),
+        ("frequencies", [["sea", "ros*"]], {"by": "author"}),
+        ("variety", [], {"window": 5}),
+        ("texts", [], {}),
+    ]:
+        expected = getattr(wordraft, function)(letters, *arguments, **options, fields="author year")
+        assert expected
+        assert getattr(cluster, function)(*arguments, **options) == expected, function
+    expected = wordraft.compare(letters / "Ash*", letters / "Birch*")
+    assert cluster.where("author=Ash").compare(cluster.where("author=Birch")) == expected
+    assert cluster.where("author=Ash").compare(cluster) == expected
+
+
+def test_adding_again_changes_no_figure_and_removing_does(cluster):
+    for _ in range(2):
+        cluster.add({"log": "sea sea", "diary": "barn"})
+    assert cluster.count().summary["total"] == 3
+    for document in cluster.documents():
+        if document["name"] == "log":
+            cluster.remove(document["id"])
+    assert cluster.read() == "barn"
+
+
+def test_a_large_text_arrives_whole(cluster):
+    text = "".join(f"line {number}\n" for number in range(900_000))
+    cluster.add({"large": text})
+    assert cluster.read() == text
+
+
+def test_keys(cluster):
+    assert cluster.get("a/b c?") is None
+    version = cluster.put("a/b c?", b"\xff", if_version=0)
+    assert cluster.get("a/b c?") == (b"\xff", version)
+    for stale in (0, version + 1):
+        with pytest.raises(wordraft.Error) as refused:
+            cluster.put("a/b c?", "other", if_version=stale)
+        assert refused.value.code == "conflict"
+    assert list(cluster.keys("a/")) == ["a/b c?"]
+    cluster.delete("a/b c?")
+    assert list(cluster.keys()) == []
+
+
+def test_a_watch_resumes_after_a_restart(start_relay):
+    with start_relay() as link:
+        cluster = wordraft.connect(link)
+        changes = cluster.watch("job/")
+        assert next(changes).name == "watching"
+        cluster.put("job/1", "first")
+        assert next(changes).data["key"] == "job/1"
+    with start_relay(address=urlsplit(link).netloc), closing(changes):
+        cluster.put("job/2", "second")
+        assert next(event for event in changes if event.name != "watching").data["key"] == "job/2"
+
+
+def test_events_begin_with_the_cluster(cluster):
+    with closing(cluster.events()) as events:
+        assert next(events).data["leader"] == cluster.status()["leader"]
+        cluster.add({"log": "sea"})
+        assert next(event for event in events if event.name == "document").data["name"] == "log"
+
+
+def test_the_link_has_the_secret_and_the_certificate_authority(start_relay, tmp_path):
+    (tmp_path / "secret").write_text("correct-horse-battery")
+    with start_relay("--tls", "--secret-file", tmp_path / "secret") as link:
+        secure = link.replace("http:", "https:")
+        assert wordraft.connect(secure).put("key", "value") > 0
+        with pytest.raises(wordraft.Error) as refused:
+            wordraft.connect(secure.replace("correct", "wrong"))
+        assert refused.value.code == "unauthorized"
+    with pytest.raises(wordraft.Error, match="relay is running"):
+        wordraft.connect(link)

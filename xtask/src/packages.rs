@@ -1,0 +1,108 @@
+//! `cargo xtask packages`: builds the crates, the Python wheel and the npm package into `target/package`.
+
+use crate::workspace::{Step, Workspace, check, note};
+use crate::{page, test_tools, tools};
+use anyhow::{Context, ensure};
+use std::path::{Path, PathBuf};
+use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The libraries that can be published.
+pub const CRATES: [&str; 10] = [
+    "wordraft-base",
+    "wordraft-local",
+    "wordraft-measures",
+    "wordraft-node",
+    "wordraft-questions",
+    "wordraft-raft",
+    "wordraft-search",
+    "wordraft-tables",
+    "wordraft-texts",
+    "wordraft-words",
+];
+
+const NPM_FILES: [&str; 5] = ["package.json", "README.md", "LICENSE-APACHE", "LICENSE-MIT", "lib"];
+
+/// `wheel_profile` is `dist` for a release. Tests use `dev`, which builds minutes faster.
+pub fn build(workspace: &Workspace, wheel_profile: &str) -> anyhow::Result<()> {
+    crates(workspace)?;
+    wheel(workspace, wheel_profile)?;
+    npm(workspace)
+}
+
+pub fn folder(workspace: &Workspace) -> PathBuf {
+    workspace.target().join("package")
+}
+
+pub fn crate_file(workspace: &Workspace, name: &str) -> PathBuf {
+    folder(workspace).join(format!("{name}-{VERSION}.crate"))
+}
+
+pub fn npm_file(workspace: &Workspace) -> PathBuf {
+    folder(workspace).join(format!("wordraft-{VERSION}.tgz"))
+}
+
+/// Cargo's own verification would compile the dependencies once per crate. The tests check all crates together.
+fn crates(workspace: &Workspace) -> anyhow::Result<()> {
+    let step = Step::begin("Crates", "as crates.io would get them");
+    let mut cargo = workspace.cargo(&["package", "--locked", "--allow-dirty", "--no-verify"]);
+    check(cargo.args(CRATES.iter().flat_map(|name| ["--package", name])))?;
+    step.done();
+    Ok(())
+}
+
+pub fn wheel(workspace: &Workspace, profile: &str) -> anyhow::Result<()> {
+    test_tools::python_tools(workspace)?;
+    let step = Step::begin("Wheel", "one for Python 3.10 and later");
+    let mut maturin = workspace.command(test_tools::python_tool(workspace, "maturin"));
+    maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip", "--profile", profile]);
+    check(maturin.arg("--out").arg(folder(workspace)))?;
+    step.done();
+    Ok(())
+}
+
+/// Installs the wheel, and nothing else, into `folder`.
+pub fn install_wheel(workspace: &Workspace, into: &Path) -> anyhow::Result<()> {
+    let mut pip = workspace.command(test_tools::python_tool(workspace, "pip"));
+    pip.args(["install", "--quiet", "--disable-pip-version-check", "--no-index", "--find-links"]);
+    check(pip.arg(folder(workspace)).arg("--target").arg(into).arg(format!("wordraft=={VERSION}")))
+}
+
+fn npm(workspace: &Workspace) -> anyhow::Result<()> {
+    let target = page::ensure_target(workspace)?;
+    tools::wasm_bindgen(workspace)?;
+    test_tools::npm(workspace)?;
+    let step = Step::begin("npm package", "Wasm for browsers and Node");
+    let build = ["build", "--locked", "--lib", "--target", WASM_TARGET, "--profile", RELEASE_PROFILE];
+    // Selecting the page too keeps the features of the dependencies, so that they are not compiled again.
+    let packages = ["--package", "wordraft-javascript", "--package", "web-peer"];
+    check(workspace.wasm_cargo(&target, &build).args(packages))?;
+
+    let staged = workspace.emptied("npm-package")?;
+    let mut copy = workspace.command("cp");
+    check(
+        copy.current_dir(workspace.root().join("bindings/javascript"))
+            .arg("-RL")
+            .args(NPM_FILES)
+            .arg(&staged),
+    )?;
+    let mut bindgen = workspace.command("wasm-bindgen");
+    bindgen.args(["--target", "web", "--out-name", "wordraft", "--no-typescript", "--remove-name-section"]);
+    bindgen.args(["--experimental-reset-state-function", "--out-dir"]).arg(staged.join("wasm"));
+    check(
+        bindgen
+            .arg(workspace.target().join(WASM_TARGET).join(RELEASE_PROFILE).join("wordraft_javascript.wasm")),
+    )?;
+
+    std::fs::create_dir_all(folder(workspace)).context("cannot create the folder for packages")?;
+    let mut npm = workspace.command("npm");
+    check(npm.current_dir(&staged).args(["pack", "--silent", "--pack-destination"]).arg(folder(workspace)))?;
+    ensure!(
+        npm_file(workspace).is_file(),
+        "set the version in bindings/javascript/package.json to {VERSION}"
+    );
+    note(&npm_file(workspace).display().to_string());
+    step.done();
+    Ok(())
+}

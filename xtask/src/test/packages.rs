@@ -1,0 +1,86 @@
+//! Installs the built packages in empty folders, and tests them there.
+
+use super::tally::Tally;
+use crate::packages::{self, CRATES};
+use crate::test_tools::{self, Chromium};
+use crate::workspace::{Workspace, check};
+use std::process::Command;
+
+pub fn test(workspace: &Workspace, tally: &mut Tally, chromium: Option<&Chromium>) {
+    let why = "the wheel, its docstrings, its types and the notebook";
+    tally.check("Python package", why, || python(workspace));
+    match chromium {
+        Some(chromium) => {
+            let why = "in Node and in Chromium, and its types";
+            tally.check("npm package", why, || javascript(workspace, chromium));
+        }
+        None => tally.skip("npm package"),
+    }
+}
+
+/// Compiles the crates from their archives, where paths to other packages no longer work.
+pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
+    let folder = workspace.emptied("package-tests/crates")?;
+    let mut manifest =
+        "[workspace]\nresolver = \"3\"\nmembers = [\"wordraft-*\"]\n[patch.crates-io]\n".to_owned();
+    for name in CRATES {
+        std::fs::create_dir(folder.join(name))?;
+        let mut tar = workspace.command("tar");
+        // The archives' fixed timestamps would make cargo overlook changes.
+        tar.args(["--extract", "--touch", "--strip-components=1", "--file"]);
+        check(tar.arg(packages::crate_file(workspace, name)).current_dir(folder.join(name)))?;
+        for file in ["README.md", "LICENSE-APACHE", "LICENSE-MIT"] {
+            anyhow::ensure!(folder.join(name).join(file).is_file(), "the crate {name} has no {file}");
+        }
+        manifest += &format!("{name} = {{ path = \"{name}\" }}\n");
+    }
+    // With the same settings as the workspace, checked dependencies are reused.
+    let ours = std::fs::read_to_string(workspace.root().join("Cargo.toml"))?;
+    manifest += ours.find("\n[profile.").map_or("", |start| &ours[start..]);
+    std::fs::write(folder.join("Cargo.toml"), manifest)?;
+    std::fs::copy(workspace.root().join("Cargo.lock"), folder.join("Cargo.lock"))?;
+    let cargo_check = |selection: &[&str]| {
+        let mut cargo = workspace.cargo(&["check", "--quiet", "--offline", "--target-dir"]);
+        check(cargo.arg(workspace.target()).args(selection).current_dir(&folder))
+    };
+    cargo_check(&["--workspace"])?;
+    cargo_check(&["--package", "wordraft-texts", "--no-default-features"])
+}
+
+fn with_program(workspace: &Workspace, mut command: Command) -> Command {
+    command.env("WORDRAFT", workspace.target().join("debug/wordraft"));
+    command
+}
+
+fn python(workspace: &Workspace) -> anyhow::Result<()> {
+    let installed = workspace.emptied("package-tests/python")?;
+    packages::install_wheel(workspace, &installed)?;
+    let tool = |name| {
+        let mut command =
+            with_program(workspace, workspace.command(test_tools::python_tool(workspace, name)));
+        command.env("PYTHONPATH", &installed).env("PYTHONDONTWRITEBYTECODE", "1");
+        command
+    };
+    // -S hides the test tools, so that the package cannot depend on them unnoticed.
+    check(tool("python").args(["-S", "-c", "import wordraft; assert wordraft.count({'a': 'sea'})"]))?;
+    check(tool("pytest").args(["--quiet", "-p", "no:cacheprovider", "bindings/python/tests"]))?;
+    let mut mypy = tool("mypy");
+    mypy.current_dir(workspace.root().join("bindings/python")).env_remove("PYTHONPATH");
+    check(mypy.arg("--cache-dir").arg(workspace.target().join("mypy")).arg("wordraft"))
+}
+
+fn javascript(workspace: &Workspace, chromium: &Chromium) -> anyhow::Result<()> {
+    test_tools::javascript_tools(workspace)?;
+    let folder = workspace.emptied("package-tests/javascript")?;
+    let there = |program| {
+        let mut command = with_program(workspace, workspace.command(program));
+        command.current_dir(&folder).env("CHROMIUM", &chromium.browser);
+        command
+    };
+    check(there("cp".into()).arg("-R").arg(workspace.root().join("bindings/javascript/tests/.")).arg("."))?;
+    let install = ["install", "--silent", "--offline", "--no-save", "--no-audit", "--no-fund"];
+    check(there("npm".into()).args(install).arg(packages::npm_file(workspace)))?;
+    check(there("node".into()).args(["--test", "--test-reporter=spec"]))?;
+    let mut tsc = there(test_tools::javascript_tool(workspace, "tsc"));
+    check(tsc.args(["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022", "types.ts"]))
+}
