@@ -2,15 +2,10 @@
 //!
 //! The network is a queue, the disks are in memory, and the clock advances whenever the queue is empty.
 
-use base::ids::NodeId;
-use base::rng::Rng;
-use base::time::{Duration, Time};
-use bytes::Bytes;
 use raft::{
-    Config, Entry, HardState, Index, Membership, Message, Output, Payload, Position, Raft, Stored, Term,
+    Bytes, Config, Duration, Entry, Message, NodeId, Output, Payload, Position, Raft, Rng, Stored, Time,
 };
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
 #[derive(Default)]
 struct Member {
@@ -34,11 +29,8 @@ fn main() {
     let ids = [1, 2, 3].map(|number| NodeId::from_bytes([number; 10]));
     let mut cluster = Cluster::default();
     // Bootstrap every member with the same initial configuration.
-    let payload = Payload::Membership(Arc::new(Membership::of_voters(ids)));
-    let first = Entry { term: Term::new(1), index: Index::new(1), payload };
-    let hard_state = HardState { term: Term::new(1), vote: None };
     for id in ids {
-        let disk = Stored { hard_state, snapshot: None, entries: vec![first.clone()] };
+        let disk = Stored::bootstrap(ids);
         cluster.members.insert(id, Member { disk, ..Member::default() });
         cluster.start(id);
     }

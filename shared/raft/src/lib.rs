@@ -72,6 +72,12 @@ mod status;
 mod storage;
 mod types;
 
+// Types from other crates that appear in this crate's API, so that it works as the only dependency.
+pub use base::ids::{Hash, NodeId, ParseIdError};
+pub use base::rng::{Rng, Seed};
+pub use base::time::{Duration, Time};
+pub use bytes::Bytes;
+
 pub use config::{Config, ConfigError, Priority};
 pub use election::{Campaign, PreVoteResult};
 pub use membership::{Membership, MembershipChange, MembershipError};
@@ -89,10 +95,7 @@ pub use storage::{Snapshot, SnapshotMeta, StorageOp, Stored};
 pub use types::{Entries, Entry, HardState, Index, Payload, PersistSequence, Position, ReadToken, Term};
 
 use adaptive_timeout::AdaptiveTimeout;
-use base::ids::NodeId;
 use base::limits;
-use base::rng::Rng;
-use base::time::Time;
 use log::Log;
 use progress::{Leadership, Progress};
 use replication::check_append;

@@ -57,8 +57,13 @@ pub struct Stored {
 impl Stored {
     /// Bootstraps a new cluster: the log has one entry, a configuration with `id` as the only voter (§4.4).
     pub fn founder(id: NodeId) -> Stored {
+        Stored::bootstrap([id])
+    }
+
+    /// Bootstraps a new cluster with these voters. Each of them must start from the same set, which must not be empty.
+    pub fn bootstrap(voters: impl IntoIterator<Item = NodeId>) -> Stored {
         let term = Term::new(1);
-        let membership = Arc::new(Membership::of_voters([id]));
+        let membership = Arc::new(Membership::of_voters(voters));
         Stored {
             hard_state: HardState { term, vote: None },
             snapshot: None,
@@ -91,7 +96,7 @@ impl Stored {
 }
 
 /// A write to stable storage. The writes of a batch must be applied in order and atomically, and batches in order.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum StorageOp {
     /// Replaces the stored hard state.
     HardState(HardState),

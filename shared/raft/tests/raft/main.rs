@@ -12,6 +12,7 @@ mod lost_entries;
 mod mutations;
 mod reads;
 mod replication;
+mod serialized;
 mod snapshots;
 mod storms;
 mod transcripts;
