@@ -1,9 +1,13 @@
+// Defined first, so that the README's link leads to the `guide` module here and to the file elsewhere.
+//! [guide]: guide
 #![doc = include_str!("../README.md")]
 #![warn(missing_docs)]
 
 mod driver;
 mod error;
 mod file;
+#[doc = include_str!("../GUIDE.md")]
+pub mod guide {}
 mod member;
 mod tcp;
 

@@ -184,7 +184,7 @@ impl Link {
                 if let Err(error) = write_frames(&target, &handshake, first, &mut frames).await {
                     tracing::debug!(%to, address = &*target, %error, "an outgoing connection failed");
                 }
-                // Raft retransmits whatever still matters.
+                // Discard the backlog: Raft retransmits as needed.
                 while frames.try_recv().is_ok() {}
                 sleep(RETRY_DELAY).await;
             }
