@@ -2,7 +2,7 @@
 
 use crate::test_tools::{self, Chromium};
 use crate::workspace::{Workspace, check};
-use crate::{apt, page};
+use crate::{apt, packages, page};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Command;
@@ -44,6 +44,7 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         }
         Some("corpus") => corpus(workspace, &arguments[1..])?,
         Some("browser") => browser(workspace, &arguments[1..])?,
+        Some("python") => python(workspace, &arguments[1..])?,
         Some("storage") => storage(workspace, &arguments[1..])?,
         Some("words") => words(workspace, &arguments[1..])?,
         _ => return Ok(false),
@@ -93,6 +94,20 @@ fn questions(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> 
     check(clusters(workspace)?.args(arguments).env("TEXT", directory.join("english.txt")))
 }
 
+/// Compares the Python package with the command line and with other packages, on 100 MB of English.
+fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+    const PEERS: [&str; 3] = ["nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
+    let (mut words, directory) = texts(workspace)?;
+    check(words.args(["corpus", "english"]).arg(&directory).arg("100000000"))?;
+    test_tools::from_pypi(workspace, "python-peers", &PEERS)?;
+    packages::wheel(workspace, "dist")?;
+    let installed = workspace.emptied("bench-wheel")?;
+    packages::install_wheel(workspace, &installed)?;
+    let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
+    python.arg("benches/python/count.py").arg(program(workspace)?).arg(directory.join("english.txt"));
+    check(python.args(options).env("PYTHONPATH", installed))
+}
+
 /// Compares a counting worker of the page with native code, by running a browser test on real corpora.
 fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let rounds = match options {
@@ -133,14 +148,17 @@ fn clusters(workspace: &Workspace) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-/// A command that runs a benchmark against wordraft's `dist` build, since the other programs are fully optimised too.
+/// Builds wordraft with the profile `dist`, since the other programs are fully optimised too.
+fn program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    let build = ["build", "--profile", "dist", "--locked", "--package", "wordraft"];
+    check(&mut page::cargo_with_page(workspace, &build)?)?;
+    Ok(workspace.target().join("dist/wordraft"))
+}
+
+/// A command that runs a benchmark against wordraft.
 fn with_wordraft(workspace: &Workspace, package: &[&str]) -> anyhow::Result<Command> {
-    check(&mut page::cargo_with_page(
-        workspace,
-        &["build", "--profile", "dist", "--locked", "--package", "wordraft"],
-    )?)?;
     let mut command = cargo(workspace, "run");
-    command.args(package).arg("--").env("WORDRAFT", workspace.target().join("dist/wordraft"));
+    command.args(package).arg("--").env("WORDRAFT", program(workspace)?);
     Ok(command)
 }
 

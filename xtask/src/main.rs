@@ -50,6 +50,7 @@ Usage: cargo xtask COMMAND
   bench words [--corpus NAME] [--megabytes N] [--rounds N] [--quick]
                                counting words compared with Polars, DuckDB and others: speed, memory
   bench words --equal          check counts of texts in many languages against the reference implementations
+  bench python [--rounds N]    counting from Python compared with the command line, scikit-learn, NLTK and Polars
   bench browser [--rounds N]   one counting worker of a tab compared with native code
   install [ARGS]               install the program with its page; ARGS, such as --root DIR, go to cargo install
   dist                         build the release archive and the Debian package in target/package

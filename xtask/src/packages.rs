@@ -9,13 +9,14 @@ use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The libraries that can be published.
-pub const CRATES: [&str; 10] = [
+pub const CRATES: [&str; 11] = [
     "wordraft-base",
     "wordraft-local",
     "wordraft-measures",
     "wordraft-node",
     "wordraft-questions",
     "wordraft-raft",
+    "wordraft-raft-driver",
     "wordraft-search",
     "wordraft-tables",
     "wordraft-texts",

@@ -184,7 +184,7 @@ pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
     const NAME: &str = "schemathesis";
     // Hypothesis is pinned too, because the requests that a seed generates depend on its version.
     from_pypi(workspace, NAME, &["schemathesis==4.32.5", "hypothesis==6.177.1"])?;
-    crate::tools::link(workspace, &workspace.tools().join(NAME), NAME)
+    Ok(crate::tools::link(workspace, &workspace.tools().join(NAME), NAME)?)
 }
 
 /// Installs what builds, checks and tests the Python package, and runs its notebook.

@@ -1,6 +1,6 @@
-# The fastest of what gives the right answers here. Lists that are taken apart side by side are phrases without a window function, and
-# the places beside a word are found by equality, where a join on a range takes twice as long. A table of all words is made only where
-# one is needed, and has numbers in place of names: so that of 1 GB stays in memory.
+# The fastest of what gives the right answers here. Lists that are taken apart side by side are phrases without a window
+# function, and the places beside a word are found by equality, where a join on a range takes twice as long. A table of
+# all words is made only where one is needed, and has numbers in place of names: so that of 1 GB stays in memory.
 import json
 import sys
 import time
@@ -16,12 +16,14 @@ begun, cpu_begun = time.perf_counter(), time.process_time()
 
 def words_of(files):
     return f"""SELECT f, n, unnest(l) AS w, generate_subscripts(l, 1)::INTEGER AS i
-        FROM (SELECT filename AS f, filename[-8:-5]::INTEGER AS n, string_split(lower(content), ' ') AS l FROM read_text({files}))"""
+        FROM (SELECT filename AS f, filename[-8:-5]::INTEGER AS n, string_split(lower(content), ' ') AS l
+              FROM read_text({files}))"""
 
 
 # In the order of their names, as files are listed.
 files = [f"{folder}/*/*.txt"]
-texts = f"(SELECT filename AS f, string_split(lower(content), ' ') AS l FROM read_text({files}))"
+texts = f"(SELECT filename AS f, string_split(lower(content), ' ') AS l
+              FROM read_text({files}))"
 
 
 def rows(query):
@@ -88,7 +90,8 @@ else:
         f"""CREATE TEMP TABLE keys AS WITH sums AS (SELECT sum(a)::DOUBLE AS c, sum(b)::DOUBLE AS d FROM sides),
         cells AS (SELECT *, a::DOUBLE AS o11, b::DOUBLE AS o12, c - a AS o21, d - b AS o22
             FROM sides, sums WHERE greatest(a, b) >= 2)
-        SELECT w, a, b, {G2} AS g2, log2((if(a = 0, 0.5, a) / c) / (if(b = 0, 0.5, b) / d)) AS ratio, a / c > b / d AS is_of_a
+        SELECT w, a, b, {G2} AS g2, log2((if(a = 0, 0.5, a) / c) / (if(b = 0, 0.5, b) / d)) AS ratio,
+               a / c > b / d AS is_of_a
         FROM cells"""
     )
     side = "SELECT w, a, b, if(is_of_a, g2, -g2), ratio FROM keys WHERE g2 >= 3.84 AND {} ORDER BY g2 DESC, w LIMIT 20"

@@ -57,7 +57,7 @@ elif question == "collocates":
     answer = sorted(answer, key=lambda found: (-found[3], found[0]))[:20]
 else:
     sides = [Counter(), Counter()]
-    for file, text in zip(files, texts):
+    for file, text in zip(files, texts, strict=True):
         sides[file.parent.name == "b"].update(text)
     c, d = (side.total() for side in sides)
     typical = [[], []]
