@@ -58,6 +58,10 @@ pub fn wheel(workspace: &Workspace, profile: &str) -> anyhow::Result<()> {
     let step = Step::begin("Wheel", "one for Python 3.10 and later");
     let mut maturin = workspace.command(test_tools::python_tool(workspace, "maturin"));
     maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip", "--profile", profile]);
+    // Optimising these would more than double the time of a test build.
+    for name in ["node", "raft", "search", "texts"] {
+        maturin.arg("--config").arg(format!("profile.dev.package.wordraft-{name}.opt-level=0"));
+    }
     check(maturin.arg("--out").arg(folder(workspace)))?;
     step.done();
     Ok(())

@@ -61,8 +61,8 @@ impl Workspace {
         let mut command = Command::new(program.into());
         command.current_dir(&self.root).env("PATH", self.search_path());
         if std::env::var_os("CI").is_some() {
-            // Incremental caches take gigabytes, and CI builds only once.
-            command.env("CARGO_INCREMENTAL", "0");
+            // Incremental caches and debug information take time and gigabytes, and CI builds only once.
+            command.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "false");
         }
         for (name, _) in std::env::vars_os() {
             let private = name.to_str().is_some_and(|name| {

@@ -13,7 +13,7 @@ const FLAGS = "headless disable-gpu disable-quic no-first-run disable-background
 /** Runs in the page. */
 async function use(link) {
   const wordraft = await import("/lib/index.js");
-  const file = new File(["<html><p>The sea, the open sea.<script>track()</script>"], "log.html");
+  const file = new File(["<html><p>The sea, the open sea.<style>p {}</style>"], "log.html");
   const cluster = await wordraft.connect(link);
   await cluster.add(file);
   const version = await cluster.put("key", "value");

@@ -20,6 +20,8 @@ test("answers equal those for the files", options, async (t) => {
   ]) {
     const expected = await { ...wordraft }[name](folder, ...words, { ...own, fields });
     assert.ok(expected.length > 0);
+    // A cluster names a text after the unpacked file.
+    for (const row of expected.filter((row) => row.name)) row.name = row.name.replace(".gz", "");
     assert.deepEqual(await cluster[name](...words, own), expected, name);
   }
   const keywords = (await cluster.where("author=Ash").compare(cluster)).map((row) => row.word);
@@ -31,7 +33,7 @@ test("answers equal those for the files", options, async (t) => {
 
 test("keys can be set on a condition, listed and deleted", options, async (t) => {
   const { link } = await startRelay(t);
-  await assert.rejects(wordraft.connect(link.replace(SECRET, "another-long-secret")), { code: "unauthorized" });
+  await assert.rejects(wordraft.connect(link.replace(SECRET, "another-long-secret")), { code: "wrong_secret" });
   const cluster = await wordraft.connect(link);
   const [key, value] = ["a/b c?", Uint8Array.of(255)];
   const version = await cluster.put(key, value, { ifVersion: 0 });

@@ -12,7 +12,7 @@ const rounded = (rows) =>
 
 test("figures equal those of the command line", async () => {
   for (const [table, key, ...words] of [
-    [await wordraft.count(folder), "words", "count", "--top=1000"],
+    [await wordraft.count(folder), "top", "count", "--top=1000"],
     [await wordraft.words(folder), "words", "words", "--limit=1000"],
     [await wordraft.find(folder, "the * sea", { limit: 50 }), "lines", "find", "the * sea"],
     [await wordraft.collocates(folder, "sea"), "collocates", "collocates", "sea"],

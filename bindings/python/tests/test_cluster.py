@@ -81,6 +81,6 @@ def test_the_link_has_the_secret_and_the_certificate_authority(start_relay, tmp_
         assert wordraft.connect(secure).put("key", "value") > 0
         with pytest.raises(wordraft.Error) as refused:
             wordraft.connect(secure.replace("correct", "wrong"))
-        assert refused.value.code == "unauthorized"
+        assert refused.value.code == "wrong_secret"
     with pytest.raises(wordraft.Error, match="relay is running"):
         wordraft.connect(link)

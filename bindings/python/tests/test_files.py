@@ -19,7 +19,7 @@ def test_reads_a_word_file(letters):
 
 def test_figures_equal_those_of_the_command_line(letters, command):
     counted, expected = wordraft.count(letters), command("count", letters, "--top", 1000)
-    assert counted == picked(expected["words"], ["word", "count"])
+    assert counted == picked(expected["top"], ["word", "count"])
     assert (counted.summary["total"], counted.summary["unique"]) == (expected["total"], expected["unique"])
     for table, key, arguments in [
         (wordraft.words(letters), "words", ["words"]),

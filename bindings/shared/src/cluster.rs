@@ -17,6 +17,7 @@ use questions::{Paging, Question};
 use serde_json::{Value, json};
 
 const POLL_MILLISECONDS_MAX: u32 = 500;
+const NOT_READY_RETRIES: usize = 20;
 
 pub(crate) enum Failure<E> {
     Own(Error),
@@ -36,7 +37,7 @@ impl Call {
     /// (other) texts.
     pub async fn on_cluster<H: Http>(&self, http: &H, sides: &[Option<String>]) -> Result<Table, H::Error> {
         let room = Room { call: self, http };
-        room.finish(room.ask(sides).await)
+        room.finish(room.when_ready(|| room.ask(sides)).await)
     }
 
     /// Stores the inputs on the cluster, and returns the new documents.
@@ -57,6 +58,21 @@ impl<H: Http> Room<'_, H> {
             Failure::Own(error) => self.http.exception(error),
             Failure::Host(error) => error,
         })
+    }
+
+    /// Repeats a request that was refused as `not_ready`: a new cluster takes a moment to enable fields and word rules.
+    pub async fn when_ready<T, F: Future<Output = Outcome<T, H>>>(
+        &self,
+        request: impl Fn() -> F,
+    ) -> Outcome<T, H> {
+        for _ in 0..NOT_READY_RETRIES {
+            match request().await {
+                Err(Failure::Own(error)) if error.code == "not_ready" => {}
+                outcome => return outcome,
+            }
+            self.send(Request { delay_milliseconds: POLL_MILLISECONDS_MAX, ..get("cluster".into()) }).await?;
+        }
+        request().await
     }
 
     async fn ask(&self, sides: &[Option<String>]) -> Outcome<Table, H> {
@@ -139,6 +155,10 @@ impl<H: Http> Room<'_, H> {
                 }
             }
         };
+        if job["mode"] != json!(mode) {
+            let message = format!("not all members are known to support the mode {mode}");
+            return Err(Error::new("not_ready", message, "upgrade them, or use the mode unicode").into());
+        }
         let (path, query) = (format!("{path}/words"), vec![json!({ "min": min }), self.hiding()]);
         let mut answer = self.pages(&path, query, "words", limits::WORDS_PAGE_MAX as usize).await?;
         answer["mode"] = json!(mode);

@@ -20,7 +20,7 @@ impl<H: Http> Room<'_, H> {
         let (mut documents, mut described, mut warnings, mut first_refusal) =
             (Vec::new(), Vec::new(), Vec::new(), None);
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
-            let mut stored = match self.upload(input, &name).await {
+            let mut stored = match self.when_ready(|| self.upload(input, &name)).await {
                 Err(Failure::Own(error)) if error.code == "unreadable_file" => {
                     warnings.push(left_out(&name, &error.message, &error.hint));
                     first_refusal.get_or_insert(Error {
@@ -57,7 +57,8 @@ impl<H: Http> Room<'_, H> {
             return Err(error.into());
         }
         for texts in described.chunks(DESCRIBED_MAX) {
-            self.json(with_json("PATCH", "documents", &json!({ "texts": texts }))).await?;
+            self.when_ready(|| self.json(with_json("PATCH", "documents", &json!({ "texts": texts }))))
+                .await?;
         }
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })
     }

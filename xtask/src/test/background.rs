@@ -1,4 +1,4 @@
-//! Runs the steps that only compile at the lowest priority, while browser tests leave the processors idle.
+//! Runs the steps that only compile at the lowest priority, while tests wait and leave the processors idle.
 
 use crate::workspace::{Workspace, note};
 use anyhow::{Context as _, ensure};
