@@ -6,7 +6,11 @@ use raft::{
     Payload, PersistSequence, Position, Raft, ReadToken, Status, StorageOp, Time,
 };
 use std::collections::BTreeMap;
+use std::future::poll_fn;
 use std::io;
+use std::panic::{self, AssertUnwindSafe};
+use std::pin::pin;
+use std::task::Poll;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
@@ -52,6 +56,9 @@ pub struct Driver<S: StateMachine, D, T> {
     last_read: ReadToken,
     /// Confirmed reads, each with the index that must be applied first.
     confirmed_reads: Vec<(Index, Read<S>)>,
+    /// Successful requests. They are answered after the status is published, so that their callers see them in it.
+    applied_proposals: Vec<(Reply<S::Response>, S::Response)>,
+    applied_changes: Vec<Reply<()>>,
 }
 
 impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
@@ -71,16 +78,17 @@ impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
             reads: BTreeMap::new(),
             last_read: ReadToken(0),
             confirmed_reads: Vec::new(),
+            applied_proposals: Vec::new(),
+            applied_changes: Vec::new(),
         }
     }
 
     pub async fn run(mut self, inbox: mpsc::Receiver<Request<S>>) -> io::Result<()> {
-        let result = self.serve(inbox).await;
-        // Wait for the write in progress, so that the disk is closed when this returns.
-        if let Some(written) = self.writing.join_next().await {
-            return result.and(written?.map(drop));
-        }
-        result
+        let result = catch_panic(self.serve(inbox)).await;
+        // Wait for the write in progress, even after a panic, so that the disk is closed when this task ends.
+        let written = self.writing.join_next().await;
+        result.unwrap_or_else(|payload| panic::resume_unwind(payload))?;
+        written.map_or(Ok(()), |written| written?.map(drop))
     }
 
     async fn serve(&mut self, mut inbox: mpsc::Receiver<Request<S>>) -> io::Result<()> {
@@ -167,6 +175,8 @@ impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
         }
         self.changes.retain(|position, _| is_pending(position));
         self.status.send_replace(status);
+        self.applied_proposals.drain(..).for_each(|(reply, response)| _ = reply.send(Ok(response)));
+        self.applied_changes.drain(..).for_each(|reply| _ = reply.send(Ok(())));
         Ok(())
     }
 
@@ -208,14 +218,14 @@ impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
             Payload::Command(command) => {
                 let response = self.machine.apply(command);
                 if let Some(reply) = self.proposals.remove(&position) {
-                    _ = reply.send(Ok(response));
+                    self.applied_proposals.push((reply, response));
                 }
             }
             // A change ends with the first configuration of its term that is not joint.
             Payload::Membership(membership) if !membership.is_joint() => {
                 let first = Position { term: position.term, index: Index::ZERO };
                 for (_, reply) in self.changes.extract_if(first..=position, |_, _| true) {
-                    _ = reply.send(Ok(()));
+                    self.applied_changes.push(reply);
                 }
             }
             Payload::Membership(_) | Payload::Noop => {}
@@ -235,4 +245,13 @@ impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
             });
         }
     }
+}
+
+async fn catch_panic<R>(future: impl Future<Output = R>) -> std::thread::Result<R> {
+    let mut future = pin!(future);
+    poll_fn(|context| match panic::catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(context))) {
+        Ok(poll) => poll.map(Ok),
+        Err(payload) => Poll::Ready(Err(payload)),
+    })
+    .await
 }

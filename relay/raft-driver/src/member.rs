@@ -5,6 +5,7 @@ use crate::{Disk, Error, StateMachine, Transport};
 use raft::{Bytes, Config, MembershipChange, NodeId, Raft, Rng, Seed, Status, StorageOp, Stored, Time};
 use std::collections::BTreeSet;
 use std::io;
+use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -37,6 +38,10 @@ impl Settings {
         self.config.check().map_err(|error| error.to_string())?;
         if self.voters.as_ref().is_some_and(|voters| !voters.contains(&self.id)) {
             return Err(format!("the initial voters must include this member, {}", self.id));
+        }
+        // With zero, the core would request snapshots in an endless loop once they exceed `max_snapshot_bytes`.
+        if self.config.compact_after_entries == 0 {
+            return Err("compact_after_entries must not be zero".into());
         }
         // The other half is headroom for the message's other fields and its encoding.
         let max = max_message_bytes / 2;
@@ -108,7 +113,7 @@ impl<S: StateMachine> Member<S> {
         let task = tokio::spawn(Driver::new(raft, machine, disk, transport, publisher.clone()).run(inbox));
         // A second task records the result, so that a panic in the state machine is reported too.
         tokio::spawn(async move {
-            if let Err(error) = task.await.unwrap_or_else(|panic| Err(panic.into())) {
+            if let Err(error) = task.await.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
                 tracing::error!(%error, "the Raft member stopped");
                 failure.get_or_init(|| Arc::new(error));
             }
@@ -124,24 +129,30 @@ impl<S: StateMachine> Member<S> {
     }
 
     /// Runs a linearizable query: it sees every command that completed before this call. Leader only.
+    ///
+    /// The query runs on the member's task, so keep it short. If it panics, this call panics and the member keeps running.
     pub async fn read<R: Send + 'static>(
         &self,
         query: impl FnOnce(&S) -> R + Send + 'static,
     ) -> Result<R, Error> {
-        self.request(|reply| Request::Read(replying(query, reply)), Error::Stopped).await
+        self.query(Request::Read, query).await
     }
 
     /// Runs a query on this member's own state, which may be out of date. Works on any member, even without a quorum.
+    ///
+    /// After a restart, the state is that of the latest snapshot until there is a leader, so results can go back in time.
+    /// The query runs as in [`Member::read`].
     pub async fn read_stale<R: Send + 'static>(
         &self,
         query: impl FnOnce(&S) -> R + Send + 'static,
     ) -> Result<R, Error> {
-        self.request(|reply| Request::ReadStale(replying(query, reply)), Error::Stopped).await
+        self.query(Request::ReadStale, query).await
     }
 
     /// Replaces the sets of voters and learners, and returns once the final configuration is committed. Leader only.
     ///
-    /// Succeeds if `target` is already the configuration, so it can be retried after any error.
+    /// Succeeds if `target` is already the configuration, so it can be retried after any error. It overwrites any change
+    /// that completed since `target` was computed, so make changes from one place at a time.
     pub async fn change_membership(&self, target: MembershipChange) -> Result<(), Error> {
         self.request(|reply| Request::Change(target, reply), Error::OutcomeUnknown).await
     }
@@ -178,18 +189,73 @@ impl<S: StateMachine> Member<S> {
         self.failure.get().map_or(Ok(()), |error| Err(io::Error::new(error.kind(), error.clone())))
     }
 
+    /// Sends a query, and resumes its panic, if any, in the caller.
+    async fn query<R: Send + 'static>(
+        &self,
+        kind: fn(Read<S>) -> Request<S>,
+        query: impl FnOnce(&S) -> R + Send + 'static,
+    ) -> Result<R, Error> {
+        // A query has only shared access, so its panic cannot leave the state half updated.
+        let guarded = |machine: &S| panic::catch_unwind(AssertUnwindSafe(|| query(machine)));
+        let result = self.request(|reply| kind(replying(guarded, reply)), Error::Stopped).await?;
+        Ok(result.unwrap_or_else(|payload| panic::resume_unwind(payload)))
+    }
+
     /// Sends a request. Returns `unanswered` if the driver drops it without a reply.
     async fn request<R>(
         &self,
         request: impl FnOnce(Reply<R>) -> Request<S>,
         unanswered: Error,
     ) -> Result<R, Error> {
-        let (reply, response) = oneshot::channel();
+        let (reply, mut response) = oneshot::channel();
         self.requests.send(request(reply)).await.map_err(|_| Error::Stopped)?;
-        response.await.unwrap_or(Err(unanswered))
+        tokio::select! {
+            biased;
+            result = &mut response => result.unwrap_or(Err(unanswered)),
+            // A request that is queued just as the channel closes stays in it, and its reply is never dropped.
+            () = self.requests.closed() => response.try_recv().unwrap_or(Err(unanswered)),
+        }
     }
 }
 
 fn replying<S, R: Send + 'static>(query: impl FnOnce(&S) -> R + Send + 'static, reply: Reply<R>) -> Read<S> {
     Box::new(move |machine| _ = reply.send(machine.map(query)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::task::{Context, Poll, Waker};
+
+    struct Empty;
+
+    impl StateMachine for Empty {
+        type Response = ();
+
+        fn apply(&mut self, _: Bytes) {}
+
+        fn snapshot(&self) -> Bytes {
+            Bytes::new()
+        }
+
+        fn restore(&mut self, _: Bytes) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn a_request_that_outlives_the_driver_fails() {
+        let id = NodeId::from_bytes([1; 10]);
+        let raft = Raft::new(id, Config::default(), Stored::default(), Rng::from_u64(1), Time::ZERO).unwrap();
+        let (requests, mut inbox) = mpsc::channel(1);
+        let member: Member<Empty> =
+            Member { requests, status: watch::channel(raft.status()).1, failure: Arc::default() };
+        let mut proposal = std::pin::pin!(member.propose("x"));
+        let mut context = Context::from_waker(Waker::noop());
+        assert!(proposal.as_mut().poll(&mut context).is_pending());
+        // Keeps the reply alive, as the closed channel would.
+        let _request = inbox.try_recv().unwrap();
+        drop(inbox);
+        assert_eq!(proposal.poll(&mut context), Poll::Ready(Err(Error::OutcomeUnknown)));
+    }
 }

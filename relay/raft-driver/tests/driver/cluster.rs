@@ -1,13 +1,19 @@
 //! Members with real files and sockets.
 
 use crate::kit::{Cluster, Journal, finishes, id, membership, transport};
+use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Write};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::sync::mpsc;
+use std::task::{Context, Wake, Waker};
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use wordraft_raft_driver::raft::{MembershipError, Message, Position, StorageOp, Stored, Term};
-use wordraft_raft_driver::{AddressBook, Disk, Error, Member, NodeId, Settings, Transport};
+use wordraft_raft_driver::raft::{
+    Entry, Index, MembershipError, Message, Payload, Position, Round, StorageOp, Stored, Term,
+};
+use wordraft_raft_driver::{
+    AddressBook, Bytes, Disk, Error, Member, NodeId, Settings, StateMachine, Status, Transport,
+};
 
 #[tokio::test]
 async fn the_cluster_survives_its_leader_and_a_full_restart() {
@@ -142,16 +148,16 @@ async fn a_failed_write_stops_the_member_without_acknowledging_the_command() {
     .await;
 }
 
-/// Delivers one message from member 2, and records what is sent.
-struct OneMessage(Option<Message>, mpsc::UnboundedSender<Message>);
+/// Delivers messages from member 2, and records what is sent.
+struct Scripted(VecDeque<Message>, mpsc::UnboundedSender<Message>);
 
-impl Transport for OneMessage {
+impl Transport for Scripted {
     fn send(&mut self, _: NodeId, message: Message) {
         _ = self.1.send(message);
     }
 
     async fn receive(&mut self) -> io::Result<(NodeId, Message)> {
-        match self.0.take() {
+        match self.0.pop_front() {
             Some(message) => Ok((id(2), message)),
             None => std::future::pending().await,
         }
@@ -164,22 +170,12 @@ async fn a_vote_is_sent_only_once_it_is_durable() {
         for fails in [false, true] {
             let request = Message::Vote { term: Term::new(2), last: Position::new(1, 1), transfer: true };
             let (sender, mut sent) = mpsc::unbounded_channel();
-            let (disk, transport) = (FailingDisk(Arc::new(fails.into())), OneMessage(Some(request), sender));
+            let (disk, transport) = (FailingDisk(Arc::new(fails.into())), Scripted([request].into(), sender));
             let _member =
                 Member::start(Settings::join(id(1)), Journal::default(), disk, transport).await.unwrap();
             let vote = Message::VoteResponse { term: Term::new(2), granted: true };
             assert_eq!(sent.recv().await, (!fails).then_some(vote));
         }
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn a_panic_in_the_driver_is_reported() {
-    finishes(async {
-        let member = sole_leader(FailingDisk::default()).await;
-        assert_eq!(member.read(|journal| journal.bytes[0]).await, Err(Error::Stopped));
-        assert!(member.stopped().await.unwrap_err().to_string().contains("panicked"));
     })
     .await;
 }
@@ -202,4 +198,110 @@ async fn invalid_settings_and_requests_are_rejected() {
         assert_eq!(changed, Err(Error::InvalidChange(MembershipError::NoVoters)));
     })
     .await;
+}
+
+/// Records the member's status at the moment when a request is answered.
+struct StatusAtWake(Member<Journal>, watch::Sender<Option<Status>>);
+
+impl Wake for StatusAtWake {
+    fn wake(self: Arc<Self>) {
+        self.1.send_replace(Some(self.0.status()));
+    }
+}
+
+/// Returns the earliest status that the caller of `request` could see on another thread.
+async fn status_after(member: &Member<Journal>, request: impl Future) -> Status {
+    let (sender, mut seen) = watch::channel(None);
+    let waker = Waker::from(Arc::new(StatusAtWake(member.clone(), sender)));
+    let mut request = std::pin::pin!(request);
+    assert!(request.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
+    seen.wait_for(Option::is_some).await.unwrap().clone().unwrap()
+}
+
+#[tokio::test]
+async fn the_status_includes_a_request_as_soon_as_it_succeeds() {
+    finishes(async {
+        let member = sole_leader(FailingDisk::default()).await;
+        let before = member.status().commit;
+        assert_eq!(status_after(&member, member.propose("x")).await.commit, before.next());
+        assert!(status_after(&member, member.change_membership(membership(&[1], &[2]))).await.is_settled());
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_panic_in_a_query_reaches_only_its_caller() {
+    finishes(async {
+        let member = sole_leader(FailingDisk::default()).await;
+        let (first, second) = (member.clone(), member.clone());
+        let read = tokio::spawn(async move { first.read(|journal| journal.bytes[0]).await });
+        assert!(read.await.unwrap_err().is_panic());
+        let read = tokio::spawn(async move { second.read_stale(|journal| journal.bytes[0]).await });
+        assert!(read.await.unwrap_err().is_panic());
+        assert_eq!(member.propose("x").await, Ok(1));
+    })
+    .await;
+}
+
+/// Each write takes a while. The disk holds the `Arc` until it is closed.
+struct SlowDisk {
+    _open: Arc<()>,
+}
+
+impl Disk for SlowDisk {
+    fn load(&mut self, _: NodeId) -> io::Result<Stored> {
+        Ok(Stored::default())
+    }
+
+    fn write(&mut self, _: Vec<StorageOp>) -> io::Result<()> {
+        std::thread::sleep(std::time::Duration::from_millis(200));
+        Ok(())
+    }
+}
+
+struct Panicking;
+
+impl StateMachine for Panicking {
+    type Response = ();
+
+    fn apply(&mut self, _: Bytes) {
+        panic!("a bug in the state machine");
+    }
+
+    fn snapshot(&self) -> Bytes {
+        Bytes::new()
+    }
+
+    fn restore(&mut self, _: Bytes) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn a_panic_in_the_state_machine_is_reported_once_the_disk_is_closed() {
+    finishes(async {
+        // A follower applies a committed command while it is still writing the previous batch.
+        let term = Term::new(1);
+        let mut entries = Stored::bootstrap([id(1), id(2), id(3)]).entries;
+        entries.push(Entry { term, index: Index::new(2), payload: Payload::Command("x".into()) });
+        let (previous, entries) = (Position::ZERO, entries.into());
+        let append = Message::Append { term, previous, entries, commit: Index::ZERO };
+        let commit = Message::Heartbeat { term, commit: Index::new(2), round: Round::default() };
+        let transport = Scripted(vec![append, commit].into(), mpsc::unbounded_channel().0);
+        let open = Arc::new(());
+        let disk = SlowDisk { _open: open.clone() };
+        let member = Member::start(Settings::join(id(1)), Panicking, disk, transport).await.unwrap();
+        assert!(member.stopped().await.unwrap_err().to_string().contains("a bug in the state machine"));
+        assert_eq!(Arc::strong_count(&open), 1, "the disk is still open");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_snapshot_interval_of_zero_entries_is_rejected() {
+    // After an oversized snapshot, the core would request the next one immediately, in an endless loop.
+    let mut settings = Settings::join(id(1));
+    settings.config.compact_after_entries = 0;
+    let error = start(settings, FailingDisk::default()).await.err().unwrap();
+    assert_eq!(error.kind(), ErrorKind::InvalidInput);
 }
