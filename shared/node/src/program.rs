@@ -69,6 +69,7 @@ pub struct Program {
     pub version: String,
     /// The lowest supported level.
     pub from: Level,
+    /// The highest supported level.
     pub to: Level,
 }
 

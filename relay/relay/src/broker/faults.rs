@@ -22,15 +22,35 @@ pub const DELAY_MILLIS_MAX: u32 = 60_000;
 pub enum Fault {
     /// Drops all frames between different groups. A member that is in no group can reach all of them.
     Partition {
+        /// The ids of the members in each group.
         #[schema(value_type = Vec<Vec<NodeId>>)]
         groups: Vec<BTreeSet<NodeId>>,
     },
     /// Drops all frames in one direction.
-    Cut { from: Option<NodeId>, to: Option<NodeId> },
+    Cut {
+        /// The sender; `null` for all members.
+        from: Option<NodeId>,
+        /// The receiver; `null` for all members.
+        to: Option<NodeId>,
+    },
     /// Drops this percentage of the frames.
-    Lose { percent: u8, from: Option<NodeId>, to: Option<NodeId> },
+    Lose {
+        /// The percentage of frames to drop.
+        percent: u8,
+        /// The sender; `null` for all members.
+        from: Option<NodeId>,
+        /// The receiver; `null` for all members.
+        to: Option<NodeId>,
+    },
     /// Delays every frame.
-    Slow { millis: u32, from: Option<NodeId>, to: Option<NodeId> },
+    Slow {
+        /// The delay in milliseconds.
+        millis: u32,
+        /// The sender; `null` for all members.
+        from: Option<NodeId>,
+        /// The receiver; `null` for all members.
+        to: Option<NodeId>,
+    },
 }
 
 /// The effect of the active faults on one frame.

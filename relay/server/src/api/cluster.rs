@@ -15,11 +15,17 @@ use utoipa::ToSchema;
 /// The cluster as one node sees it: `GET cluster`, `status --json`, the event `cluster`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterView {
+    /// The id of the node that answers.
     pub node: NodeId,
+    /// The cluster's id; `null` until this node has founded or joined one.
     pub cluster: Option<ClusterId>,
+    /// This node's current Raft term.
     pub term: u64,
+    /// The leader's id; `null` if this node knows of no leader.
     pub leader: Option<NodeId>,
+    /// How many voters are online, and how many are needed.
     pub quorum: QuorumView,
+    /// All members, including those that are offline.
     pub members: Vec<MemberView>,
     /// Why the cluster has no leader or makes no progress, as a sentence; `null` if it is healthy.
     pub trouble: Option<String>,
@@ -50,11 +56,14 @@ pub struct ClusterView {
     pub relays: Vec<RelayView>,
 }
 
+/// A relay of this room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayView {
+    /// The relay's id.
     pub relay: RelayId,
     /// Where the other relays reach it.
     pub address: Option<String>,
+    /// Whether it is linked to the relay that answers.
     pub state: RelayStateView,
     /// How long it has had no link to this relay, at most since this one started.
     pub away_seconds: Option<u64>,
@@ -62,6 +71,7 @@ pub struct RelayView {
     pub members: usize,
 }
 
+/// The state of the link to a relay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RelayStateView {
@@ -85,10 +95,14 @@ impl From<RelayStatus> for RelayView {
     }
 }
 
+/// The voters of the cluster, and how many failures it can tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QuorumView {
+    /// The number of voting members.
     pub voters: u32,
+    /// The number of voters that are online.
     pub online: u32,
+    /// The number of voters that form a majority.
     pub needed: u32,
     /// How many more voters can fail before the quorum is lost.
     pub can_lose: u32,
@@ -102,16 +116,23 @@ pub struct QuorumView {
     pub healthy: bool,
 }
 
+/// A member of the cluster, with the status that it last reported.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MemberView {
+    /// The member's id.
     pub node: NodeId,
+    /// The member's name.
     pub name: String,
+    /// Whether it is a browser tab or a server.
     pub kind: Kind,
+    /// Its role in Raft.
     pub role: RoleView,
+    /// Whether it is connected.
     pub online: bool,
     /// Servers with the same value run on one machine; `null` for tabs.
     #[serde(default)]
     pub machine: Option<String>,
+    /// Whether it is a tab in the background or with a low battery, which the cluster avoids relying on.
     pub hidden: bool,
     /// Whether it has a disk. A member without one helps to count, but neither votes nor stores copies while others
     /// have one. `null` if it is offline.
@@ -121,23 +142,32 @@ pub struct MemberView {
     /// `null` if it is offline.
     #[serde(default)]
     pub eligibility: Option<Eligibility>,
+    /// The address of its HTTP API; `null` if it has none.
     pub http: Option<String>,
     /// The address that a server connects from, as the relay sees it.
     #[serde(default)]
     pub address: Option<String>,
+    /// Its current Raft term.
     pub term: u64,
+    /// The index of the last entry in its log.
     pub last: u64,
+    /// The index of the last entry that it knows to be committed.
     pub commit: u64,
+    /// The index of the last entry that it has applied.
     pub applied: u64,
     /// Entries behind the leader.
     pub lag: u64,
-    /// The number of blocks that it stores; `bytes` is their size.
+    /// The number of blocks that it stores.
     pub chunks: u64,
+    /// The total size of the blocks that it stores.
     pub bytes: u64,
     /// Bytes per second that one of its threads counts; 0 before its first task.
     pub speed: u64,
+    /// The number of threads that it can count with.
     pub threads: u16,
+    /// The number of its threads that are running a task.
     pub busy: u16,
+    /// Statistics of its block store.
     #[serde(default)]
     pub store: StoreView,
     /// How far its clock is ahead of most others; negative if behind. 0 if under a second, or unknown.
@@ -181,6 +211,7 @@ pub struct StoreView {
 pub struct LostEntriesView {
     /// When the leader noticed.
     pub at: Time,
+    /// The number of entries lost.
     pub entries: u64,
 }
 
@@ -189,19 +220,25 @@ pub struct LostEntriesView {
 pub struct QuarantineView {
     /// The job in which it returned a wrong count.
     pub job: JobId,
+    /// When the quarantine began.
     pub since: Time,
 }
 
 /// The cluster as each member sees it: `GET cluster/members`, `status --each`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MemberList {
+    /// All members, including those that did not answer.
     pub members: Vec<MemberAnswer>,
 }
 
+/// A member, and its answer to a status request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MemberAnswer {
+    /// The member's id.
     pub node: NodeId,
+    /// The member's name.
     pub name: String,
+    /// Whether it is connected.
     pub online: bool,
     /// `null`: it did not answer within two seconds, or its program is too old to be asked.
     pub answer: Option<OwnView>,
@@ -212,10 +249,15 @@ pub struct MemberAnswer {
 pub struct OwnView {
     /// How long its answer took.
     pub after_ms: u64,
+    /// The leader that it follows; `null` if it knows of none.
     pub leader: Option<NodeId>,
+    /// Its current Raft term.
     pub term: u64,
+    /// The index of the last entry in its log.
     pub last: u64,
+    /// The index of the last entry that it knows to be committed.
     pub commit: u64,
+    /// The index of the last entry that it has applied.
     pub applied: u64,
     /// Digest of the replicated state at `applied`, 16 hexadecimal digits.
     pub digest: String,
@@ -263,7 +305,9 @@ impl From<&api::MemberAnswer> for OwnView {
 /// The event `happened`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Happened {
+    /// When it happened.
     pub at: Time,
+    /// What happened: an object whose only property names the event, or just the name if there are no details.
     pub what: What,
 }
 
@@ -271,6 +315,7 @@ pub struct Happened {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Transfer {
+    /// The id of the new leader. By default, the most up-to-date voter.
     pub to: Option<NodeId>,
 }
 
@@ -385,6 +430,7 @@ impl From<Happening> for Happened {
     }
 }
 
+/// The links at which others can open this room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LinkList {
     /// The links, the best first

@@ -16,10 +16,15 @@ use words::CountReport;
 /// A stored text. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DocumentView {
+    /// The text's id.
     pub id: DocumentId,
+    /// The name given at upload. Names need not be unique.
     pub name: String,
+    /// The size of the stored text, which may differ from that of its source file.
     pub bytes: u64,
+    /// The number of blocks that the text is split into, for storage and counting.
     pub chunks: u64,
+    /// When the text was added.
     pub added_at: Time,
     /// The name of the member that added it, at that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -36,6 +41,7 @@ pub struct DocumentView {
     #[serde(default, skip_serializing_if = "is_false")]
     pub encoding_guessed: bool,
     /// User-defined fields, such as `"author": "Jane Austen"`.
+    #[schema(value_type = BTreeMap<String, String>)]
     #[serde(default)]
     pub fields: TextFields,
     /// Present if some chunks are not on any connected member.
@@ -43,8 +49,10 @@ pub struct DocumentView {
     pub incomplete: Option<MissingChunks>,
 }
 
+/// The parts of a text that are unavailable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MissingChunks {
+    /// The number of chunks that no connected member has.
     pub missing: u32,
     /// How many of the missing chunks are permanently lost.
     pub lost: u32,
@@ -62,15 +70,18 @@ impl From<&IncompleteView> for MissingChunks {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Description {
+    /// The texts to update, each with its fields.
     pub texts: Vec<DescribedText>,
 }
 
+/// A text, and the fields to set on it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DescribedText {
     /// The text's name or id.
     pub text: String,
     /// The fields to set; all others are kept. An empty value removes a field.
+    #[schema(value_type = BTreeMap<String, String>)]
     #[serde(deserialize_with = "as_written")]
     pub fields: TextFields,
 }
@@ -86,14 +97,17 @@ fn as_written<'de, D: Deserializer<'de>>(fields: D) -> Result<TextFields, D::Err
     BTreeMap::<String, Value>::deserialize(fields)?.into_iter().map(written).collect()
 }
 
+/// The response to setting fields.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Described {
     /// The number of texts updated.
     pub described: usize,
 }
 
+/// The texts of a room.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DocumentList {
+    /// The stored texts.
     pub documents: Vec<DocumentView>,
 }
 
@@ -120,10 +134,14 @@ pub struct AddedFile {
     pub refused: Vec<RefusedFile>,
 }
 
+/// A file in an archive that cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RefusedFile {
+    /// The file's name.
     pub name: String,
+    /// Why it cannot be read.
     pub message: String,
+    /// How to fix the problem.
     pub hint: String,
 }
 

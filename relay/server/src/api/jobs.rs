@@ -11,13 +11,18 @@ use words::{CountReport, Mode, ReportWord, Totals};
 /// A counting job. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct JobView {
+    /// The job's id.
     pub id: JobId,
+    /// Whether the job is running, or how it ended.
     pub state: StateView,
+    /// The word rules.
     pub mode: Mode,
     /// The n-gram length, if more than 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<u8>,
+    /// The ids of the texts that it counts.
     pub documents: Vec<DocumentId>,
+    /// When the job was submitted.
     pub submitted_at: Time,
     /// The name of the member that submitted it, at that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -28,6 +33,7 @@ pub struct JobView {
     /// Why it failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The totals. Present once the job is done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub figures: Option<Figures>,
     /// Present if the result has been deleted. `state` is still `done`.
@@ -41,6 +47,7 @@ pub struct JobView {
     pub result: Option<CountReport>,
 }
 
+/// The state of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum StateView {
@@ -50,12 +57,16 @@ pub enum StateView {
     Failed,
 }
 
+/// When and why a job's result was deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DeletedView {
+    /// When the result was deleted.
     pub at: Time,
+    /// Why the result was deleted.
     pub why: WhyDeleted,
 }
 
+/// `text_deleted`: one of the job's texts was deleted. `space_needed`: members needed the disk space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum WhyDeleted {
@@ -88,14 +99,20 @@ impl From<&DeletedResult> for DeletedView {
 /// The totals of a finished job.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Figures {
+    /// The total size of the texts.
     pub bytes: u64,
+    /// The number of words (tokens), or of n-grams.
     pub total: u64,
+    /// The number of distinct words (types), or of distinct n-grams.
     pub unique: u64,
+    /// How long the count took.
     pub seconds: f64,
 }
 
+/// The jobs of a room.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct JobList {
+    /// The running and finished jobs, without their reports.
     pub jobs: Vec<JobView>,
 }
 
@@ -144,6 +161,7 @@ impl Figures {
 /// The body of `POST jobs`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Submission {
+    /// The ids of the texts to count together.
     #[schema(min_items = 1, max_items = 10_000)]
     pub documents: Vec<DocumentId>,
     #[serde(flatten)]
@@ -153,6 +171,7 @@ pub struct Submission {
 /// The response to `POST jobs`.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct Submitted {
+    /// The id of the new job.
     pub id: JobId,
 }
 
@@ -162,9 +181,11 @@ pub struct Options {
     /// The word rules. Earlier releases do not support the default, `words`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub mode: Mode,
+    /// How many of the most frequent words the report lists.
     #[schema(maximum = 100_000, default = 10)]
     #[serde(default = "top_default")]
     pub top: u32,
+    /// How many members must count each part and agree. 1 means no verification.
     #[schema(minimum = 1, maximum = 9, default = 1)]
     #[serde(default = "verify_default")]
     pub verify: u8,
@@ -197,11 +218,17 @@ fn is_one(sequence: &u8) -> bool {
 /// The progress of a running job, sent as the event `progress`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProgressView {
+    /// The job's id.
     pub job: JobId,
+    /// The stage that the job has reached.
     pub stage: Stage,
+    /// The total number of tasks.
     pub tasks: u32,
+    /// The number of completed tasks.
     pub tasks_done: u32,
+    /// The total size of the texts.
     pub bytes: u64,
+    /// The number of bytes counted so far.
     pub bytes_done: u64,
     /// The combined throughput since the first worker started; 0 until a task is done.
     pub bytes_per_second: u64,
@@ -211,15 +238,22 @@ pub struct ProgressView {
     pub reassigned: u32,
     /// How many more members are needed to verify each part.
     pub lacking: u32,
+    /// The members that work on the job.
     pub workers: Vec<WorkerView>,
 }
 
+/// One member's share of a running job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WorkerView {
+    /// The member's id.
     pub node: NodeId,
+    /// The number of tasks that it is running.
     pub running: u32,
+    /// The number of tasks that it has completed.
     pub tasks_done: u32,
+    /// The number of bytes that it has counted.
     pub bytes_done: u64,
+    /// Its throughput in this job.
     pub bytes_per_second: u64,
 }
 
@@ -251,18 +285,23 @@ impl From<&WorkerProgress> for WorkerView {
 /// A page of a word list. Use `cursor` to get the next page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct WordList {
+    /// The words of this page.
     pub words: Vec<ReportWord>,
+    /// Pass it as `cursor` to get the next page; `null` on the last page.
     pub cursor: Option<String>,
 }
 
 /// The languages that have a stop word list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StopWordLists {
+    /// One entry for each built-in list.
     pub languages: Vec<StopWordList>,
 }
 
+/// A built-in list of stop words.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StopWordList {
+    /// The list's language, as accepted by the parameter `stop_words`.
     pub name: String,
     /// The number of words in the list.
     pub words: u64,

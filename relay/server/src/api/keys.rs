@@ -12,22 +12,31 @@ use utoipa::ToSchema;
 /// The response to setting a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KeyChanged {
+    /// The key that was set.
     pub key: Key,
+    /// The key's new version.
     pub version: Version,
 }
 
 /// A page of keys. Watch from `version` to get every later change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KeyList {
+    /// The keys of this page, sorted by their bytes.
     pub keys: Vec<KeyRow>,
+    /// Pass it as `cursor` to get the next page; `null` on the last page.
     pub cursor: Option<Key>,
+    /// The version of the store when this page was read.
     pub version: Version,
 }
 
+/// A key in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KeyRow {
+    /// The key's name.
     pub key: Key,
+    /// The version of the key's last change.
     pub version: Version,
+    /// The size of the value.
     pub bytes: u64,
     /// Seconds until the key expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -63,7 +72,9 @@ struct ValueFields {
 /// The data of an event; its name says what happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KeyEventView {
+    /// The key that changed.
     pub key: Key,
+    /// The version of this change.
     pub version: Version,
     /// Who changed it. Missing if the key expired
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -71,6 +82,34 @@ pub struct KeyEventView {
     #[schema(value_type = ValueFields)]
     #[serde(flatten)]
     pub value: Option<ValueView>,
+}
+
+/// The response to `GET keys/changes`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct KeyChangeList {
+    /// The changes, oldest first. Empty if there were none in time.
+    pub changes: Vec<KeyChange>,
+    /// Pass it as `after` to get the next changes.
+    pub version: Version,
+    /// Whether the history no longer reaches back to `after`, so that changes may be missing.
+    /// If so, list the keys again.
+    pub missed: bool,
+}
+
+/// A change of a key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct KeyChange {
+    /// What happened to the key: `put`, `delete` or `expire`.
+    pub event: &'static str,
+    #[serde(flatten)]
+    pub data: KeyEventView,
+}
+
+impl KeyChange {
+    pub fn of(event: KeyEvent, with_value: bool) -> KeyChange {
+        let (event, data) = KeyEventView::of(event, with_value);
+        KeyChange { event, data }
+    }
 }
 
 impl ValueView {

@@ -19,7 +19,9 @@ pub use jobs::{
     DeletedView, Figures, JobList, JobView, Options, ProgressView, StateView, StopWordList, StopWordLists,
     Submission, Submitted, WhyDeleted, WordList, WorkerView, sequence_default, top_default, verify_default,
 };
-pub use keys::{KeyChanged, KeyEventView, KeyList, KeyRow, Ttl, ValueView, key_path, url_part};
+pub use keys::{
+    KeyChange, KeyChangeList, KeyChanged, KeyEventView, KeyList, KeyRow, Ttl, ValueView, key_path, url_part,
+};
 pub use questions::collocates::{CollocateList, CollocateSort, CollocateView};
 pub use questions::concordance::{LineList, LineView};
 pub use questions::dispersion::{GroupView, SpreadList, SpreadView};

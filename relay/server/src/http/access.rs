@@ -31,6 +31,8 @@ pub struct Scope {
     pub required: Permission,
     /// The names of the query parameters of each method.
     pub parameters: HashMap<Method, Vec<String>>,
+    /// The names of those that are Boolean.
+    pub booleans: Vec<String>,
 }
 
 impl Deref for Scope {

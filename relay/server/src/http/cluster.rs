@@ -98,7 +98,7 @@ pub async fn members(access: Access, _: NoParameters) -> ApiResult<Json<MemberLi
 #[utoipa::path(
     post, path = "/cluster/transfer", tag = "cluster", operation_id = "transfer_leadership",
     params(IdempotencyKey),
-    request_body = Option<Transfer>,
+    request_body(content = Option<Transfer>, description = "The new leader"),
     responses(
         (status = 200, body = ClusterView),
         (status = 409, description = "`conflict`: the member is offline, or there is no other voter"),
@@ -133,7 +133,7 @@ pub async fn transfer(
 /// Ends the quarantine of a member that returned a wrong count.
 #[utoipa::path(
     delete, path = "/cluster/members/{node}/quarantine", tag = "cluster", operation_id = "pardon_member",
-    params(("node" = NodeId, Path)),
+    params(("node" = NodeId, Path, description = "The member's id")),
     responses(
         (status = 204, description = "The member gets tasks again"),
         (status = 409, description = "`conflict`: a member cannot pardon itself"),
@@ -150,7 +150,7 @@ pub async fn pardon(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
 /// `blocked`: it is removed and cannot reconnect. `null` (the default): the leader decides.
 #[utoipa::path(
     put, path = "/cluster/members/{node}/policy", tag = "cluster", operation_id = "set_member_policy",
-    params(("node" = NodeId, Path)),
+    params(("node" = NodeId, Path, description = "The member's id")),
     request_body = PolicyChange,
     responses(
         (status = 204, description = "The policy is set"),
@@ -175,7 +175,7 @@ pub async fn set_policy(
 /// Remove a member that will not return
 #[utoipa::path(
     delete, path = "/cluster/members/{node}", tag = "cluster", operation_id = "remove_member",
-    params(("node" = NodeId, Path)),
+    params(("node" = NodeId, Path, description = "The member's id")),
     responses(
         (status = 204, description = "The member was removed"),
         (status = 409, description = "`conflict`: it is online, or too few voters would be left"),

@@ -4,7 +4,6 @@ use super::access::Scope;
 use super::error::ErrorView;
 use super::redirect;
 use super::{AppState, Shared};
-use crate::api::{Happened, KeyEventView, ProgressView};
 use crate::long_work;
 use axum::Router;
 use axum::extract::Request;
@@ -58,8 +57,7 @@ const REFUSALS: [(u16, &str); 9] = [
         (name = "cluster", description = "The members and their leader"),
         (name = "server", description = "Health checks, metrics and documentation"),
     ),
-    // Event payloads are listed explicitly, because OpenAPI treats an event stream as text.
-    components(schemas(ErrorView, Happened, KeyEventView, ProgressView)),
+    components(schemas(ErrorView)),
 )]
 struct Frame;
 
@@ -127,13 +125,15 @@ impl Described {
         self.description.components.get_or_insert_default().schemas.extend(schemas);
         for (path, mut item) in paths.paths {
             let mut parameters = HashMap::new();
+            let mut booleans = Vec::new();
             for (method, operation) in operations(&mut item) {
-                parameters
-                    .insert(method, operation.parameters.iter().flatten().filter_map(query_name).collect());
+                let own = operation.parameters.iter().flatten();
+                parameters.insert(method, own.clone().filter_map(query_name).collect());
+                booleans.extend(own.filter(|parameter| is_boolean(parameter)).filter_map(query_name));
                 complete(&self, required, operation);
                 operation.responses.responses.iter_mut().for_each(name);
             }
-            let scope = Arc::new(Scope { state: self.state.clone(), required, parameters });
+            let scope = Arc::new(Scope { state: self.state.clone(), required, parameters, booleans });
             let methods = MethodRouter::clone(&methods).with_state(scope);
             self.routes = self.routes.route(&format!("{base}{path}"), methods);
             // OpenAPI has no multi-segment path parameters, so its clients percent-encode the slashes.
@@ -191,6 +191,10 @@ fn query_name(parameter: &RefOr<Parameter>) -> Option<String> {
     Some(name.clone())
 }
 
+fn is_boolean(parameter: &RefOr<Parameter>) -> bool {
+    json!(parameter)["schema"]["type"] == "boolean"
+}
+
 fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operation)> {
     let methods = [Method::GET, Method::PUT, Method::POST, Method::PATCH, Method::DELETE];
     let operations = [&mut item.get, &mut item.put, &mut item.post, &mut item.patch, &mut item.delete];
@@ -198,12 +202,13 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operati
 }
 
 fn room(name: &RoomName) -> Parameter {
-    let schema = ObjectBuilder::new().schema_type(Type::String).default(Some(json!(name)));
+    let schema = ObjectBuilder::new().schema_type(Type::String);
     ParameterBuilder::new()
         .name("room")
         .parameter_in(ParameterIn::Path)
         .required(Required::True)
-        .description(Some("A relay answers for all its rooms, a node for its own"))
+        .description(Some("The room's name. A relay answers for all its rooms, a node for its own"))
+        .example(Some(json!(name)))
         .schema(Some(schema))
         .build()
 }
@@ -225,7 +230,7 @@ fn is_refusal(status: &str) -> bool {
 
 /// Adds the error schema and headers to a response.
 fn refuse(status: &str, answer: &mut Response) {
-    let json = ContentBuilder::new().schema(Some(Ref::from_schema_name("Error"))).build();
+    let json = ContentBuilder::new().schema(Some(Ref::from_schema_name(ErrorView::name()))).build();
     let header = match status {
         "307" => Some(("Location", "The same URL on the leader")),
         "401" => Some(("WWW-Authenticate", "`Bearer`")),

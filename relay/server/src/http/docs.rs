@@ -1,14 +1,14 @@
 //! Serves the OpenAPI description as JSON, and through an embedded Swagger UI.
 
-use super::{Shared, packed, page};
+use super::{Shared, packed, page, schemas};
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use flate2::read::GzDecoder;
+use serde_json::{Value, json};
 use std::io::Read as _;
 use std::sync::Arc;
-use utoipa::openapi::OpenApi;
 
 const PAGE: &str = include_str!("docs.html");
 
@@ -17,8 +17,8 @@ const PAGE: &str = include_str!("docs.html");
     get, path = "/api/openapi.json", tag = "server", operation_id = "describe",
     responses((status = 200, body = Object)),
 )]
-pub async fn description(State(state): State<Shared>) -> Json<OpenApi> {
-    Json(super::described(&state).description)
+pub async fn description(State(state): State<Shared>) -> Json<Value> {
+    Json(schemas::for_generators(json!(super::described(&state).description)))
 }
 
 /// Browse and try the API

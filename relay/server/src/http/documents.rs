@@ -241,7 +241,7 @@ pub fn created(access: &Access, added: AddedFile) -> Response {
 /// Show a text's name and size
 #[utoipa::path(
     get, path = "/documents/{document}", tag = "texts", operation_id = "show_document",
-    params(("document" = DocumentId, Path)),
+    params(("document" = DocumentId, Path, description = "The text's id")),
     responses((status = 200, body = DocumentView)),
 )]
 pub async fn show(
@@ -262,7 +262,7 @@ fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<Missing
 /// Delete a text
 #[utoipa::path(
     delete, path = "/documents/{document}", tag = "texts", operation_id = "delete_document",
-    params(("document" = DocumentId, Path)),
+    params(("document" = DocumentId, Path, description = "The text's id")),
     responses(
         (status = 204, description = "Deleted"),
         (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead"),
@@ -281,7 +281,7 @@ pub async fn remove(access: Access, Id(document): Id<DocumentId>, _: NoParameter
 /// Returns the extracted text, not the original file.
 #[utoipa::path(
     get, path = "/documents/{document}/content", tag = "texts", operation_id = "read_document",
-    params(("document" = DocumentId, Path)),
+    params(("document" = DocumentId, Path, description = "The text's id")),
     responses((status = 200, body = inline(Binary), content_type = "application/octet-stream")),
 )]
 pub async fn content(access: Access, Id(document): Id<DocumentId>, _: NoParameters) -> ApiResult<Response> {

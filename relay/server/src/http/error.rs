@@ -9,17 +9,19 @@ use utoipa::ToSchema;
 
 /// The body of every error response.
 #[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Error)]
+#[schema(as = ErrorResponse)]
 pub struct ErrorView {
-    #[schema(inline)]
+    /// What went wrong, and how to fix it
     error: ErrorDetails,
 }
 
+/// The code and explanation of an error.
 #[derive(Debug, Serialize, ToSchema)]
 struct ErrorDetails {
     /// A machine-readable code
     #[schema(example = "no_quorum")]
     code: &'static str,
+    /// What went wrong, for people to read. The wording may change
     message: String,
     /// How to fix the problem
     hint: String,

@@ -3,6 +3,7 @@
 use super::access::{Access, Id, without_passages};
 use super::description::Binary;
 use super::error::ApiResult;
+use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::first_release::Sender;
 use super::query::NoParameters;
 use super::{Shared, cluster};
@@ -37,8 +38,8 @@ type SseItem = Result<sse::Event, Infallible>;
 /// members it waits for change, and when it ends. The stream then closes.
 #[utoipa::path(
     get, path = "/jobs/{job}/events", tag = "counts", operation_id = "follow_job",
-    params(("job" = JobId, Path)),
-    responses((status = 200, body = String, content_type = "text/event-stream")),
+    params(("job" = JobId, Path, description = "The job's id")),
+    responses((status = 200, body = JobEvent, content_type = "text/event-stream")),
 )]
 pub async fn of_job(
     access: Access,
@@ -119,7 +120,7 @@ impl JobWatch {
 /// for a timeline). The stream stays open: use `curl -N` to see events as they arrive.
 #[utoipa::path(
     get, path = "/cluster/events", tag = "cluster", operation_id = "follow_cluster",
-    responses((status = 200, body = String, content_type = "text/event-stream")),
+    responses((status = 200, body = ClusterEvent, content_type = "text/event-stream")),
 )]
 pub async fn of_cluster(
     access: Access,
@@ -200,8 +201,8 @@ fn to_sse(happened: Event) -> Option<sse::Event> {
         }
         Event::Job(job) => Some(event("job", &JobView::from(&*job))),
         Event::DocumentAdded(document) => Some(event("document", &DocumentView::from(&*document))),
-        Event::DocumentRemoved(id) => Some(event("removed", &serde_json::json!({"document": id}))),
-        Event::JobForgotten(id) => Some(event("forgotten", &serde_json::json!({"job": id}))),
+        Event::DocumentRemoved(id) => Some(event("removed", &Removed { document: id })),
+        Event::JobForgotten(id) => Some(event("forgotten", &Forgotten { job: id })),
         Event::Fields(texts) => Some(event("fields", &texts)),
         Event::Happened(happening) => Some(event("happened", &Happened::from(happening))),
         Event::Cluster(_) | Event::Fatal(_) => None,

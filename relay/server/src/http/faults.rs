@@ -32,6 +32,7 @@ const REPORTED_WITHIN: Duration = Duration::from_millis(500);
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FaultList {
+    /// The injected faults. An empty list means that all links work normally.
     pub faults: Vec<Fault>,
 }
 

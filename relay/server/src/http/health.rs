@@ -23,20 +23,25 @@ pub async fn live() -> &'static str {
     "ok\n"
 }
 
+/// The response of a process that can serve requests.
 #[derive(Serialize, ToSchema)]
 pub struct Ready {
+    /// Always `true`.
     ready: bool,
     /// The number of nodes in this process.
     nodes: usize,
 }
 
+/// The response of a process that cannot serve requests.
 #[derive(Serialize, ToSchema)]
 pub struct NotReady {
+    /// Always `false`.
     ready: bool,
     /// Why the process is not ready, as a sentence.
     reason: String,
     /// How to fix it.
     remedy: Option<String>,
+    /// The reason as a machine-readable code; `null` if it has none.
     code: Option<TroubleCode>,
 }
 

@@ -99,7 +99,7 @@ pub async fn submit(
 /// Show a job, with its report when it is done
 #[utoipa::path(
     get, path = "/jobs/{job}", tag = "counts", operation_id = "show_job",
-    params(("job" = JobId, Path), ShowParameters),
+    params(("job" = JobId, Path, description = "The job's id"), ShowParameters),
     responses((status = 200, body = JobView)),
 )]
 pub async fn show(
@@ -132,7 +132,7 @@ pub struct EndParameters {
 /// A job that has already ended keeps its result, unless `forget` is `true`.
 #[utoipa::path(
     delete, path = "/jobs/{job}", tag = "counts", operation_id = "cancel_job",
-    params(("job" = JobId, Path), EndParameters),
+    params(("job" = JobId, Path, description = "The job's id"), EndParameters),
     responses(
         (status = 204, description = "The job has stopped, or was deleted"),
         (status = 409, description = "`conflict`: a running job cannot be deleted"),

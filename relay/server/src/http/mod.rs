@@ -15,6 +15,7 @@ mod description;
 mod docs;
 mod documents;
 mod error;
+mod event_schemas;
 pub(crate) mod events;
 mod faults;
 mod files;
@@ -32,6 +33,7 @@ pub(crate) mod page;
 mod query;
 mod redirect;
 mod relays;
+mod schemas;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls_onboarding;
@@ -119,6 +121,8 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(ask::stop_words))
         .of_room_with_lists(Manage, routes!(cluster::backup))
         .of_room(Contribute, routes!(kv::list))
+        .of_room(Contribute, routes!(kv::watch::events))
+        .of_room(Contribute, routes!(kv::watch::changes))
         .of_room(Contribute, routes!(kv::get))
         .of_room(Manage, routes!(kv::put, kv::remove))
         .of_room(View, routes!(cluster::show))

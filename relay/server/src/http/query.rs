@@ -20,7 +20,7 @@ impl<T: DeserializeOwned> FromRequestParts<Shared> for Query<T> {
     async fn from_request_parts(parts: &mut Parts, scope: &Shared) -> ApiResult<Query<T>> {
         let method = if parts.method == Method::HEAD { &Method::GET } else { &parts.method };
         check_names(&parts.uri, scope.parameters.get(method).map_or(&[], Vec::as_slice))?;
-        read(&parts.uri).map(Query)
+        read(lower_booleans(&parts.uri, &scope.booleans).as_ref().unwrap_or(&parts.uri)).map(Query)
     }
 }
 
@@ -35,6 +35,20 @@ fn check_names(uri: &Uri, known: &[String]) -> ApiResult<()> {
     }
     let hint = if known.is_empty() { "leave it out".into() } else { format!("it has {}", known.join(", ")) };
     Err(ApiError::bad_request(format!("this route has no parameter {}", unknown.join(", "))).hint(hint))
+}
+
+/// Rewrites `TRUE` and `FALSE`, which clients in R send. Returns `None` if there are none.
+fn lower_booleans(uri: &Uri, booleans: &[String]) -> Option<Uri> {
+    let is_upper = |pair: &str| match pair.split_once('=') {
+        Some((name, "TRUE" | "FALSE")) => booleans.iter().any(|boolean| boolean == name),
+        _ => false,
+    };
+    let pairs = uri.query()?.split('&');
+    if !pairs.clone().any(is_upper) {
+        return None;
+    }
+    let lower = |pair: &str| if is_upper(pair) { pair.to_ascii_lowercase() } else { pair.to_owned() };
+    format!("/?{}", pairs.map(lower).collect::<Vec<_>>().join("&")).parse().ok()
 }
 
 fn read<T: DeserializeOwned>(uri: &Uri) -> ApiResult<T> {

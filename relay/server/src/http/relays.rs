@@ -15,7 +15,7 @@ use relay::broker::{MeshStatus, RelayState, RelayStatus};
 /// Only in the relays' main room. The others do this themselves after seven days, or when a new relay has its address.
 #[utoipa::path(
     delete, path = "/cluster/relays/{relay}", tag = "cluster", operation_id = "remove_relay",
-    params(("relay" = RelayId, Path)),
+    params(("relay" = RelayId, Path, description = "The relay's id")),
     responses(
         (status = 204, description = "The relay was removed"),
         (status = 409, description = "`conflict`: it is running, or most relays are away"),

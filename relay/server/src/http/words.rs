@@ -33,6 +33,7 @@ pub struct Parameters {
     /// Minimum frequency
     #[serde(default)]
     min: u64,
+    /// Sort by frequency, highest first, or alphabetically
     #[param(inline)]
     #[serde(default)]
     order: Order,
@@ -41,6 +42,7 @@ pub struct Parameters {
     /// The cursor of the previous page
     #[param(pattern = "^[0-9]+-[0-9]+$")]
     cursor: Option<String>,
+    /// JSON in pages, or CSV
     #[param(inline)]
     #[serde(default)]
     format: Format,
@@ -57,7 +59,7 @@ enum Format {
 /// Read the words of a finished job
 #[utoipa::path(
     get, path = "/jobs/{job}/words", tag = "counts", operation_id = "read_words",
-    params(("job" = JobId, Path), Hiding, Parameters),
+    params(("job" = JobId, Path, description = "The job's id"), Hiding, Parameters),
     responses(
         (status = 200, content((WordList = "application/json"), (String = "text/csv"))),
         (status = 409, description = "`conflict`: the job is still running"),

@@ -149,6 +149,31 @@ async fn a_watch_after_a_change_that_never_happened_is_refused() {
     assert_eq!(Stream::open(&room, "kv?watch=true", Some("1")).await.next().await.0, "watching");
 }
 
+#[tokio::test]
+async fn watches_have_routes_of_their_own() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    for key in ["k1", "other", "k2"] {
+        room.put(&format!("kv/{key}"), "v").await.unwrap().ok();
+    }
+    let mut stream = Stream::open(&room, "keys/events?prefix=k&after=0", Some("1")).await;
+    assert_eq!(stream.next().await.0, "watching");
+    assert_eq!(stream.next().await.2["key"], "k2", "Last-Event-ID takes precedence");
+
+    let poll = async |query: &str| room.get(&format!("keys/changes?{query}")).await.unwrap();
+    let found = poll("prefix=k&after=1&values=true").await.ok().json();
+    assert_eq!(found["changes"].as_array().unwrap().len(), 1, "{found}");
+    assert_eq!((&found["changes"][0]["key"], &found["changes"][0]["value"]), (&"k2".into(), &"v".into()));
+    assert_eq!(found["version"], 3);
+    let began = std::time::Instant::now();
+    let nothing = serde_json::json!({"changes": [], "version": 3, "missed": false});
+    assert_eq!(poll("wait=1").await.ok().json(), nothing);
+    assert!(began.elapsed().as_secs() >= 1);
+    for (query, status) in [("after=4", 409), ("wait=0", 400), ("wait=31", 400)] {
+        assert_eq!(error(&poll(query).await).0, status, "{query}");
+    }
+}
+
 /// Server-sent events as they come.
 struct Stream {
     response: reqwest::Response,

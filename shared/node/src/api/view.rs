@@ -59,10 +59,13 @@ pub struct TermStart {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct BlockedView {
+    /// The member's id.
     pub node: NodeId,
+    /// The member's name.
     pub name: String,
     /// The manager who blocked it.
     pub by: String,
+    /// When it was blocked.
     pub since: Time,
 }
 
@@ -70,6 +73,7 @@ pub struct BlockedView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct IncompleteView {
+    /// The text's id.
     pub document: DocumentId,
     /// Chunks that no connected member has.
     pub missing: u32,
@@ -98,9 +102,11 @@ impl ClusterView {
     }
 }
 
+/// A current problem or risk of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Problem {
+    /// The problem as a machine-readable code.
     pub code: ProblemCode,
     /// The affected member; `null` for the whole cluster, or the node that was asked.
     pub member: Option<NodeId>,
@@ -257,6 +263,7 @@ impl MemberView {
     }
 }
 
+/// A member's role in Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

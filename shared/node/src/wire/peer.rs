@@ -374,6 +374,7 @@ pub struct JobProgress {
     pub workers: Vec<WorkerProgress>,
 }
 
+/// The stage of a running job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

@@ -1,13 +1,14 @@
 //! Routes of the key-value store. Versions are entity tags, so conditional requests provide compare-and-set.
 
 mod conditions;
-mod watch;
+pub mod watch;
 
 use super::Shared;
 use super::access::{Access, path_text};
 use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
+use super::event_schemas::KeyEvent;
 use super::query::{NoParameters, Query};
 use crate::api::{KeyChanged, KeyList, KeyRow, Ttl, url_part};
 use crate::service::{KeyConflict, KeyPage, KeyPut};
@@ -33,6 +34,8 @@ pub const CHANGED_BY_HEADER: HeaderName = HeaderName::from_static("wordraft-chan
 
 const KEY: &str = "UTF-8, up to 512 bytes, percent-encoded; slashes too";
 const IF_MATCH: &str = "A version, such as `\"17\"`: only if the key has it. `*`: only if the key exists";
+const LAST_EVENT: &str = "The id of the last event received, to resume a watch";
+const NO_SUCH_VERSION: &str = "`conflict`: the version to resume from does not exist";
 const CONDITION: &str = "`conflict`: the condition does not hold";
 
 /// A key from the rest of the path: percent-encoded UTF-8, which may contain slashes.
@@ -52,6 +55,7 @@ impl FromRequestParts<Shared> for KeyInPath {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct ReadParameters {
+    /// `linearizable` sees every acknowledged change. `stale` reads this node's own copy, even without a quorum
     #[param(inline)]
     #[serde(default)]
     consistency: Consistency,
@@ -224,33 +228,33 @@ pub struct ListParameters {
     /// Include the values
     #[serde(default)]
     values: bool,
+    /// `linearizable` sees every acknowledged change. `stale` reads this node's own copy, even without a quorum
     #[param(inline)]
     #[serde(default)]
     consistency: Consistency,
-    /// Stream changes as events instead of listing the keys
+    /// Respond as `GET keys/events` does, instead of listing the keys
     #[serde(default)]
     watch: bool,
-    /// Watch for changes after this version. `Last-Event-ID` takes precedence
+    /// With `watch`: report changes after this version. `Last-Event-ID` takes precedence
     after: Option<Version>,
 }
 
-/// List keys, or watch them
+/// List keys
 ///
-/// A watch sends `watching` first, then `put`, `delete` and `expire` (`KeyEventView`). It sends `missed` if changes are
-/// no longer available, and `cut` before disconnecting a slow client. The stream stays open: use `curl -N` to see
-/// events as they arrive.
+/// With `watch=true`, this route streams events instead. Generated clients should use `GET keys/events` or
+/// `GET keys/changes` for that.
 #[utoipa::path(
     get, path = "/kv", tag = "keys", operation_id = "list_keys",
     params(
         ListParameters,
         (
             "Last-Event-ID" = Option<String>, Header, nullable = false,
-            description = "The id of the last event received, to resume a watch",
+            description = LAST_EVENT,
         ),
     ),
     responses(
-        (status = 200, content((KeyList = "application/json"), (String = "text/event-stream"))),
-        (status = 409, description = "`conflict`: the version to resume from does not exist"),
+        (status = 200, content((KeyList = "application/json"), (KeyEvent = "text/event-stream"))),
+        (status = 409, description = NO_SUCH_VERSION),
     ),
 )]
 pub async fn list(
@@ -264,10 +268,7 @@ pub async fn list(
         let message = format!("a page has 1 to {} keys", limits::KEYS_PAGE_MAX);
         return Err(ApiError::bad_request(message).hint("use the cursor to get the next page"));
     }
-    if prefix.len() > limits::KEY_BYTES_MAX {
-        let message = format!("no key has this prefix: keys have at most {} bytes", limits::KEY_BYTES_MAX);
-        return Err(ApiError::bad_request(message).hint("choose a shorter prefix"));
-    }
+    check_prefix(&prefix)?;
     if watch {
         let after = last_event(&headers)?.or(after);
         return watch::stream(access.node, prefix, values, consistency, after).await;
@@ -276,6 +277,14 @@ pub async fn list(
     let KeyPage { keys, next, version } = access.node.keys(query, consistency).await?;
     let keys = keys.into_iter().map(KeyRow::from).collect();
     Ok(Json(KeyList { keys, cursor: next, version }).into_response())
+}
+
+fn check_prefix(prefix: &str) -> ApiResult<()> {
+    if prefix.len() > limits::KEY_BYTES_MAX {
+        let message = format!("no key has this prefix: keys have at most {} bytes", limits::KEY_BYTES_MAX);
+        return Err(ApiError::bad_request(message).hint("choose a shorter prefix"));
+    }
+    Ok(())
 }
 
 fn last_event(headers: &HeaderMap) -> ApiResult<Option<Version>> {

@@ -1,11 +1,17 @@
-//! Streams changes of keys as server-sent events. An event's id is its version, so a client can resume after it.
+//! Reports changes of keys, as server-sent events or by long polling. An event's id is its version, so a client can
+//! resume after it.
 
-use crate::api::KeyEventView;
+use super::{LAST_EVENT, NO_SUCH_VERSION, check_prefix, last_event};
+use crate::api::{KeyChange, KeyChangeList, KeyEventView};
 use crate::driver::NodeHandle;
+use crate::http::access::{Access, link_expiry};
 use crate::http::error::{ApiError, ApiResult};
+use crate::http::event_schemas::{KeyEvent, WatchPosition};
 use crate::http::events::event;
+use crate::http::query::Query;
 use crate::service::KeyChanges;
-use axum::http::StatusCode;
+use axum::Json;
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use base::limits;
@@ -13,10 +19,115 @@ use base::time::Duration;
 use futures_util::Stream;
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Version;
+use relay::os;
+use serde::Deserialize;
 use std::convert::Infallible;
 use tokio::sync::mpsc;
+use utoipa::IntoParams;
 
-/// Starts a watch, with the events described at [`super::list`]. After `missed`, a client should list the keys again.
+const WAIT_SECONDS_DEFAULT: u64 = 10;
+/// Well below the minute after which proxies give up.
+const WAIT_SECONDS_MAX: u64 = 30;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct WatchParameters {
+    /// Only keys with this prefix
+    #[serde(default)]
+    prefix: String,
+    /// Include the new values
+    #[serde(default)]
+    values: bool,
+    /// Report changes after this version, such as that of a list of keys. By default, the current version
+    after: Option<Version>,
+    /// How the current version is read. `stale` uses this node's own copy, even without a quorum
+    #[param(inline)]
+    #[serde(default)]
+    consistency: Consistency,
+}
+
+/// Watch keys
+///
+/// Sends `watching` first, then `put`, `delete` and `expire`. The stream stays open: use `curl -N` to see events as
+/// they arrive. Clients that cannot read a stream can use `GET keys/changes`.
+#[utoipa::path(
+    get, path = "/keys/events", tag = "keys", operation_id = "watch_keys",
+    params(
+        WatchParameters,
+        ("Last-Event-ID" = Option<String>, Header, nullable = false, description = LAST_EVENT),
+    ),
+    responses(
+        (status = 200, body = KeyEvent, content_type = "text/event-stream"),
+        (status = 409, description = NO_SUCH_VERSION),
+    ),
+)]
+pub async fn events(
+    access: Access,
+    Query(WatchParameters { prefix, values, after, consistency }): Query<WatchParameters>,
+    headers: HeaderMap,
+) -> ApiResult<Response> {
+    check_prefix(&prefix)?;
+    stream(access.node, prefix, values, consistency, last_event(&headers)?.or(after)).await
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct PollParameters {
+    /// Seconds to wait for a change; 10 by default
+    #[param(minimum = 1, maximum = 30)]
+    wait: Option<u64>,
+}
+
+/// Wait for changes of keys
+///
+/// Responds as soon as there are changes, or with an empty list after `wait` seconds (long polling). To continue, pass
+/// the response's `version` as `after`.
+#[utoipa::path(
+    get, path = "/keys/changes", tag = "keys", operation_id = "poll_keys",
+    params(WatchParameters, PollParameters),
+    responses((status = 200, body = KeyChangeList), (status = 409, description = NO_SUCH_VERSION)),
+)]
+pub async fn changes(
+    access: Access,
+    Query(WatchParameters { prefix, values, after, consistency }): Query<WatchParameters>,
+    Query(PollParameters { wait }): Query<PollParameters>,
+    headers: HeaderMap,
+) -> ApiResult<Json<KeyChangeList>> {
+    check_prefix(&prefix)?;
+    let wait = wait.unwrap_or(WAIT_SECONDS_DEFAULT);
+    if !(1..=WAIT_SECONDS_MAX).contains(&wait) {
+        let message = format!("a request can wait for 1 to {WAIT_SECONDS_MAX} seconds");
+        return Err(ApiError::bad_request(message).hint("repeat the request to wait longer"));
+    }
+    let version = start(&access.node, consistency, after).await?;
+    let mut list = KeyChangeList { changes: Vec::new(), version, missed: false };
+    // Changes made after the client's link has expired must not reach it.
+    let link_ends = headers.get(header::AUTHORIZATION).and_then(link_expiry);
+    let allowed = link_ends.map_or(Duration::MAX, |end| end.since(os::now()));
+    let deadline = tokio::time::Instant::now() + Duration::from_secs(wait).min(allowed);
+    while list.changes.is_empty() && !list.missed {
+        let next = access.node.watch_keys(prefix.clone(), list.version);
+        let Ok(changes) = tokio::time::timeout_at(deadline, next).await else { break };
+        match changes? {
+            KeyChanges::Known { events, next } => {
+                list.changes = events.into_iter().map(|event| KeyChange::of(event, values)).collect();
+                list.version = next;
+            }
+            KeyChanges::Missed { version } => (list.version, list.missed) = (version, true),
+        }
+    }
+    Ok(Json(list))
+}
+
+/// The version after which a watch reports changes.
+async fn start(node: &NodeHandle, consistency: Consistency, after: Option<Version>) -> ApiResult<Version> {
+    match after {
+        Some(after) => known(node, after).await,
+        None => version_now(node, consistency).await,
+    }
+}
+
+/// Starts a stream of [`KeyEvent`].
 pub async fn stream(
     node: NodeHandle,
     prefix: String,
@@ -24,10 +135,7 @@ pub async fn stream(
     consistency: Consistency,
     after: Option<Version>,
 ) -> ApiResult<Response> {
-    let after = match after {
-        Some(after) => known(&node, after).await?,
-        None => version_now(&node, consistency).await?,
-    };
+    let after = start(&node, consistency, after).await?;
     // Back-pressure: one event is buffered here, and the rest of its page in the feeding task.
     let (reader, events) = mpsc::channel(1);
     let watch =
@@ -61,11 +169,6 @@ async fn version_now(node: &NodeHandle, consistency: Consistency) -> ApiResult<V
     Ok(node.keys(query, consistency).await?.version)
 }
 
-#[derive(serde::Serialize)]
-struct At {
-    version: Version,
-}
-
 struct Watch {
     node: NodeHandle,
     prefix: String,
@@ -94,7 +197,7 @@ impl Watch {
     }
 
     async fn follow(&mut self) -> Result<Infallible, End> {
-        self.send("watching", self.after, &At { version: self.after }).await?;
+        self.send("watching", self.after, &WatchPosition { version: self.after }).await?;
         loop {
             let changes = tokio::select! {
                 changes = self.node.watch_keys(self.prefix.clone(), self.after) => changes.map_err(|_| End::NoAnswer)?,
@@ -110,7 +213,7 @@ impl Watch {
                     self.after = next;
                 }
                 KeyChanges::Missed { version } => {
-                    self.send("missed", version, &At { version }).await?;
+                    self.send("missed", version, &WatchPosition { version }).await?;
                     self.after = version;
                 }
             }
@@ -131,7 +234,7 @@ impl Watch {
     /// `cut` has no id, so the client resumes after the last change that it received.
     async fn finish(self, end: End) {
         if end == End::TooSlow {
-            let _gone = self.reader.send(event("cut", &At { version: self.sent })).await;
+            let _gone = self.reader.send(event("cut", &WatchPosition { version: self.sent })).await;
         }
     }
 }

@@ -79,7 +79,7 @@ async fn every_route_asks_for_what_it_says() {
         needed.collect::<Vec<_>>(),
         [
             "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, get collocates, \
-             get documents/{document}/content, get find, get kv, get kv/{key}, get links, get uploads/{upload}, patch documents, \
+             get documents/{document}/content, get find, get keys/changes, get keys/events, get kv, get kv/{key}, get links, get uploads/{upload}, patch documents, \
              post count, post documents, post jobs, put uploads/{upload}",
             "manage: delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
              delete cluster/relays/{relay}, delete kv/{key}, get backup, get cluster/faults, post cluster/faults, post cluster/transfer, put cluster/members/{node}/policy, put kv/{key}",

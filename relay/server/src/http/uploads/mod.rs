@@ -28,6 +28,8 @@ use tokio::sync::oneshot;
 use upload::{File, Part};
 use utoipa::ToSchema;
 
+const NAME: &str = "A name that the client chooses for the upload, ideally a random UUID";
+
 /// The progress of an upload
 #[derive(Serialize, ToSchema)]
 pub struct Received {
@@ -43,7 +45,7 @@ pub struct Received {
 #[utoipa::path(
     put, path = "/uploads/{upload}", tag = "texts", operation_id = "upload_part",
     params(
-        ("upload" = String, Path, max_length = 255, pattern = r#"^[!#-\[\]-~]+$"#),
+        ("upload" = String, Path, description = NAME, max_length = 255, pattern = r#"^[!#-\[\]-~]+$"#),
         ("Content-Range" = Option<String>, Header, pattern = r"^bytes ([0-9]{1,18}-[0-9]{1,18}|\*)/([0-9]{1,18}|\*)$",
          example = "bytes 0-49999999/120000000",
          description = "`*` stands for a length that is not known yet. Without it, the body is the whole file"),
@@ -98,7 +100,7 @@ pub async fn put(
 /// Show the progress of an upload
 #[utoipa::path(
     get, path = "/uploads/{upload}", tag = "texts", operation_id = "show_upload",
-    params(("upload" = String, Path, max_length = 255, pattern = r#"^[!#-\[\]-~]+$"#)),
+    params(("upload" = String, Path, description = NAME, max_length = 255, pattern = r#"^[!#-\[\]-~]+$"#)),
     responses((status = 200, body = Received)),
 )]
 pub async fn show(
