@@ -1,5 +1,6 @@
 //! Development tasks. `cargo xtask run` sets up and starts everything; `cargo xtask test` is all that CI runs.
 
+mod api_clients;
 mod apt;
 mod bench;
 mod compilers;

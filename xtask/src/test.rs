@@ -56,6 +56,7 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     tally.check("Faketime", "a test sets the clock of a node", || test_tools::faketime(workspace));
     let why = "it tests the API against its description";
     tally.check("Schemathesis", why, || test_tools::schemathesis(workspace));
+    tally.check("API clients", "tests generate and use them", || crate::api_clients::install(workspace));
     native_tests(workspace, tally)?;
     simulate(workspace, tally);
     let chromium = tally.check("Chromium", "Wasm and browser tests need it and its driver", || {

@@ -10,6 +10,7 @@ pub fn prefetch(workspace: &Workspace) {
     for install in [network_tools, promtool, faketime, schemathesis, axe] {
         let _ = install(workspace);
     }
+    let _ = crate::api_clients::install(workspace);
     let _ = chromium(workspace);
 }
 

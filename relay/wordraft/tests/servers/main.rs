@@ -1,6 +1,7 @@
 //! Relays and nodes as processes, on real sockets and disks: what they do for each other, and who else may talk to them.
 
 mod acme;
+mod api_clients;
 mod bad_network;
 mod cancel;
 mod cluster;
