@@ -65,7 +65,7 @@ fn simplify_optional_body(operation: &mut Map<String, Value>) {
     }
 }
 
-/// Makes an enum's variant a schema of its own, such as `FaultCut`. Generators would number it, or fail on objects
+/// Makes an enum's variant a separate schema, such as `FaultCut`. Generators would number it, or fail on objects
 /// nested in it.
 fn name_variant(parent: &str, variant: &mut Value, named: &mut Map<String, Value>) {
     let Some(Value::Object(properties)) = variant.get_mut("properties") else { return };
