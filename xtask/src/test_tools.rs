@@ -12,6 +12,7 @@ pub fn prefetch(workspace: &Workspace) {
     {
         let _ = install(workspace);
     }
+    let _ = crate::api_clients::install(workspace);
     let _ = chromium(workspace);
 }
 
