@@ -11,9 +11,8 @@ import time
 
 import nltk
 import polars as pl
-from sklearn.feature_extraction.text import CountVectorizer
-
 import wordraft
+from sklearn.feature_extraction.text import CountVectorizer
 
 WORD = r"\w+"
 

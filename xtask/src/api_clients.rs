@@ -1,9 +1,10 @@
 //! Installs the generators and runtimes for the tests of generated API clients, in `target/tools/api-clients`.
 
-use crate::apt;
-use crate::workspace::{Workspace, check, note, output_of};
+use crate::workspace::{Workspace, output_of};
+use crate::{apt, test_tools, tools};
 use anyhow::Context as _;
-use std::path::Path;
+
+const FOLDER: &str = "api-clients";
 
 /// `openapi-generator-cli` generates the R client, and runs on Java.
 const PYTHON_PACKAGES: [&str; 5] = [
@@ -23,33 +24,20 @@ const R_PACKAGES: [&str; 6] = ["base64enc", "httr", "jsonlite", "R6", "rlang", "
 /// Returns quickly if everything is present.
 pub fn install(workspace: &Workspace) -> anyhow::Result<()> {
     runtimes(workspace)?;
-    let home = workspace.tools().join("api-clients");
-    let installed = home.join("packages.txt");
-    let wanted = [PYTHON_PACKAGES.join("\n"), NPM_PACKAGES.join("\n")].join("\n");
-    if std::fs::read_to_string(&installed).is_ok_and(|found| found == wanted) {
-        return Ok(());
-    }
-    note("installing the client generators from PyPI and npm: a minute, once");
-    generators(workspace, &home)?;
+    test_tools::from_pypi(workspace, FOLDER, &PYTHON_PACKAGES)?;
+    test_tools::from_npm(workspace, FOLDER, &NPM_PACKAGES)?;
     // The tests find the other programs through this link.
-    crate::tools::link(workspace, &home, "openapi-python-client")?;
-    Ok(std::fs::write(installed, wanted)?)
+    Ok(tools::link(workspace, &workspace.tools().join(FOLDER), "openapi-python-client")?)
 }
 
-/// Installs whichever of Python's venv, npm, Java and R are missing, from the distribution.
+/// Installs Java and R if they are missing, from the distribution.
 fn runtimes(workspace: &Workspace) -> anyhow::Result<()> {
-    let works =
-        |program: &str, arguments: &[&str]| output_of(workspace.command(program).args(arguments)).is_some();
     let mut missing = Vec::new();
-    if !works("python3", &["-c", "import ensurepip"]) {
-        missing.push("python3-venv".to_owned());
+    if workspace.which("java").is_none() {
+        missing.push("default-jre-headless".to_owned());
     }
-    for (program, package) in [("npm", "npm"), ("java", "default-jre-headless")] {
-        if workspace.which(program).is_none() {
-            missing.push(package.to_owned());
-        }
-    }
-    if !works("Rscript", &["-e", &R_PACKAGES.map(|name| format!("library({name})")).join(";")]) {
+    let imports = R_PACKAGES.map(|name| format!("library({name})")).join(";");
+    if output_of(workspace.command("Rscript").args(["-e", &imports])).is_none() {
         missing.push("r-base-core".to_owned());
         missing.extend(R_PACKAGES.map(|name| format!("r-cran-{}", name.to_lowercase())));
     }
@@ -59,15 +47,4 @@ fn runtimes(workspace: &Workspace) -> anyhow::Result<()> {
     let missing: Vec<&str> = missing.iter().map(String::as_str).collect();
     apt::install(workspace, &missing, "up to a few hundred megabytes")
         .with_context(|| format!("the tests of generated clients need the packages {}", missing.join(" ")))
-}
-
-fn generators(workspace: &Workspace, home: &Path) -> anyhow::Result<()> {
-    check(workspace.command("python3").args(["-m", "venv", "--clear"]).arg(home))?;
-    let mut pip = workspace.command(home.join("bin/pip"));
-    check(pip.args(["install", "--quiet", "--disable-pip-version-check"]).args(PYTHON_PACKAGES))
-        .context("the client generators could not be installed. Is PyPI (or your mirror) reachable?")?;
-    let mut npm = workspace.command("npm");
-    npm.args(["install", "--silent", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix"]);
-    check(npm.arg(home).args(NPM_PACKAGES))
-        .context("openapi-typescript could not be installed. Is the npm registry reachable?")
 }

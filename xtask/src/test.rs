@@ -83,8 +83,6 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     let why = "it tests the API against its description";
     tally.check("Schemathesis", why, || test_tools::schemathesis(workspace));
     tally.check("API clients", "tests generate and use them", || crate::api_clients::install(workspace));
-    native_tests(workspace, tally)?;
-    simulate(workspace, tally);
     let chromium = tally.check("Chromium", "Wasm and browser tests need it and its driver", || {
         let chromium = test_tools::chromium(workspace)?;
         note(&format!("{} and {}", chromium.browser.display(), chromium.driver.display()));
@@ -92,18 +90,11 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     });
     tally.check("Axe", "it checks the page's accessibility", || test_tools::axe(workspace));
     tally.check("Firefox", "a browser test needs it and its driver", || test_tools::firefox(workspace));
+    tally.must("Build the tests", "all but the page's", || build_tests(workspace))?;
     let background = Background::start(workspace)?;
-    // The browser tests come first: they need cargo's lock before the background steps hold it for minutes.
-    let browsers = match &chromium {
-        Some(chromium) => browser_tests(workspace, tally, chromium)
-            .and_then(|()| wasm_tests(workspace, tally, &target, chromium)),
-        None => {
-            ["Browser tests", "Wasm tests"].iter().for_each(|title| tally.skip(title));
-            Ok(())
-        }
-    };
+    let tested = tests(workspace, tally, &target, chromium.as_ref());
     tally.check("Static checks and packages", "waiting for them to finish", || background.finish());
-    browsers?;
+    tested?;
     packages::test(workspace, tally, chromium.as_ref());
     tally.tests("Benchmarks", "testing that they work, without measuring", benchmark_tests(workspace));
     Ok(())
@@ -225,15 +216,28 @@ fn build_tests(workspace: &Workspace) -> anyhow::Result<()> {
     check(workspace.cargo(&["test", "--no-run"]).args(NATIVE).args(["--lib", "--bins", "--tests"]))
 }
 
-fn native_tests(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
-    tally.must("Build the tests", "all but the page's", || build_tests(workspace))?;
+/// The steps that mostly wait come first, because [`Background`] uses their idle time.
+fn tests(
+    workspace: &Workspace,
+    tally: &mut Tally,
+    target: &WasmTarget,
+    chromium: Option<&Chromium>,
+) -> anyhow::Result<()> {
     let mut tests = native_test_command(workspace, |name| name != BROWSER_TESTS)?;
     tests.args(["--lib", "--bins"]).env("RUST_TEST_THREADS", TEST_THREADS);
     let why = "units, protocols, properties, small models, and real processes on real sockets";
     tally.tests("Tests", why, tests);
+    match chromium {
+        Some(chromium) => {
+            browser_tests(workspace, tally, chromium)?;
+            wasm_tests(workspace, tally, target, chromium)?;
+        }
+        None => ["Browser tests", "Wasm tests"].iter().for_each(|title| tally.skip(title)),
+    }
     let mut examples = workspace.cargo(&["test", "--doc"]);
     examples.args(NATIVE);
     tally.tests("Documentation tests", "the examples in the documentation run", examples);
+    simulate(workspace, tally);
     Ok(())
 }
 

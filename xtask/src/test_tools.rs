@@ -76,7 +76,7 @@ pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
 
 /// Installs packages into `target/tools/NAME/node_modules`.
 pub fn from_npm(workspace: &Workspace, name: &str, packages: &[&str]) -> anyhow::Result<()> {
-    once(workspace, name, packages, |home| {
+    once(workspace, name, "npm.txt", packages, |home| {
         npm(workspace)?;
         note(&format!("installing {} with npm: a few seconds, once", packages.join(", ")));
         std::fs::create_dir_all(home)?;
@@ -96,7 +96,7 @@ pub fn from_npm(workspace: &Workspace, name: &str, packages: &[&str]) -> anyhow:
 
 /// Installs packages into the virtual environment `target/tools/NAME`.
 pub fn from_pypi(workspace: &Workspace, name: &str, packages: &[&str]) -> anyhow::Result<()> {
-    once(workspace, name, packages, |home| {
+    once(workspace, name, "packages.txt", packages, |home| {
         note(&format!("installing {} from PyPI: half a minute, once", packages.join(", ")));
         let python = || workspace.command("python3");
         if output_of(python().args(["-c", "import ensurepip"])).is_none() {
@@ -110,15 +110,16 @@ pub fn from_pypi(workspace: &Workspace, name: &str, packages: &[&str]) -> anyhow
     })
 }
 
-/// Calls `install` with the folder `target/tools/NAME`, unless that has these packages.
+/// Calls `install` with the folder `target/tools/NAME`, unless the file `list` there names these packages.
 fn once(
     workspace: &Workspace,
     name: &str,
+    list: &str,
     packages: &[&str],
     install: impl FnOnce(&Path) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let home = workspace.tools().join(name);
-    let (installed, wanted) = (home.join("packages.txt"), packages.join("\n"));
+    let (installed, wanted) = (home.join(list), packages.join("\n"));
     if std::fs::read_to_string(&installed).is_ok_and(|found| found == wanted) {
         return Ok(());
     }

@@ -22,8 +22,7 @@ def words_of(files):
 
 # In the order of their names, as files are listed.
 files = [f"{folder}/*/*.txt"]
-texts = f"(SELECT filename AS f, string_split(lower(content), ' ') AS l
-              FROM read_text({files}))"
+texts = f"(SELECT filename AS f, string_split(lower(content), ' ') AS l FROM read_text({files}))"
 
 
 def rows(query):

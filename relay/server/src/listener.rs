@@ -221,7 +221,7 @@ async fn answer(
     let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
     request.extensions_mut().insert(ConnectInfo(from));
     let request = body::drain_on_drop(request.map(Body::new));
-    let origin = admission.page_of_relay(request.headers());
+    let origin = admission.allowed_origin(request.headers());
     let preflight = origin.as_ref().and_then(|_| cross_origin::preflight(&request));
     let mut response = match (admission.check(&request), preflight) {
         (Ok(()), Some(preflight)) => preflight,

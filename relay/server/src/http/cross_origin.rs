@@ -1,4 +1,4 @@
-//! Cross-origin resource sharing (CORS), so that a page keeps working when its own relay has failed and it has moved to this one.
+//! Cross-origin resource sharing (CORS), for pages that use the npm package, or have moved here from a relay that failed.
 
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,

@@ -21,12 +21,17 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// The request's origin, if its page may have come from another relay of this cluster.
+    /// The request's origin, if its page may use this server: it sends a token, or may have come from another relay of this cluster.
     ///
     /// A relay has names that the others do not know, so in a room with a secret any origin counts. That is safe: a page needs the token
     /// for everything, and browsers never add it themselves. Without a secret, only the ports of the relays on this machine count.
-    pub fn page_of_relay(&self, headers: &HeaderMap) -> Option<HeaderValue> {
+    pub fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(header::ORIGIN)?;
+        let asks_to_send_token = text(headers, header::ACCESS_CONTROL_REQUEST_HEADERS)
+            .is_some_and(|names| names.split(',').any(|name| name.trim() == header::AUTHORIZATION));
+        if self.has_secret && (asks_to_send_token || headers.contains_key(header::AUTHORIZATION)) {
+            return Some(origin.clone());
+        }
         let relays = self.hub.as_ref()?.addresses();
         let (_, host) = origin.to_str().ok()?.split_once("://")?;
         let has_port = |relay: &String| relay.rsplit(':').next() == host.rsplit(':').next();
@@ -47,7 +52,7 @@ impl Admission {
         // The browser's same-origin policy protects reads. It does not cover WebSockets, which open with a GET.
         let changes = !request.method().is_safe() || headers.contains_key(header::UPGRADE);
         let origin =
-            text(headers, header::ORIGIN).filter(|_| changes && self.page_of_relay(headers).is_none());
+            text(headers, header::ORIGIN).filter(|_| changes && self.allowed_origin(headers).is_none());
         if self.may_connect(origin, text(headers, header::HOST), opened_here(headers)) {
             return Ok(());
         }
@@ -137,6 +142,21 @@ mod tests {
         }
         check(&with_secret(None), Some("https://relay.example"), "relay.example", true);
         check(&with_secret(None), None, "relay.example", true);
+    }
+
+    #[test]
+    fn a_page_from_elsewhere_needs_a_token_and_a_room_with_a_secret() {
+        for (name, value, has_token) in [
+            (header::AUTHORIZATION, "Bearer token", true),
+            (header::ACCESS_CONTROL_REQUEST_HEADERS, "content-type, authorization", true),
+            (header::ACCESS_CONTROL_REQUEST_HEADERS, "content-type", false),
+            (header::UPGRADE, "websocket", false),
+        ] {
+            let request = Request::put("/").header(header::ORIGIN, "https://app.example").header(name, value);
+            let request = request.header(header::HOST, "127.0.0.1").body(()).unwrap();
+            assert_eq!(with_secret(None).check(&request).is_ok(), has_token, "{value}");
+            assert!(Admission::default().check(&request).is_err(), "{value}");
+        }
     }
 
     #[test]
