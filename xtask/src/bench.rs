@@ -1,8 +1,9 @@
 //! `cargo xtask bench`: compares wordraft with other programs. The benchmarks are a separate workspace, built on demand.
 
+use crate::packages::Wheel;
 use crate::test_tools::{self, Chromium};
 use crate::workspace::{Workspace, check};
-use crate::{apt, packages, page};
+use crate::{apt, page};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Command;
@@ -100,9 +101,9 @@ fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let (mut words, directory) = texts(workspace)?;
     check(words.args(["corpus", "english"]).arg(&directory).arg("100000000"))?;
     test_tools::from_pypi(workspace, "python-peers", &PEERS)?;
-    packages::wheel(workspace, "dist")?;
+    Wheel::Optimised.build(workspace)?;
     let installed = workspace.emptied("bench-wheel")?;
-    packages::install_wheel(workspace, &installed)?;
+    Wheel::Optimised.install(workspace, &installed)?;
     let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
     python.arg("benches/python/count.py").arg(program(workspace)?).arg(directory.join("english.txt"));
     check(python.args(options).env("PYTHONPATH", installed))

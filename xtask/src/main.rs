@@ -84,7 +84,7 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         "check" => return test::static_checks_only(&workspace),
         "test-packages" => return test::packages_only(&workspace),
         test::background::COMMAND => return test::compilation_only(&workspace),
-        "packages" => packages::build(&workspace, "dist")?,
+        "packages" => packages::build(&workspace, packages::Wheel::Optimised)?,
         "tools" => {
             page::ensure_target(&workspace)?;
             tools::ensure(&workspace)?;

@@ -25,14 +25,53 @@ pub const CRATES: [&str; 11] = [
 
 const NPM_FILES: [&str; 5] = ["package.json", "README.md", "LICENSE-APACHE", "LICENSE-MIT", "lib"];
 
-/// `wheel_profile` is `dist` for a release. Tests use `dev`, which builds minutes faster.
-pub fn build(workspace: &Workspace, wheel_profile: &str) -> anyhow::Result<()> {
+/// How the wheel is built. The two kinds have separate folders, so that nobody installs a slow one by mistake.
+#[derive(Clone, Copy)]
+pub enum Wheel {
+    Optimised,
+    ForTests,
+}
+
+impl Wheel {
+    fn folder(self, workspace: &Workspace) -> PathBuf {
+        match self {
+            Wheel::Optimised => folder(workspace),
+            Wheel::ForTests => workspace.target().join("test-wheel"),
+        }
+    }
+
+    pub fn build(self, workspace: &Workspace) -> anyhow::Result<()> {
+        test_tools::maturin(workspace)?;
+        let step = Step::begin("Wheel", "one for Python 3.10 and later");
+        let mut maturin = workspace.command(workspace.tools().join("maturin/bin/maturin"));
+        maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip"]);
+        if let Wheel::ForTests = self {
+            maturin.args(["--profile", "dev"]);
+            // Optimising these would more than double the build time.
+            for name in ["node", "raft", "search", "texts"] {
+                maturin.arg("--config").arg(format!("profile.dev.package.wordraft-{name}.opt-level=0"));
+            }
+        }
+        check(maturin.arg("--out").arg(self.folder(workspace)))?;
+        step.done();
+        Ok(())
+    }
+
+    /// Installs the wheel, and nothing else, into a folder.
+    pub fn install(self, workspace: &Workspace, into: &Path) -> anyhow::Result<()> {
+        let mut pip = workspace.command(workspace.tools().join("maturin/bin/pip"));
+        pip.args(["install", "--quiet", "--disable-pip-version-check", "--no-index", "--find-links"]);
+        check(pip.arg(self.folder(workspace)).arg("--target").arg(into).arg(format!("wordraft=={VERSION}")))
+    }
+}
+
+pub fn build(workspace: &Workspace, wheel: Wheel) -> anyhow::Result<()> {
     crates(workspace)?;
-    wheel(workspace, wheel_profile)?;
+    wheel.build(workspace)?;
     npm(workspace)
 }
 
-pub fn folder(workspace: &Workspace) -> PathBuf {
+fn folder(workspace: &Workspace) -> PathBuf {
     workspace.target().join("package")
 }
 
@@ -51,27 +90,6 @@ fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     check(cargo.args(CRATES.iter().flat_map(|name| ["--package", name])))?;
     step.done();
     Ok(())
-}
-
-pub fn wheel(workspace: &Workspace, profile: &str) -> anyhow::Result<()> {
-    test_tools::python_tools(workspace)?;
-    let step = Step::begin("Wheel", "one for Python 3.10 and later");
-    let mut maturin = workspace.command(test_tools::python_tool(workspace, "maturin"));
-    maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip", "--profile", profile]);
-    // Optimising these would more than double the time of a test build.
-    for name in ["node", "raft", "search", "texts"] {
-        maturin.arg("--config").arg(format!("profile.dev.package.wordraft-{name}.opt-level=0"));
-    }
-    check(maturin.arg("--out").arg(folder(workspace)))?;
-    step.done();
-    Ok(())
-}
-
-/// Installs the wheel, and nothing else, into `folder`.
-pub fn install_wheel(workspace: &Workspace, into: &Path) -> anyhow::Result<()> {
-    let mut pip = workspace.command(test_tools::python_tool(workspace, "pip"));
-    pip.args(["install", "--quiet", "--disable-pip-version-check", "--no-index", "--find-links"]);
-    check(pip.arg(folder(workspace)).arg("--target").arg(into).arg(format!("wordraft=={VERSION}")))
 }
 
 fn npm(workspace: &Workspace) -> anyhow::Result<()> {

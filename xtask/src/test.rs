@@ -6,6 +6,7 @@ pub mod background;
 mod packages;
 mod tally;
 
+use crate::packages::Wheel;
 use crate::test_tools::{self, Chromium};
 use crate::workspace::{NATIVE, Workspace, check, note};
 use crate::{bench, fuzz, page, tools};
@@ -62,7 +63,9 @@ pub fn packages_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
 }
 
 fn build_packages(workspace: &Workspace, tally: &mut Tally) {
-    tally.check("Packages", "crates, wheel and npm package", || crate::packages::build(workspace, "dev"));
+    tally.check("Packages", "crates, wheel and npm package", || {
+        crate::packages::build(workspace, Wheel::ForTests)
+    });
     tally.check("Packaged crates", "they must compile by themselves", || packages::crates(workspace));
 }
 

@@ -7,9 +7,17 @@ use std::path::{Path, PathBuf};
 
 /// Installs all tools in advance. Errors are ignored here: the step that needs a tool tries again, and reports them.
 pub fn prefetch(workspace: &Workspace) {
-    for install in
-        [network_tools, promtool, faketime, schemathesis, axe, python_tools, javascript_tools, firefox]
-    {
+    for install in [
+        network_tools,
+        promtool,
+        faketime,
+        schemathesis,
+        axe,
+        maturin,
+        python_tools,
+        javascript_tools,
+        firefox,
+    ] {
         let _ = install(workspace);
     }
     let _ = crate::api_clients::install(workspace);
@@ -189,12 +197,15 @@ pub fn schemathesis(workspace: &Workspace) -> anyhow::Result<()> {
     Ok(crate::tools::link(workspace, &workspace.tools().join(NAME), NAME)?)
 }
 
-/// Installs what builds, checks and tests the Python package, and runs its notebook.
+pub fn maturin(workspace: &Workspace) -> anyhow::Result<()> {
+    from_pypi(workspace, "maturin", &["maturin==1.17.1"])
+}
+
+/// Installs what checks and tests the Python package, and runs its notebook. These need Python 3.11.
 pub fn python_tools(workspace: &Workspace) -> anyhow::Result<()> {
-    const PACKAGES: [&str; 8] = [
+    const PACKAGES: [&str; 7] = [
         "ipykernel==7.4.0",
         "matplotlib==3.11.2",
-        "maturin==1.17.1",
         "mypy==2.5.0",
         "nbclient==0.11.0",
         "pandas==3.1.2",

@@ -13,7 +13,15 @@ export async function connect(link) {
   return cluster;
 }
 
-const keyPath = (key) => `kv/${encodeURIComponent(key)}`;
+function keyPath(key) {
+  if (key === "." || key === "..") throw new TypeError(`the key "${key}" cannot be part of a URL; choose another`);
+  return `kv/${encodeURIComponent(key)}`;
+}
+
+/** A misspelt condition must not become an unconditional write. */
+function refuseUnknown(options) {
+  for (const name of Object.keys(options)) throw new TypeError(`there is no option "${name}"; check its spelling`);
+}
 
 class Cluster {
   #connection;
@@ -61,13 +69,14 @@ class Cluster {
     }
   }
 
-  async put(key, value, { ttl, ifVersion } = {}) {
+  async put(key, value, { ttl = null, ifVersion = null, ...unknown } = {}) {
+    refuseUnknown(unknown);
     if (typeof value !== "string" && !(value instanceof Uint8Array)) {
       throw new TypeError("a value must be a string or a Uint8Array; convert objects with JSON.stringify");
     }
-    const path = keyPath(key) + (ttl === undefined ? "" : `?ttl=${Math.round(ttl * 1000)}ms`);
+    const path = keyPath(key) + (ttl === null ? "" : `?ttl=${Math.round(ttl * 1000)}ms`);
     const condition = ifVersion === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${ifVersion}"` };
-    const headers = ifVersion === undefined ? {} : condition;
+    const headers = ifVersion === null ? {} : condition;
     return (await this.#connection.json(path, { method: "PUT", body: value, headers })).version;
   }
 
@@ -85,7 +94,8 @@ class Cluster {
     }
   }
 
-  watch(prefix = "", { after, signal } = {}) {
+  watch(prefix = "", { after, signal, ...unknown } = {}) {
+    refuseUnknown(unknown);
     const query = new URLSearchParams({ watch: true, prefix, ...(after !== undefined && { after }) });
     return this.#connection.events(`kv?${query}`, signal);
   }

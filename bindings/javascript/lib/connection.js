@@ -50,7 +50,7 @@ export class Connection {
     }
   }
 
-  /** Returns the response, whatever its status. Only reads are repeated at the next relay. */
+  /** Returns the response, with any status. Only reads are repeated at the next relay. */
   async #open(path, { method = "GET", headers, ...request }) {
     const { origins, room, token } = this.#address;
     const authorization = token && { Authorization: `Bearer ${token}` };

@@ -198,7 +198,7 @@ export function dispersion(
   >
 >;
 
-/** Returns a row for each of the words or phrases in each text or group. */
+/** Returns a row for each of the words or phrases in each text or group. Commas always separate words. */
 export function frequencies(
   source: Source | Cluster,
   words: string | Iterable<string>,
@@ -250,7 +250,10 @@ export interface Cluster {
   compare: Method<typeof compare>;
   /** Selects texts by ids, names or conditions, such as `author=Austen & year<1815`. A comma means "or". */
   where(selection: string): Cluster;
-  /** Stores texts, and lists them. Identical texts count once. */
+  /**
+   * Stores texts, and lists them. Texts with the same name and content count once, but `documents` lists each copy. An
+   * edited text does not replace its earlier version: `remove` that.
+   */
   add(source: Source, options?: Options): Promise<Table<Document>>;
   /** Lists the stored texts. */
   documents(): Promise<Table<Document>>;
@@ -269,7 +272,10 @@ export interface Cluster {
   delete(key: string): Promise<void>;
   /** Lists the keys in order. */
   keys(prefix?: string): AsyncGenerator<string>;
-  /** Yields each change after a version, once and in order. It ends when the loop is left, or `signal` aborts. */
+  /**
+   * Yields each change after a version, once and in order. Without `after`, the changes start with the loop. It ends
+   * when the loop is left, or `signal` aborts.
+   */
   watch(prefix?: string, options?: { after?: number; signal?: AbortSignal }): AsyncGenerator<KeyEvent>;
   /** Yields what happens, starting with the state of the cluster. */
   events(options?: { signal?: AbortSignal }): AsyncGenerator<ClusterEvent>;

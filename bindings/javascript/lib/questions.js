@@ -24,7 +24,8 @@ export async function ask(name, sides, options = {}) {
 export const texts = (source, options) => ask("texts", [source], options);
 export const read = async (source, options) => (await texts(source, options)).map((row) => row.text).join("\n\n");
 export const count = (source, options) => ask("count", [source], options);
-export const ngrams = (source, length, options) => ask("ngrams", [source], { ...options, length });
+export const ngrams = (source, length, options) =>
+  ask("ngrams", [source], typeof length === "object" ? length : { ...options, length });
 export const words = (source, options) => ask("words", [source], options);
 export const find = (source, phrase, options) => ask("find", [source], { ...options, phrase });
 export const collocates = (source, word, options) => ask("collocates", [source], { ...options, word });

@@ -50,7 +50,12 @@ export async function withWasm(use) {
 /** Calls `use` with the module's functions and the options as JSON, and returns its result as a table. */
 export async function table({ onWarning = console.warn, stopWords, without, column, ...options }, use) {
   const list = (words) => (typeof words === "string" ? [words] : words && [...words]);
-  const encoded = { ...options, stop_words: list(stopWords), without: list(without), column: column?.toString() };
+  const encoded = {
+    ...options,
+    stop_words: list(stopWords ?? options.stop_words),
+    without: list(without),
+    column: column?.toString(),
+  };
   const { columns, rows, summary, warnings } = JSON.parse(await withWasm((wasm) => use(wasm, JSON.stringify(encoded))));
   for (const warning of warnings) onWarning(warning);
   const objects = rows.map((row) => Object.fromEntries(columns.map((name, at) => [name, row[at]])));

@@ -39,6 +39,7 @@ test("keys can be set on a condition, listed and deleted", options, async (t) =>
   const version = await cluster.put(key, value, { ifVersion: 0 });
   assert.deepEqual(await cluster.get(key), { value, version });
   await assert.rejects(cluster.put(key, "other", { ifVersion: 0 }), { code: "conflict" });
+  await assert.rejects(cluster.put(key, "other", { if_version: 0 }), /if_version/);
   assert.equal((await cluster.keys("a/").next()).value, key);
   await cluster.delete(key);
   assert.equal(await cluster.get(key), undefined);

@@ -51,5 +51,6 @@ test("errors say what to do", async () => {
   await assert.rejects(wordraft.count("The open sea."), { code: "not_found", hint: /\{ text/ });
   await assert.rejects(wordraft.count({ text: "sea" }, { limt: 1 }), /limt/);
   await assert.rejects(wordraft.count({ text: "sea" }, { stopWords: "klingon" }), /english/);
+  await assert.rejects(wordraft.count(""), /path is empty/);
   await assert.rejects(wordraft.count(7), TypeError);
 });

@@ -93,7 +93,12 @@ fn inputs(sources: Vec<PySource>) -> Result<(Vec<Input>, Vec<String>), Error> {
         let input = Input::file(path);
         input.check().map(|()| input)
     };
-    bindings::inputs(sources.collect(), &Disk, open, "wordraft.Text(\"...\")")
+    bindings::inputs(
+        sources.collect(),
+        &Disk,
+        open,
+        "wordraft.Text(\"...\"), or for a pandas column, column.to_dict()",
+    )
 }
 
 /// Runs `work` on another thread without the interpreter lock. Python handles signals only on the main thread.

@@ -36,6 +36,12 @@ def test_adding_again_changes_no_figure_and_removing_does(cluster):
     assert cluster.read() == "barn"
 
 
+def test_an_edited_text_gets_a_warning(cluster):
+    cluster.add({"log": "sea"})
+    with pytest.warns(wordraft.ReadWarning, match="log: a different text"):
+        cluster.add({"log": "open sea"})
+
+
 def test_a_large_text_arrives_whole(cluster):
     text = "".join(f"line {number}\n" for number in range(900_000))
     cluster.add({"large": text})
@@ -50,6 +56,8 @@ def test_keys(cluster):
         with pytest.raises(wordraft.Error) as refused:
             cluster.put("a/b c?", "other", if_version=stale)
         assert refused.value.code == "conflict"
+    with pytest.raises(TypeError, match="str or bytes"):
+        cluster.put("a/b c?", None)
     assert list(cluster.keys("a/")) == ["a/b c?"]
     cluster.delete("a/b c?")
     assert list(cluster.keys()) == []

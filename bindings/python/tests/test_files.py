@@ -45,7 +45,7 @@ def test_every_kind_of_source_gives_the_same_words(tmp_path):
     path = tmp_path / "log.txt"
     path.write_text(text, encoding="utf-8")
     sources = [path, str(path), tmp_path, tmp_path / "*.txt", Text(text), {"log": text}, io.BytesIO(text.encode())]
-    for source in [*sources, text.encode("utf-16"), (Text(part) for part in text.split())]:
+    for source in [*sources, text.encode("utf-16"), Text(text + "\udce9"), (Text(part) for part in text.split())]:
         assert wordraft.count(source) == [{"word": "sea", "count": 2}, {"word": "señor", "count": 1}]
 
 
@@ -74,6 +74,8 @@ def test_an_unreadable_file_is_a_warning_unless_it_is_the_only_one():
     ("source", "options", "message"),
     [
         ("The open sea.", {}, r"wordraft\.Text"),
+        ("", {}, "path is empty"),
+        (Text("id,answer"), {"column": "answer"}, "no columns"),
         ([], {}, "no texts"),
         (Text("sea"), {"mode": "nonsense"}, "mode"),
         (Text("sea"), {"limit": 0}, "at least 1"),

@@ -88,7 +88,11 @@ class Cluster(_questions.Stored):
         return selected
 
     def add(self, source: Source, **options: Unpack[Options]) -> Table:
-        """Stores texts, and lists them. Identical texts count once, so running a cell again changes no figure."""
+        """Stores texts, and lists them.
+
+        Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
+        each copy. An edited text does not replace its earlier version: `remove` that.
+        """
         return table(_native.add(self._send, inputs(source), encode(options)), stacklevel=1)
 
     def documents(self) -> Table:
@@ -119,6 +123,8 @@ class Cluster(_questions.Stored):
         With `if_version`, it fails with the code ``conflict`` unless the key has that version. 0 means that it must
         not exist.
         """
+        if not isinstance(value, (str, bytes)):
+            raise TypeError(f"a value must be str or bytes, not {type(value).__name__}; convert it with json.dumps")
         path = _key_path(key) + ("" if ttl is None else f"?ttl={round(ttl * 1000)}ms")
         condition = (
             {} if if_version is None else {"If-Match": f'"{if_version}"'} if if_version else {"If-None-Match": "*"}
@@ -141,7 +147,10 @@ class Cluster(_questions.Stored):
             query["cursor"] = page["cursor"]
 
     def watch(self, prefix: str = "", *, after: int | None = None) -> Generator[Event, None, None]:
-        """Yields ``watching``, then each change after a version, once and in order: ``put``, ``delete``, ``expire``."""
+        """Yields ``watching``, then each change after a version, once and in order: ``put``, ``delete``, ``expire``.
+
+        Without `after`, the changes start when you take the first event.
+        """
         query = {"watch": "true", "prefix": prefix} | ({} if after is None else {"after": after})
         return self._events(f"kv?{urlencode(query)}")
 

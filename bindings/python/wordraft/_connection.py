@@ -44,7 +44,7 @@ class Connection:
                 raise self.unreachable(method, error) from None
 
     def open(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Any:
-        """Returns the response, whatever its status. Only reads are repeated at the next relay."""
+        """Returns the response, with any status. Only reads are repeated at the next relay."""
         attempts = len(self.origins) if method == "GET" else 1
         while True:
             origin = self.origins[0]

@@ -177,6 +177,8 @@ def frequencies(
 ) -> Table:
     """Returns a row for each of the words or phrases in each text, or for each value of the field `by`.
 
+    Commas and semicolons always separate words. To search for "1,000", use `dispersion`.
+
     >>> frequencies({"log": "sea sea ship barn"}, ["sea", "s*"])
     word  name  total  hits  per_million
     sea   log       4     2   500000.000

@@ -65,7 +65,10 @@ def _flattened(source: object) -> Iterator[str | tuple[str | None, str | bytes]]
 
 
 def _content(name: str | None, content: object) -> tuple[str | None, str | bytes]:
-    if isinstance(content, (str, bytes)):
+    if isinstance(content, str):
+        # Lone surrogates, which a wrong decoding leaves behind, cannot be converted to UTF-8.
+        return name, content if content.isascii() else content.encode(errors="replace").decode()
+    if isinstance(content, bytes):
         return name, content
     raise TypeError(f"the text {name or ''} must be str or bytes, not {content!r:.40}; drop missing values first")
 

@@ -1,7 +1,7 @@
 //! A function call with its options, checked before any file is read or request is sent.
 
 use crate::Error;
-use local::{NamePattern, Settings, stop_list, stop_lists};
+use local::{Input, NamePattern, Settings, stop_list, stop_lists};
 use questions::Hidden;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -56,7 +56,7 @@ impl Count {
     }
 }
 
-/// The options of a function that has none of its own.
+/// For a function that has only the shared options.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct NoOptions {}
 
@@ -134,6 +134,17 @@ impl Options {
         let fields = self.fields.as_deref().map(str::parse::<NamePattern>).transpose();
         let fields = fields.map_err(|hint| Error::invalid("the pattern of fields is invalid", hint))?;
         Ok(Settings { mode: self.mode, reading: Some(reading), fields, threads: self.threads })
+    }
+
+    /// Strings are plain text, so they have no columns.
+    pub fn check(&self, inputs: &[Input]) -> Result<(), Error> {
+        match inputs.iter().find(|input| self.column.is_some() && input.is_text()) {
+            Some(input) => {
+                let message = format!("{} is a string, which has no columns", input.name());
+                Err(Error::invalid(message, "pass the table as a path or as bytes"))
+            }
+            None => Ok(()),
+        }
     }
 
     /// The first option that applies only to reading files.

@@ -167,7 +167,7 @@ impl<H: Http> Room<'_, H> {
     }
 
     /// The selected texts, with one of each set of identical ones, as questions use them.
-    async fn documents(&self, texts: &Option<String>) -> Outcome<Vec<Value>, H> {
+    pub async fn documents(&self, texts: &Option<String>) -> Outcome<Vec<Value>, H> {
         let mut answer = self.get("documents", &[json!({ "documents": texts, "copies": false })]).await?;
         Ok(list(answer["documents"].take()))
     }

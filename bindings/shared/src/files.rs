@@ -37,6 +37,9 @@ pub fn inputs(
     let (mut inputs, mut warnings) = (Vec::new(), Vec::new());
     for source in sources {
         let path = match source {
+            Source::Path(path) if path.as_os_str().is_empty() => {
+                return Err(Error::invalid("the path is empty", "pass \".\" for the current folder"));
+            }
             Source::Path(path) => path,
             Source::Memory(input) => {
                 inputs.push(input);
@@ -85,6 +88,7 @@ impl Call {
     }
 
     fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
+        self.options.check(&inputs)?;
         let cancelled = cancelled.clone();
         Ok(Files::new(inputs, self.options.settings()?).with_progress(move |_| {
             if cancelled.load(Ordering::Relaxed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

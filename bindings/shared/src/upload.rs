@@ -8,6 +8,7 @@ use crate::table::list;
 use crate::{Error, Http, Request, Table};
 use local::{Input, document_names};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::io::Read as _;
 
 /// Texts whose fields are set by one request.
@@ -16,6 +17,7 @@ const DESCRIBED_MAX: usize = 500;
 impl<H: Http> Room<'_, H> {
     pub async fn add(&self, inputs: Vec<Input>) -> Outcome<Table, H> {
         let (options, NoOptions {}) = (&self.call.options, self.call.own()?);
+        options.check(&inputs)?;
         let pattern = options.settings()?.fields;
         let (mut documents, mut described, mut warnings, mut first_refusal) =
             (Vec::new(), Vec::new(), Vec::new(), None);
@@ -60,7 +62,21 @@ impl<H: Http> Room<'_, H> {
             self.when_ready(|| self.json(with_json("PATCH", "documents", &json!({ "texts": texts }))))
                 .await?;
         }
+        warnings.extend(self.earlier_versions(&documents).await?);
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })
+    }
+
+    /// Warns about names that other texts have too, as when a file was edited and added again.
+    async fn earlier_versions(&self, added: &[Value]) -> Outcome<Option<String>, H> {
+        let mut counts: BTreeMap<&str, isize> = BTreeMap::new();
+        added.iter().for_each(|document| *counts.entry(text(&document["name"])).or_default() -= 1);
+        for stored in self.documents(&None).await? {
+            counts.get_mut(text(&stored["name"])).into_iter().for_each(|count| *count += 1);
+        }
+        let repeated = counts.into_iter().find(|(_, count)| *count > 0);
+        Ok(repeated.map(|(name, _)| {
+            format!("{name}: a different text has this name too, and both count. Remove it if it is an earlier version")
+        }))
     }
 
     async fn upload(&self, input: &Input, name: &str) -> Outcome<Value, H> {

@@ -8,7 +8,7 @@ use std::io;
 pub struct Error {
     /// The class of the error.
     pub kind: ErrorKind,
-    /// What is wrong.
+    /// The cause.
     pub message: String,
     /// What to do about it. May be empty.
     pub hint: String,

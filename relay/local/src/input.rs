@@ -41,7 +41,7 @@ impl Input {
         Input { source: Source::Bytes(content.into()), path: Some(name.clone().into()), name }
     }
 
-    /// A plain text, whatever it looks like.
+    /// A plain text. Its format is not detected.
     pub fn text(name: impl Into<String>, text: impl Into<String>) -> Input {
         Input { source: Source::Text(text.into().into()), path: None, name: name.into() }
     }

@@ -1,9 +1,11 @@
 //! Installs the built packages in empty folders, and tests them there.
 
 use super::tally::Tally;
-use crate::packages::{self, CRATES};
+use crate::packages::{self, CRATES, Wheel};
 use crate::test_tools::{self, Chromium};
-use crate::workspace::{Workspace, check};
+use crate::workspace::{Workspace, check, output_of};
+use anyhow::ensure;
+use std::path::Path;
 use std::process::Command;
 
 pub fn test(workspace: &Workspace, tally: &mut Tally, chromium: Option<&Chromium>) {
@@ -29,9 +31,8 @@ pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
         // The archives' fixed timestamps would make cargo overlook changes.
         tar.args(["--extract", "--touch", "--strip-components=1", "--file"]);
         check(tar.arg(packages::crate_file(workspace, name)).current_dir(folder.join(name)))?;
-        for file in ["README.md", "LICENSE-APACHE", "LICENSE-MIT"] {
-            anyhow::ensure!(folder.join(name).join(file).is_file(), "the crate {name} has no {file}");
-        }
+        ensure!(folder.join(name).join("README.md").is_file(), "the crate {name} has no README.md");
+        check_licences(workspace, &folder.join(name))?;
         manifest += &format!("{name} = {{ path = \"{name}\" }}\n");
     }
     // With the same settings as the workspace, checked dependencies are reused.
@@ -47,6 +48,15 @@ pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     cargo_check(&["--package", "wordraft-texts", "--no-default-features"])
 }
 
+fn check_licences(workspace: &Workspace, package: &Path) -> anyhow::Result<()> {
+    for file in ["LICENSE-APACHE", "LICENSE-MIT"] {
+        let text = std::fs::read(workspace.root().join(file))?;
+        let has_text = std::fs::read(package.join(file)).is_ok_and(|found| found == text);
+        ensure!(has_text, "{} lacks the text of {file}", package.display());
+    }
+    Ok(())
+}
+
 fn with_program(workspace: &Workspace, mut command: Command) -> Command {
     command.env("WORDRAFT", workspace.target().join("debug/wordraft"));
     command
@@ -54,7 +64,12 @@ fn with_program(workspace: &Workspace, mut command: Command) -> Command {
 
 fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let installed = workspace.emptied("package-tests/python")?;
-    packages::install_wheel(workspace, &installed)?;
+    test_tools::python_tools(workspace)?;
+    Wheel::ForTests.install(workspace, &installed)?;
+    check_licences(
+        workspace,
+        &installed.join(concat!("wordraft-", env!("CARGO_PKG_VERSION"), ".dist-info/licenses")),
+    )?;
     let tool = |name| {
         let mut command =
             with_program(workspace, workspace.command(test_tools::python_tool(workspace, name)));
@@ -71,6 +86,11 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
 
 fn javascript(workspace: &Workspace, chromium: &Chromium) -> anyhow::Result<()> {
     test_tools::javascript_tools(workspace)?;
+    let major = output_of(workspace.command("node").args(["--print", "parseInt(process.versions.node)"]));
+    ensure!(
+        major.and_then(|major| major.parse().ok()) >= Some(20),
+        "these tests need Node 20 or later on PATH"
+    );
     let folder = workspace.emptied("package-tests/javascript")?;
     let there = |program| {
         let mut command = with_program(workspace, workspace.command(program));
@@ -80,6 +100,7 @@ fn javascript(workspace: &Workspace, chromium: &Chromium) -> anyhow::Result<()> 
     check(there("cp".into()).arg("-R").arg(workspace.root().join("bindings/javascript/tests/.")).arg("."))?;
     let install = ["install", "--silent", "--offline", "--no-save", "--no-audit", "--no-fund"];
     check(there("npm".into()).args(install).arg(packages::npm_file(workspace)))?;
+    check_licences(workspace, &folder.join("node_modules/wordraft"))?;
     check(there("node".into()).args(["--test", "--test-reporter=spec"]))?;
     let mut tsc = there(test_tools::javascript_tool(workspace, "tsc"));
     check(tsc.args(["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022", "types.ts"]))
