@@ -128,10 +128,11 @@ async fn everything_works(kind: Kind, host: Host) {
     let site = Site::open(kind, host).await;
     nobody_else_gets_in(&site).await;
 
-    // A page writes and opens a socket, and only the one that belongs here.
+    // A page of another origin can write only with the token, and cannot open a socket.
     let from = |origin: String| site.request(Method::PUT, "kv/page").header("origin", origin).body("1");
     assert_eq!(site.send(from(site.proxy.place.url())).await.status(), StatusCode::CREATED);
-    assert_eq!(site.send(from("https://evil.example".to_owned())).await.status(), StatusCode::FORBIDDEN);
+    assert_eq!(from("https://evil.example".to_owned()).send().await.unwrap().status(), StatusCode::FORBIDDEN);
+    assert_eq!(site.send(from("https://app.example".to_owned())).await.status(), StatusCode::OK);
 
     assert_eq!(site.open_socket(&site.proxy.place.url()).await, StatusCode::SWITCHING_PROTOCOLS);
     assert_eq!(site.open_socket("https://evil.example").await, StatusCode::FORBIDDEN);
