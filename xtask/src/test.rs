@@ -23,7 +23,7 @@ const SEVERAL_RELAYS_SEEDS: &str = "150";
 const TEST_THREADS: &str = "4";
 /// The timeout for Wasm tests. The default of 20 s is too short for a busy machine.
 const WASM_TEST_SECONDS: &str = "180";
-/// Integration tests that drive a browser run last, one at a time.
+/// Integration tests that drive a browser run one at a time, after the others.
 const BROWSER_TESTS: &str = "browser";
 /// The benchmark packages that have tests. Clippy checks the rest, whose dependencies take minutes to build.
 const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
@@ -219,7 +219,7 @@ fn build_tests(workspace: &Workspace) -> anyhow::Result<()> {
     check(workspace.cargo(&["test", "--no-run"]).args(NATIVE).args(["--lib", "--bins", "--tests"]))
 }
 
-/// The steps that mostly wait come first, because [`Background`] uses their idle time.
+/// Integration tests come first, because [`Background`] uses the time in which they wait.
 fn tests(
     workspace: &Workspace,
     tally: &mut Tally,
