@@ -3,7 +3,7 @@
 // A test program has no interpreter to link to. The tests are in Python.
 #![cfg(not(test))]
 
-use bindings::{Address, Call, Error, Http, Request, Response, Source, Table};
+use bindings::{Address, Call, Error, Http, Request, Response, Rows, Source, Table};
 use local::{Disk, Input};
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
@@ -35,8 +35,8 @@ enum PySource {
     Path(PathBuf),
 }
 
-/// Columns, rows, summary and warnings.
-type PyTable<'py> = (Vec<String>, Bound<'py, PyList>, Bound<'py, PyAny>, Vec<String>);
+/// A `wordraft.Table`, and warnings.
+type PyTable<'py> = (Bound<'py, PyList>, Vec<String>);
 
 #[pyfunction]
 fn on_files<'py>(
@@ -155,14 +155,31 @@ fn exception(py: Python<'_>, Error { code, message, hint }: Error) -> PyErr {
 }
 
 fn to_python(py: Python<'_>, Table { columns, rows, summary, warnings }: Table) -> PyResult<PyTable<'_>> {
-    let (keys, list): (Vec<_>, _) =
-        (columns.iter().map(|name| PyString::intern(py, name)).collect(), PyList::empty(py));
-    for row in rows {
-        let dict = PyDict::new(py);
-        keys.iter().zip(&row).try_for_each(|(key, cell)| dict.set_item(key, value(py, cell)?))?;
-        list.append(dict)?;
+    let keys: Vec<_> = columns.iter().map(|name| PyString::intern(py, name)).collect();
+    let (results, summary) = (py.import("wordraft._results")?, value(py, &Value::Object(summary))?);
+    let list = results.call_method1("Table", ((), columns, summary))?.cast_into::<PyList>()?;
+    match rows {
+        Rows::Cells(rows) => {
+            for row in rows {
+                let dict = PyDict::new(py);
+                keys.iter().zip(&row).try_for_each(|(key, cell)| dict.set_item(key, value(py, cell)?))?;
+                list.append(dict)?;
+            }
+        }
+        Rows::Counts(counts) => {
+            let template = results.call_method0("count_template")?.cast_into::<PyDict>()?;
+            let mut previous = None;
+            for (word, count) in counts.iter() {
+                if previous.replace(count) != Some(count) {
+                    template.set_item(&keys[1], count)?;
+                }
+                let dict = template.copy()?;
+                dict.set_item(&keys[0], word)?;
+                list.append(dict)?;
+            }
+        }
     }
-    Ok((columns, list, value(py, &Value::Object(summary))?, warnings))
+    Ok((list, warnings))
 }
 
 fn value<'py>(py: Python<'py>, json: &Value) -> PyResult<Bound<'py, PyAny>> {

@@ -1,12 +1,12 @@
 from collections.abc import Callable
 from typing import Any, TypeAlias
 
-from ._results import Error
+from ._results import Error, Table
 
 VERSION: str
 
 Input: TypeAlias = str | tuple[str, str | bytes]
-Result: TypeAlias = tuple[list[str], list[dict[str, Any]], dict[str, Any], list[str]]
+Result: TypeAlias = tuple[Table, list[str]]
 Send: TypeAlias = Callable[[str, str, bytes | None, str], tuple[int, bytes]]
 
 def on_files(function: str, sides: list[list[Input]], options: str) -> Result: ...

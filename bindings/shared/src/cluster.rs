@@ -97,9 +97,10 @@ impl<H: Http> Room<'_, H> {
             ("texts", [texts]) => self.texts(texts).await?,
             _ => return Err(self.call.unknown().into()),
         };
-        let mut table = Table::of(function, answer);
         let max = limits::WORDS_PAGE_MAX as usize;
-        if function == "collocates" && table.rows.len() == max && options.limit()? > max {
+        let is_full = answer["collocates"].as_array().is_some_and(|rows| rows.len() == max);
+        let mut table = Table::of(function, answer);
+        if is_full && options.limit()? > max {
             table.warnings.push(format!("a cluster lists only the first {max} collocates"));
         }
         Ok(table)

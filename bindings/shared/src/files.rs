@@ -1,7 +1,7 @@
 //! Runs a call on files, in this process.
 
 use crate::call::{Count, NoOptions};
-use crate::{Call, Error, Table};
+use crate::{Call, Counts, Error, Rows, Table};
 use base::limits;
 use local::{ErrorKind, FileSystem, Files, Input, Refused, Text};
 use questions::collocates::Collocates;
@@ -17,7 +17,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use words::{ByCount, CountReport, Totals};
+use words::{ByCount, CountReport, Entry};
 
 /// What a user passed as texts.
 pub enum Source {
@@ -146,37 +146,41 @@ impl Call {
 
     fn count(&self, files: &Files) -> Result<Table, Error> {
         let (Count { min, .. }, options) = (self.own()?, self.question_options()?);
-        if let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) {
+        let mut words = ByCount::new();
+        let mut add = |entry: Entry| {
+            if entry.count >= min && !options.hidden.hides(entry.word) {
+                words.add(entry);
+            }
+        };
+        let totals = if let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) {
             // This does not sort the other words.
             let CountReport { top, total, unique, .. } = files.report(limit)?;
-            let top = top.into_iter().map(|word| (word.word, word.count));
-            return Ok(self.counts(top, min, &options, [total, unique]));
-        }
-        let table = files.count()?.table;
-        let Totals { total, unique, .. } = table.totals();
-        Ok(self.counts(ByCount::of(&mut table.entries()).iter(), min, &options, [total, unique]))
+            top.iter().for_each(|top| add(Entry { word: top.word.as_bytes(), count: top.count, offset: 0 }));
+            [total, unique]
+        } else {
+            let table = files.count()?.table;
+            let mut entries = table.entries();
+            while let Some(entry) = entries.next_entry() {
+                add(entry);
+            }
+            [table.totals().total, table.totals().unique]
+        };
+        Ok(self.counts(words, options.limit, totals))
     }
 
     fn ngrams(&self, files: &Files) -> Result<Table, Error> {
         let (own, options) = (self.own::<Count>()?, self.question_options()?);
         let ngrams = files.ngrams(own.length()?)?;
         let CountReport { total, unique, .. } = ngrams.report(0, &Default::default())?;
-        Ok(self.counts(ngrams.by_count(own.min)?, own.min, &options, [total, unique]))
+        let mut words = ByCount::new();
+        (ngrams.by_count(own.min)?.filter(|(phrase, _)| !options.hidden.hides(phrase)).take(options.limit))
+            .for_each(|(phrase, count)| words.add(Entry { word: &phrase, count, offset: 0 }));
+        Ok(self.counts(words, options.limit, [total, unique]))
     }
 
-    /// Builds the rows directly: there may be millions, and JSON objects would take longer than counting.
-    fn counts(
-        &self,
-        by_count: impl Iterator<Item = (impl AsRef<[u8]>, u64)>,
-        min: u64,
-        options: &Options,
-        [total, unique]: [u64; 2],
-    ) -> Table {
-        let rows = (by_count.take_while(|(_, count)| *count >= min))
-            .filter(|(word, _)| !options.hidden.hides(word.as_ref()))
-            .map(|(word, count)| vec![String::from_utf8_lossy(word.as_ref()).into(), count.into()]);
+    fn counts(&self, words: ByCount, limit: usize, [total, unique]: [u64; 2]) -> Table {
         let summary = json!({ "mode": self.options.mode, "total": total, "unique": unique });
-        Table { rows: rows.take(options.limit).collect(), ..Table::of("count", summary) }
+        Table { rows: Rows::Counts(Counts { words, limit }), ..Table::of("count", summary) }
     }
 }
 

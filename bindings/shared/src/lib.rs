@@ -14,7 +14,7 @@ mod upload;
 pub use call::Call;
 pub use files::{Source, inputs};
 pub use http::{Address, Http, Request, Response};
-pub use table::Table;
+pub use table::{Counts, Rows, Table};
 
 use local::ErrorKind;
 use serde::{Deserialize, Serialize};

@@ -1,18 +1,54 @@
 //! Flattens answers into tables with one value per cell, as data frames and plotting libraries expect.
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
+use std::borrow::Cow;
 use std::collections::BTreeSet;
+use words::ByCount;
 
 /// The result of a call.
 #[derive(Debug, Default, Serialize)]
 pub struct Table {
     pub columns: Vec<String>,
-    pub rows: Vec<Vec<Value>>,
+    pub rows: Rows,
     /// The rest of the answer, such as totals.
     pub summary: Map<String, Value>,
     /// Files that were left out, and anything else that the user should know.
     pub warnings: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub enum Rows {
+    Cells(Vec<Vec<Value>>),
+    Counts(Counts),
+}
+
+impl Default for Rows {
+    fn default() -> Rows {
+        Rows::Cells(Vec::new())
+    }
+}
+
+/// Rows of a word and its count. There may be millions, and an allocation for each would take longer than counting.
+#[derive(Debug)]
+pub struct Counts {
+    pub(crate) words: ByCount,
+    pub(crate) limit: usize,
+}
+
+impl Counts {
+    pub fn iter(&self) -> impl Iterator<Item = (Cow<'_, str>, u64)> {
+        // Validating first is several times faster than `from_utf8_lossy` alone.
+        let text = |word| str::from_utf8(word).map_or_else(|_| String::from_utf8_lossy(word), Cow::Borrowed);
+        self.words.iter().take(self.limit).map(move |(word, count)| (text(word), count))
+    }
+}
+
+impl Serialize for Counts {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.iter())
+    }
 }
 
 impl Table {
@@ -50,7 +86,8 @@ impl Table {
     }
 
     fn new(columns: &str, rows: Vec<Vec<Value>>) -> Table {
-        Table { columns: columns.split(' ').map(str::to_owned).collect(), rows, ..Table::default() }
+        let columns = columns.split(' ').map(str::to_owned).collect();
+        Table { columns, rows: Rows::Cells(rows), ..Table::default() }
     }
 
     /// Takes these properties of each object, followed by the fields of its text.
