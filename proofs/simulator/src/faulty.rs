@@ -1,9 +1,9 @@
 //! Members that return wrong counts. Runs with them verify every job, and no wrong count may reach a result.
 
-use crate::checker::Violation;
 use base::ids::NodeId;
 use node::compute::faulty::FaultyCounter;
 use node::state_machine::State;
+use simulation::checker::Violation;
 use std::collections::BTreeMap;
 
 #[derive(Debug)]

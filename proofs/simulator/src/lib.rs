@@ -3,20 +3,14 @@
 //! This third driver runs the production `Node` on virtual time. Its network and disks lose, delay, duplicate and
 //! reorder, and members crash, freeze, leave and join. The seed determines everything, so every run is reproducible.
 //!
-//! A run has two phases. First, a workload runs under faults, and [`checker`] tests the invariants after every input.
+//! A run has two phases. First, a workload runs under faults, and [`simulation::checker`] tests the invariants after every input.
 //! Then the faults end, and the cluster must converge, respond, and still have everything that it acknowledged.
 //!
 //! Mutation tests validate the simulator: [`Sabotage`] breaks one rule, which a stated number of seeds must detect.
 
-mod checker;
-mod clock;
-mod disk;
-mod durability_check;
 mod faults;
 mod faulty;
 mod keys;
-mod local_clock;
-mod member;
 mod memory;
 mod network;
 pub mod pinned;

@@ -1,9 +1,9 @@
 //! Tabs without a disk, in a third of the runs. Such a tab loses everything in a crash, and returns with a new id.
 
-use crate::checker::Violation;
 use base::ids::{Kind, NodeId};
 use base::rng::Rng;
 use raft::Membership;
+use simulation::checker::Violation;
 use std::collections::BTreeSet;
 
 #[derive(Debug)]

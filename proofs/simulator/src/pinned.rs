@@ -6,8 +6,7 @@ use node::recording::{Fingerprint, Reader, Record, Replay};
 
 const SEED: u64 = 5;
 
-/// The hash of all nodes' outputs. When the core's behaviour changes, `tests/pinned.rs` prints the new value.
-pub const DIGEST: &str = "b16508d8bc4024aaa15daba6ef2e70aa4f0f02d2154c01b7fd821c48054ebd73";
+pub use simulation::CORE_DIGEST as DIGEST;
 
 /// Computes the digest, and checks that each node's recording replays identically.
 pub fn digest() -> String {

@@ -1,10 +1,10 @@
 //! Mutation tests for the simulator: rules that are broken on purpose, and the violations that each must cause.
 
-use crate::checker::Violation;
 use crate::stores;
 use crate::world::mesh::SHARED_VOTES;
 use node::NodeConfig;
 use raft::Mutation;
+use simulation::checker::Violation;
 use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -1,13 +1,14 @@
 //! Runs the real storage code on a simulated disk, with failed syncs, crashes and power failures.
 
-use crate::disk::{Disk, Log};
 use base::rng::Rng;
+use bytes::Bytes;
 use node::storage::{
     BlockStore, CopiedFile, IndexFile, LogStore, MemoryBackend, MemoryDisk, MemoryName, StorageError,
 };
 use node::wire::session::Kind;
-use node::{BlockName, PersistOp};
+use node::{BlockError, BlockName, PersistOp};
 use redb::StorageBackend;
+use simulation::disk::{self, Disk, Log};
 use std::io;
 
 /// Few processes live longer.
@@ -68,48 +69,37 @@ enum IndexFiles {
     OfTab { file: MemoryDisk, second: MemoryDisk },
 }
 
-impl Stores {
-    pub fn new(kind: Kind, rng: Rng, broken: Option<Rule>) -> Stores {
-        let data = MemoryDisk::new();
-        let index = match kind {
-            Kind::Server => IndexFiles::OfServer(MemoryName::of(data.another())),
-            Kind::Tab => IndexFiles::OfTab { file: data.another(), second: data.another() },
-        };
-        let mut stores = Stores { rng, broken, log_file: data.another(), data, index, open: None };
-        stores.start().expect("an empty disk");
-        stores
+impl disk::Stores for Stores {
+    fn apply(&mut self, operations: &[&PersistOp]) -> Result<(), StorageError> {
+        self.open().log.apply(operations.iter().copied())
     }
 
-    pub fn apply<'a>(
-        &mut self,
-        operations: impl IntoIterator<Item = &'a PersistOp, IntoIter: Clone>,
-    ) -> Result<(), StorageError> {
-        self.open().log.apply(operations)
+    fn put(&mut self, name: BlockName, bytes: &[u8]) -> Result<(), BlockError> {
+        self.open().blocks.put(name, bytes)
     }
 
-    pub fn blocks(&mut self) -> &BlockStore {
-        &self.open().blocks
+    fn get(&mut self, name: BlockName) -> Result<Bytes, BlockError> {
+        self.open().blocks.get(name, 0, u32::MAX).map(|(bytes, _)| bytes)
     }
 
-    fn open(&mut self) -> &mut Open {
-        self.open.as_mut().expect("a disk is left with its stores open")
+    fn delete(&mut self, name: BlockName) {
+        // It is found again at the next start.
+        let _still_there = self.open().blocks.delete([name]);
     }
 
-    /// No sync fails any more.
-    pub fn calm(&mut self) {
+    fn calm(&mut self) {
         self.data.fail_one_sync_after(u64::MAX, self.rng.fork());
     }
 
-    /// Crashes while writing `operations` and `blocks`, then reopens the files and returns their contents.
-    pub fn restart<'a>(
+    fn restart(
         &mut self,
-        operations: impl IntoIterator<Item = &'a PersistOp, IntoIter: Clone>,
-        blocks: impl IntoIterator<Item = (BlockName, &'a [u8])>,
+        operations: &[&PersistOp],
+        blocks: &[(BlockName, &[u8])],
     ) -> Result<(Log, Vec<BlockName>), StorageError> {
         let syncs = self.rng.below(4);
         self.data.fail_syncs_after(syncs);
         let Open { mut log, blocks: store } = self.open.take().expect("a disk is left with its stores open");
-        let _unanswered = (log.apply(operations), store.put_all(blocks));
+        let _unanswered = (log.apply(operations.iter().copied()), store.put_all(blocks.iter().copied()));
         drop((log, store));
         self.end();
         if self.rng.below(4) == 0 {
@@ -127,6 +117,23 @@ impl Stores {
             }
             found => found,
         }
+    }
+}
+
+impl Stores {
+    pub fn new(kind: Kind, rng: Rng, broken: Option<Rule>) -> Stores {
+        let data = MemoryDisk::new();
+        let index = match kind {
+            Kind::Server => IndexFiles::OfServer(MemoryName::of(data.another())),
+            Kind::Tab => IndexFiles::OfTab { file: data.another(), second: data.another() },
+        };
+        let mut stores = Stores { rng, broken, log_file: data.another(), data, index, open: None };
+        stores.start().expect("an empty disk");
+        stores
+    }
+
+    fn open(&mut self) -> &mut Open {
+        self.open.as_mut().expect("a disk is left with its stores open")
     }
 
     /// Either a power failure, or a process crash, after which unsynced writes are still readable.

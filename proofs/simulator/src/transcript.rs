@@ -1,11 +1,11 @@
 //! A readable transcript of all members' steps, in the format of `wordraft replay`.
 
-use crate::world::START;
 use base::ids::NodeId;
 use base::time::Time;
 use node::recording::{Transcriber, TranscriptLine};
 use node::wire::session::Profile;
 use node::{Input, Inspection, Ready};
+use simulation::START;
 use std::fmt::Write as _;
 
 #[derive(Default)]

@@ -1,6 +1,5 @@
 //! The text workload (upload, count, read, delete), checked against a reference model that counts each text itself.
 
-use crate::checker::Violation;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use bytes::Bytes;
@@ -10,6 +9,7 @@ use node::state_machine::{
     BlockRef, DeletedResult, Deletion, JobKind, JobOptions, JobState, Retention, State,
 };
 use node::{Input, RequestId};
+use simulation::checker::Violation;
 use std::collections::{BTreeMap, BTreeSet};
 use words::sample::{Sample, SampleOptions};
 use words::{Mode, NgramCounter, Partial, Summary, Table, safe_cut};

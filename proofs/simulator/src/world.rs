@@ -1,27 +1,24 @@
 //! One simulation run: derives a cluster and its configuration from a seed, and runs the event loop.
 
-use crate::checker::{Checkers, Violation};
-use crate::clock::EventQueue;
-use crate::durability_check::DurabilityCheck;
 use crate::faulty::FaultyMembers;
 use crate::keys::{Clients, Judgement, Turn};
-use crate::local_clock::ClockBounds;
-use crate::member::Member;
 use crate::memory::MemoryTabs;
 use crate::network::{FrameId, Network};
 use crate::relays::Relays;
 use crate::sabotage::Sabotage;
 use crate::stores::Disks;
-use crate::targeted_crash::TargetedCrash;
+use crate::targeted_crash::{RaftState, TargetedCrash};
 use crate::transcript::Transcript;
 use crate::upgrades::Upgrades;
 use crate::workload::Workload;
 use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
-use node::wire::peer::PeerMessage;
 use node::wire::session::{Frame, Kind};
-use node::{BlockOp, ComputeTask, Input, NodeConfig, Outgoing, PersistSequence, Ready, RequestId};
+use node::{ComputeTask, Input, NodeConfig, RequestId};
+use simulation::checker::Violation;
+use simulation::local_clock::ClockBounds;
+use simulation::{Engine, START, Scenario};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -37,8 +34,6 @@ mod old_log;
 mod recovery;
 mod relaying;
 
-/// The start time, large enough for clocks to be behind.
-pub(crate) const START: Time = Time::from_millis(10_000_000);
 /// How long faults last.
 const TROUBLE: Duration = Duration::from_secs(20);
 /// How long the cluster has to recover afterwards.
@@ -162,14 +157,14 @@ pub fn run(options: Options) -> Verdict {
     let violation = world.live().err();
     if let Some(violation) = &violation {
         world.dump_state();
-        world.transcript.line(world.now, || format!("== {violation}"));
+        world.transcript.line(world.engine.now, || format!("== {violation}"));
     }
     let recordings = world.recordings();
     Verdict {
         violation,
         steps: world.steps,
         faults: world.faults,
-        committed: world.checkers.committed() as u64,
+        committed: world.engine.checkers.committed() as u64,
         acknowledged: world.workload.acknowledged,
         failed: world.workload.failed,
         jobs_done: world.workload.jobs_done(),
@@ -188,18 +183,12 @@ pub fn run(options: Options) -> Verdict {
 }
 
 pub(crate) struct World {
-    now: Time,
-    rng: Rng,
-    config: NodeConfig,
-    agenda: EventQueue<Due>,
-    members: BTreeMap<NodeId, Member>,
+    engine: Engine<Due>,
     network: Network,
     relays: Relays,
     /// The cluster that has acknowledged stored data.
     acknowledging: Option<ClusterId>,
     failover: Option<Duration>,
-    checkers: Checkers,
-    durability: DurabilityCheck,
     workload: Workload,
     keys: Clients,
     clock_bounds: ClockBounds,
@@ -212,13 +201,13 @@ pub(crate) struct World {
     undecided: bool,
     told_in_full: bool,
     transcript: Transcript,
-    record: bool,
     /// Members that are frozen.
     sleepers: BTreeMap<NodeId, Sleep>,
     targeted_crash: Option<TargetedCrash>,
+    /// Each process's state after its last input.
+    raft_states: BTreeMap<NodeId, RaftState>,
     stops: u64,
     stopping: BTreeMap<RequestId, lifecycle::Stop>,
-    ready: Ready,
     steps: u64,
     faults: u64,
     troubled: bool,
@@ -227,12 +216,11 @@ pub(crate) struct World {
     disk_latency_max: Duration,
     /// Whether this run injects bit rot.
     rots: bool,
-    verifies_reads: bool,
     disks: Disks,
 }
 
 /// A scheduled event. `boot` identifies the member's incarnation.
-enum Due {
+pub(crate) enum Due {
     Frame {
         to: NodeId,
         connection: u64,
@@ -246,28 +234,6 @@ enum Due {
         to: NodeId,
         connection: u64,
         news: Input,
-    },
-    Input {
-        node: NodeId,
-        boot: u64,
-        input: Input,
-    },
-    Deadline {
-        node: NodeId,
-        boot: u64,
-        number: u64,
-    },
-    Synced {
-        node: NodeId,
-        boot: u64,
-        sequence: PersistSequence,
-    },
-    BlockDone {
-        node: NodeId,
-        boot: u64,
-        operation: BlockOp,
-        /// The disk was full when the operation started.
-        refused: bool,
     },
     TaskDone {
         node: NodeId,
@@ -295,13 +261,12 @@ enum Due {
     TroubleOver,
 }
 
-/// A frozen process, whose events are deferred.
+/// A frozen process.
 struct Sleep {
     /// Its clock stands still, too.
     stops_clock: bool,
     since: Time,
     until: Time,
-    missed: Vec<Due>,
 }
 
 impl World {
@@ -335,12 +300,11 @@ impl World {
         config.raft.lease_reads = rng.below(4) == 0;
         let several_relays =
             options.several_relays || options.sabotage.is_some_and(Sabotage::needs_several_relays);
+        let mut engine = Engine::new(rng, config);
+        engine.record = options.record;
+        engine.verifies_reads = options.sabotage.is_none_or(Sabotage::verifies_reads);
         World {
-            now: START,
-            rng,
-            config,
-            agenda: EventQueue::new(),
-            members: BTreeMap::new(),
+            engine,
             network: Network::new(),
             relays: Relays::of_seed(
                 options.seed,
@@ -349,8 +313,6 @@ impl World {
             ),
             acknowledging: None,
             failover: None,
-            checkers: Checkers::default(),
-            durability: DurabilityCheck::default(),
             workload: Workload::new(faulty.verify),
             keys,
             clock_bounds,
@@ -362,26 +324,24 @@ impl World {
             undecided: false,
             told_in_full: false,
             transcript: Transcript::new(options.transcript),
-            record: options.record,
             sleepers: BTreeMap::new(),
             targeted_crash: None,
+            raft_states: BTreeMap::new(),
             stops: 0,
             stopping: BTreeMap::new(),
-            ready: Ready::default(),
             steps: 0,
             faults: 0,
             troubled: true,
             lost: None,
             disk_latency_max,
             rots,
-            verifies_reads: options.sabotage.is_none_or(Sabotage::verifies_reads),
             disks: Disks::of_seed(options.seed, rots, options.sabotage.and_then(Sabotage::storage_rule)),
         }
     }
 
     fn live(&mut self) -> Result<(), Violation> {
-        let servers = 1 + self.rng.below(4);
-        let tabs = if servers < 2 { 2 + self.rng.below(2) } else { self.rng.below(3) };
+        let servers = 1 + self.engine.rng.below(4);
+        let tabs = if servers < 2 { 2 + self.engine.rng.below(2) } else { self.engine.rng.below(3) };
         self.start_relays();
         for _ in 0..servers {
             self.newcomer(Kind::Server);
@@ -390,34 +350,34 @@ impl World {
         for _ in 0..tabs {
             self.newcomer(Kind::Tab);
         }
-        while self.members.len() < self.faulty.members_min() {
+        while self.engine.members.len() < self.faulty.members_min() {
             self.newcomer(Kind::Tab);
         }
-        self.faulty.begin(self.members.keys().copied());
+        self.faulty.begin(self.engine.members.keys().copied());
         // Faults begin during founding in some runs, and later in others.
-        let first = self.now + self.rng.between(Duration::from_millis(100), Duration::from_secs(4));
-        self.agenda.plan(first, Due::Fault);
-        self.agenda.plan(self.now + Duration::from_millis(500), Due::Client);
-        self.agenda.plan(self.now + TROUBLE, Due::TroubleOver);
-        let turns = self.keys.begin(self.now, &mut self.rng);
+        let first =
+            self.engine.now + self.engine.rng.between(Duration::from_millis(100), Duration::from_secs(4));
+        self.engine.plan(first, Due::Fault);
+        self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Client);
+        self.engine.plan(self.engine.now + TROUBLE, Due::TroubleOver);
+        let turns = self.keys.begin(self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
-        let end = self.now + TROUBLE + RECOVERY;
-        let mut looked_at = self.now;
-        while let Some((at, due)) = self.agenda.next() {
-            self.now = at;
+        let end = self.engine.now + TROUBLE + RECOVERY;
+        let mut looked_at = self.engine.now;
+        while let Some(due) = self.engine.advance() {
             self.happen(due)?;
             self.steps += 1;
             if self.steps > STEPS_MAX {
                 return Err(Violation::NoRecovery(format!("{STEPS_MAX} steps, and no end in sight")));
             }
-            if !self.troubled && self.now.since(looked_at) > Duration::from_millis(500) {
-                looked_at = self.now;
+            if !self.troubled && self.engine.now.since(looked_at) > Duration::from_millis(500) {
+                looked_at = self.engine.now;
                 match self.what_is_missing()? {
                     None => {
                         self.failover = self.fail_over()?;
                         return self.check_disks().and_then(|()| self.judge());
                     }
-                    Some(missing) if self.now > end => {
+                    Some(missing) if self.engine.now > end => {
                         return Err(Violation::NoRecovery(missing));
                     }
                     Some(_) => {}
@@ -429,7 +389,7 @@ impl World {
 
     /// Checks that the key-value history is linearizable.
     fn judge(&mut self) -> Result<(), Violation> {
-        match self.keys.judge(self.clock_bounds.apart(self.now.since(START))) {
+        match self.keys.judge(self.clock_bounds.apart(self.engine.now.since(START))) {
             Judgement::Linearizable => Ok(()),
             Judgement::Violation(violation) => Err(Violation::NotLinearizable(violation)),
             Judgement::Undecided => {
@@ -441,26 +401,12 @@ impl World {
 
     fn note(&mut self, node: NodeId, text: impl FnOnce() -> String) {
         let name = self.transcript.name(node);
-        self.transcript.line(self.now, || format!("{name}  {}", text()));
-    }
-
-    fn boot_of(&self, node: NodeId) -> u64 {
-        self.members.get(&node).map_or(0, |member| member.boot)
-    }
-
-    fn send(&mut self, from: NodeId, outgoing: Vec<Outgoing>) -> Result<(), Violation> {
-        for Outgoing { to, class, frame } in outgoing {
-            if let Ok(PeerMessage::Raft(message)) = PeerMessage::from_frame(&frame) {
-                self.durability.hear(from, to, &message)?;
-            }
-            self.route(from, to, class, frame);
-        }
-        Ok(())
+        self.transcript.line(self.engine.now, || format!("{name}  {}", text()));
     }
 
     fn recordings(&mut self) -> Vec<Recording> {
         let mut all = Vec::new();
-        for member in self.members.values_mut() {
+        for member in self.engine.members.values_mut() {
             let name = self.transcript.name(member.id);
             let numbered = std::mem::take(&mut member.recordings).into_iter().zip(1..);
             all.extend(
@@ -474,7 +420,7 @@ impl World {
     }
 
     fn frames_ignored(&self) -> u64 {
-        let processes = self.members.values().filter_map(|member| member.process.as_ref());
+        let processes = self.engine.members.values().filter_map(|member| member.process.as_ref());
         processes.map(|process| process.node.frames_ignored()).sum()
     }
 }

@@ -7,6 +7,6 @@ fn the_pinned_run_comes_to_the_same_bytes() {
     let digest = pinned::digest();
     assert!(
         digest == pinned::DIGEST,
-        "the core does something else than before; if that is meant, write \"{digest}\" into proofs/simulator/src/pinned.rs"
+        "the core does something else than before; if that is meant, write \"{digest}\" into proofs/simulation/src/lib.rs"
     );
 }

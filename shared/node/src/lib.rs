@@ -233,6 +233,11 @@ impl Node {
         }
     }
 
+    /// Exposes the consensus core to observers. A driver must not act on it.
+    pub fn raft(&self) -> &raft::Raft {
+        &self.consensus.raft
+    }
+
     /// The replicated state as applied here.
     pub fn state(&self) -> &State {
         self.env.machine.state()

@@ -3,9 +3,7 @@
 use super::history::{History, Judgement};
 use super::version_check::{VersionCheck, number};
 use super::{EXPIRING, KEYS, key};
-use crate::checker::Violation;
 use crate::workload::Call;
-use crate::world::START;
 use base::ids::NodeId;
 use base::rng::Rng;
 use base::time::{Duration, Time};
@@ -14,6 +12,8 @@ use linearizability::{Answer, Condition, Operation, Request};
 use node::api::{Consistency, ErrorCode, Reply, RequestError};
 use node::state_machine::{self, KeyChange, KeyOperation, State, Version};
 use node::{Input, RequestId};
+use simulation::START;
+use simulation::checker::Violation;
 use std::collections::{BTreeMap, BTreeSet};
 
 const WATCHERS: usize = 2;

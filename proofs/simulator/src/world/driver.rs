@@ -1,37 +1,64 @@
-//! Gives inputs to nodes and carries out what they ask for, as every driver does.
+//! The random world around the engine: latencies, clients' replies, the compute pool, and further checks.
 
 use super::{Due, World, lifecycle};
-use crate::checker::Violation;
-use crate::disk::Disk;
 use crate::keys::Clients;
-use crate::member::Member;
 use crate::targeted_crash::RaftState;
-use base::ids::{Hash, NodeId};
-use base::time::{Duration, Time};
+use base::ids::NodeId;
+use base::time::Duration;
 use bytes::Bytes;
-use node::api::Event;
+use node::api::{Reply, RequestError};
 use node::compute::{self, Blocks};
-use node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, ComputeTask, Input, Ready};
-use std::mem;
+use node::storage::StorageError;
+use node::{BlockName, ComputeError, ComputeTask, Input, Outgoing, RelayNotice, RequestId};
+use simulation::checker::Violation;
+use simulation::disk::Disk;
+use simulation::{Engine, Scenario};
 
-impl World {
-    /// One input into one node, and everything that follows from it.
-    pub(super) fn handle(&mut self, node: NodeId, input: Input) -> Result<(), Violation> {
-        let mut ready = mem::take(&mut self.ready);
-        let Some(member) = self.members.get_mut(&node) else { return Ok(()) };
-        let Some(process) = &mut member.process else { return Ok(()) };
+impl Scenario for World {
+    type Event = Due;
+
+    fn engine(&mut self) -> &mut Engine<Due> {
+        &mut self.engine
+    }
+
+    fn receiver(due: &Due) -> Option<NodeId> {
+        match due {
+            Due::Frame { to, .. } | Due::Notification { to, .. } => Some(*to),
+            Due::TaskDone { node, .. } | Due::Connect { node, .. } => Some(*node),
+            Due::Start { .. }
+            | Due::Thaw { .. }
+            | Due::Relay(_)
+            | Due::Fault
+            | Due::Client
+            | Due::Turn(_)
+            | Due::Foreign
+            | Due::GuestsLeave
+            | Due::Stop(_)
+            | Due::TroubleOver => None,
+        }
+    }
+
+    fn event(&mut self, due: Due) -> Result<(), Violation> {
+        self.dispatch(due)
+    }
+
+    fn run_relays(&mut self) -> Result<(), Violation> {
+        self.drain_relays()
+    }
+
+    fn handle(&mut self, node: NodeId, input: Input) -> Result<(), Violation> {
+        if self.engine.process(node).is_none() {
+            return Ok(());
+        }
         let mut told = self.transcript.hears(node, &input);
-        process.handle(self.now, input, &mut ready, member.recordings.last_mut());
+        let Some((ready, seen)) = self.engine.step(node, input) else { return Ok(()) };
         self.transcript.does(node, &ready, &mut told);
-        let seen = process.node.inspect();
-        self.transcript.stands(self.now, node, &seen, told);
+        self.transcript.stands(self.engine.now, node, &seen, told);
         let acknowledges =
             ready.replies.iter().any(|(id, result)| result.is_ok() && !lifecycle::is_stop_request(*id));
-        self.carry_out(node, &mut ready)?;
-        self.ready = ready;
-        let Some(member) = self.members.get_mut(&node) else { return Ok(()) };
-        let Some(process) = &mut member.process else { return Ok(()) };
-        self.checkers.check(node, &seen, &member.disk)?;
+        self.carry_out(node, ready, &seen)?;
+        let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
+        let Some(process) = &member.process else { return Ok(()) };
         self.memory.check(&seen.raft.membership)?;
         if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.state().is_unused()) {
             if !self.relays.reserved.contains(&cluster) {
@@ -42,134 +69,61 @@ impl World {
             }
         }
         let after = RaftState::of(&seen);
-        let before = mem::replace(&mut process.raft_state, after);
+        let before = self.raft_states.insert(node, after).unwrap_or(after);
         self.strike(node, before, after);
         Ok(())
     }
 
-    fn carry_out(&mut self, node: NodeId, ready: &mut Ready) -> Result<(), Violation> {
-        let Ready {
-            send_now,
-            persist,
-            send_after_persist,
-            to_relay,
-            blocks,
-            compute,
-            // Cancellation is best effort: the task may have finished already.
-            call_off: _,
-            replies,
-            events,
-            deadline,
-        } = mem::take(ready);
-        let boot = self.boot_of(node);
-        self.send(node, send_now)?;
-        match persist {
-            None => self.send(node, send_after_persist)?,
-            Some(persist) => {
-                let latency = self.disk_latency();
-                let Some(member) = self.members.get_mut(&node) else { return Ok(()) };
-                let Some(process) = &mut member.process else { return Ok(()) };
-                let sequence = persist.sequence;
-                let at = process.syncs.write(self.now, latency);
-                process.held.insert(sequence, send_after_persist);
-                member.disk.write(persist);
-                self.agenda.plan(at, Due::Synced { node, boot, sequence });
-            }
+    fn route(&mut self, from: NodeId, Outgoing { to, class, frame }: Outgoing) {
+        let Some(seated) = self.relays.seated(from) else { return };
+        if let Some(broker) = self.relays.broker_of(seated) {
+            broker.route(seated.connection, to, class, frame);
         }
-        for notice in to_relay {
-            self.notice(node, notice);
+    }
+
+    fn notice(&mut self, node: NodeId, notice: RelayNotice) {
+        self.notify_relay(node, notice);
+    }
+
+    fn compute(&mut self, node: NodeId, task: ComputeTask) {
+        let at =
+            self.engine.now + self.engine.rng.between(Duration::from_millis(1), Duration::from_millis(120));
+        self.engine.plan(at, Due::TaskDone { node, boot: self.engine.boot_of(node), task });
+    }
+
+    fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) -> Result<(), Violation> {
+        if lifecycle::is_stop_request(id) {
+            self.engine.plan(self.engine.now, Due::Stop(id));
+        } else if Clients::is_ours(id) {
+            let turn = self.keys.answer(self.engine.now, id, result, &mut self.engine.rng)?;
+            self.take_turns(turn);
+        } else if let Some(call) = self.workload.answer(id, result)? {
+            self.call(call);
         }
-        for operation in blocks {
-            let mut refused = false;
-            if let Some(Member { disk, full_until, .. }) = self.members.get_mut(&node) {
-                // In order, however late the answers come.
-                match &operation {
-                    BlockOp::Put { .. } if *full_until > self.now => refused = true,
-                    // A failure is reported when the operation completes.
-                    BlockOp::Put { name, bytes, .. } => drop(disk.put(*name, bytes.clone())),
-                    BlockOp::Delete { names } => names.iter().for_each(|name| disk.delete_block(*name)),
-                    BlockOp::Get { .. } => {}
-                }
-            }
-            let at = self.now + self.disk_latency();
-            self.agenda.plan(at, Due::BlockDone { node, boot, operation, refused });
-        }
-        for task in compute {
-            let at = self.now + self.rng.between(Duration::from_millis(1), Duration::from_millis(120));
-            self.agenda.plan(at, Due::TaskDone { node, boot, task });
-        }
-        for (id, result) in replies {
-            if lifecycle::is_stop_request(id) {
-                self.agenda.plan(self.now, Due::Stop(id));
-            } else if Clients::is_ours(id) {
-                let turn = self.keys.answer(self.now, id, result, &mut self.rng)?;
-                self.take_turns(turn);
-            } else if let Some(call) = self.workload.answer(id, result)? {
-                self.call(call);
-            }
-        }
-        for event in events {
-            if let Event::Fatal(message) = event {
-                return Err(Violation::Fatal { node, message });
-            }
-        }
-        self.plan_deadline(node, boot, deadline.map(|deadline| deadline.at));
         Ok(())
     }
 
-    fn disk_latency(&mut self) -> Duration {
-        let usual = self.rng.between(Duration::from_micros(100), self.disk_latency_max);
-        if self.rng.below(40) == 0 { usual * 20 } else { usual }
+    fn disk_latency(&mut self, _: NodeId) -> Duration {
+        let usual = self.engine.rng.between(Duration::from_micros(100), self.disk_latency_max);
+        if self.engine.rng.below(40) == 0 { usual * 20 } else { usual }
     }
 
-    fn plan_deadline(&mut self, node: NodeId, boot: u64, at: Option<Time>) {
-        let Some(member) = self.members.get_mut(&node) else { return };
-        let (Some(process), Some(at)) = (&mut member.process, at) else { return };
-        process.deadline += 1;
-        let number = process.deadline;
-        let at = process.clock.when(at);
-        // Time must advance, or an overdue deadline would loop forever.
-        let at = at.max(self.now + Duration::from_micros(50));
-        self.agenda.plan(at, Due::Deadline { node, boot, number });
+    fn disk_failed(&mut self, node: NodeId, error: &StorageError) {
+        self.faults += 1;
+        self.note(node, || format!("stops: {error}"));
+        let down = self.engine.rng.between(Duration::from_millis(5), Duration::from_secs(1));
+        self.crash(node, down);
     }
+}
 
-    pub(super) fn block_done(
-        &mut self,
-        node: NodeId,
-        operation: BlockOp,
-        refused: bool,
-    ) -> Result<(), Violation> {
-        let verify = self.verifies_reads;
-        let Some(member) = self.members.get_mut(&node) else { return Ok(()) };
-        let disk = &mut member.disk;
-        let (ticket, result) = match operation {
-            BlockOp::Put { ticket, .. } if refused => (ticket, Err(BlockError::Full)),
-            BlockOp::Put { ticket, name, bytes } if !name.is_of(Hash::of(&bytes)) => {
-                (ticket, Err(BlockError::Damaged))
-            }
-            BlockOp::Put { ticket, name, .. } => {
-                (ticket, disk.sync_block(name).map(|()| BlockOutcome::Stored))
-            }
-            BlockOp::Get { ticket, name, offset, bytes_max } => (
-                ticket,
-                disk.read(name, verify && offset == 0).map(|block| {
-                    let start = (offset as usize).min(block.len());
-                    let end = start.saturating_add(bytes_max as usize).min(block.len());
-                    BlockOutcome::Data { bytes: block.slice(start..end), total: block.len() as u64 }
-                }),
-            ),
-            BlockOp::Delete { .. } => return Ok(()),
-        };
-        self.handle(node, Input::Block { ticket, result })
-    }
-
+impl World {
     pub(super) fn task_done(&mut self, node: NodeId, task: ComputeTask) -> Result<(), Violation> {
-        let now = self.now;
-        let Some(member) = self.members.get_mut(&node) else { return Ok(()) };
+        let now = self.engine.now;
+        let Some(member) = self.engine.members.get_mut(&node) else { return Ok(()) };
         let Some(process) = &member.process else { return Ok(()) };
         let now = process.clock.read(now);
-        let is_full = member.full_until > self.now;
-        let mut desk = TaskBlocks { disk: &mut member.disk, verify: self.verifies_reads, is_full };
+        let is_full = member.full_until > self.engine.now;
+        let mut desk = TaskBlocks { disk: &mut member.disk, verify: self.engine.verifies_reads, is_full };
         let (function, inputs, clock) = (&task.function, &task.inputs, || now);
         let result = match self.faulty.counter_of(node) {
             None => compute::run(function, inputs, &mut desk, &clock),

@@ -1,9 +1,10 @@
 //! The last step of a run with several relays: the leader's machine dies in a healthy cluster, and another leader must be ready soon.
 
 use super::World;
-use crate::checker::Violation;
 use base::ids::NodeId;
 use base::time::Duration;
+use simulation::Scenario;
+use simulation::checker::Violation;
 
 const FAILOVER_MAX: Duration = Duration::from_millis(500);
 
@@ -13,35 +14,39 @@ const DISK_LATENCY_MAX: Duration = Duration::from_millis(2);
 impl World {
     /// Returns how long the cluster could not write, or `None` if this run's cluster is not meant to survive that.
     pub(super) fn fail_over(&mut self) -> Result<Option<Duration>, Violation> {
-        let Some((leader, relay)) = self.leader().and_then(|node| Some((node, self.members[&node].host?)))
+        let Some((leader, relay)) =
+            self.leader().and_then(|node| Some((node, self.engine.members[&node].host?)))
         else {
             return Ok(None);
         };
-        let Some(process) = &self.members[&leader].process else { return Ok(None) };
+        let Some(process) = &self.engine.members[&leader].process else { return Ok(None) };
         let raft = process.node.inspect().raft;
-        let survives =
-            |voter: &&NodeId| self.members.get(*voter).is_some_and(|member| member.host != Some(relay));
+        let survives = |voter: &&NodeId| {
+            self.engine.members.get(*voter).is_some_and(|member| member.host != Some(relay))
+        };
         let voters = &raft.membership.voters;
         if voters.iter().filter(survives).count() <= voters.len() / 2
             || self.disk_latency_max > DISK_LATENCY_MAX
-            || self.relays.stalled.values().any(|until| *until > self.now)
+            || self.relays.stalled.values().any(|until| *until > self.engine.now)
             // A lease has to run out first.
-            || self.config.raft.lease_reads
+            || self.engine.config.raft.lease_reads
         {
             return Ok(None);
         }
-        let since = self.now;
+        let since = self.engine.now;
         self.transcript.line(since, || format!("-- the leader's relay, {relay}, is killed"));
         self.kill_relay(relay, Duration::from_secs(60), false);
-        while let Some((at, due)) = self.agenda.next() {
-            self.now = at;
+        while let Some(due) = self.engine.advance() {
             self.happen(due)?;
-            let mut nodes =
-                self.members.values().filter_map(|member| Some(member.process.as_ref()?.node.inspect()));
+            let mut nodes = self
+                .engine
+                .members
+                .values()
+                .filter_map(|member| Some(member.process.as_ref()?.node.inspect()));
             if nodes.any(|node| node.raft.is_leader() && node.raft.ready) {
-                return Ok(Some(at.since(since)));
+                return Ok(Some(self.engine.now.since(since)));
             }
-            if at.since(since) >= FAILOVER_MAX {
+            if self.engine.now.since(since) >= FAILOVER_MAX {
                 break;
             }
         }

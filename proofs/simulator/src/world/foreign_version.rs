@@ -2,13 +2,14 @@
 //! or stall because of it.
 
 use super::{Due, World};
-use crate::checker::Violation;
 use base::ids::{NodeId, RoomName};
 use base::time::Duration;
 use bytes::Bytes;
 use node::Outgoing;
 use node::wire::PEER_VERSION;
 use node::wire::session::{Claim, Class, Frame, Kind, Profile};
+use simulation::Scenario;
+use simulation::checker::Violation;
 
 impl World {
     pub(super) fn foreign_joins(&mut self) {
@@ -16,11 +17,11 @@ impl World {
         if self.foreign.is_some() || !self.is_kept() {
             return;
         }
-        let node = NodeId::random(&mut self.rng);
+        let node = NodeId::random(&mut self.engine.rng);
         self.transcript.meet(node, &Profile::new(self.transcript.next_name(), Kind::Tab));
-        self.relays.start_client(node, None, self.now);
+        self.relays.start_client(node, None, self.engine.now);
         self.foreign = Some(node);
-        self.agenda.plan(self.now, Due::Foreign);
+        self.engine.plan(self.engine.now, Due::Foreign);
     }
 
     pub(super) fn foreign_speaks(&mut self) -> Result<(), Violation> {
@@ -33,8 +34,9 @@ impl World {
                 Profile { reserves: true, ..Profile::new(self.transcript.name(foreign), Kind::Tab) };
             let _tries_again_next_time = self.admit(foreign, Claim::Member(cluster), profile);
         }
-        let next = self.now + self.rng.between(Duration::from_millis(50), Duration::from_millis(1_500));
-        self.agenda.plan(next, Due::Foreign);
+        let next = self.engine.now
+            + self.engine.rng.between(Duration::from_millis(50), Duration::from_millis(1_500));
+        self.engine.plan(next, Due::Foreign);
         let others = self.network.connected().into_iter().filter(|node| *node != foreign);
         let outgoing = others.collect::<Vec<_>>().into_iter().map(|to| {
             let frame = Frame { head: self.strange_head(), bulk: Bytes::new() };
@@ -46,12 +48,12 @@ impl World {
 
     fn strange_head(&mut self) -> Bytes {
         // The version byte is followed by the message kind. Known kinds are 0 (Raft) to 4.
-        let start = match self.rng.below(3) {
-            0 => vec![PEER_VERSION + 1, self.rng.below(8) as u8],
-            1 => vec![PEER_VERSION, 5 + self.rng.below(100) as u8],
+        let start = match self.engine.rng.below(3) {
+            0 => vec![PEER_VERSION + 1, self.engine.rng.below(8) as u8],
+            1 => vec![PEER_VERSION, 5 + self.engine.rng.below(100) as u8],
             _ => vec![PEER_VERSION, 0, 120],
         };
-        let rest = self.rng.below(20);
-        start.into_iter().chain((0..rest).map(|_| self.rng.next_u64() as u8)).collect()
+        let rest = self.engine.rng.below(20);
+        start.into_iter().chain((0..rest).map(|_| self.engine.rng.next_u64() as u8)).collect()
     }
 }

@@ -1,69 +1,35 @@
 //! Suspends and resumes processes, as browsers do with tabs.
 
 use super::{Due, Sleep, World};
-use crate::checker::Violation;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Duration;
 use node::Input;
+use simulation::Scenario;
+use simulation::checker::Violation;
 
 impl World {
     /// A second freeze may make a sleep longer, never shorter.
     pub(super) fn freeze(&mut self, node: NodeId, time: Duration, stops_clock: bool) {
-        if !self.members.get(&node).is_some_and(|member| member.is_up()) {
+        if !self.engine.members.get(&node).is_some_and(|member| member.is_up()) {
             return;
         }
-        let until = self.now + time;
-        let since = self.now;
-        let sleep = (self.sleepers.entry(node)).or_insert_with(|| Sleep {
-            stops_clock,
-            since,
-            until,
-            missed: Vec::new(),
-        });
+        let until = self.engine.now + time;
+        let since = self.engine.now;
+        let sleep = self.sleepers.entry(node).or_insert(Sleep { stops_clock, since, until });
+        self.engine.frozen.entry(node).or_default();
         sleep.until = sleep.until.max(until);
-        self.agenda.plan(until, Due::Thaw { node });
-    }
-
-    /// Defers the events of a frozen process. They keep their order, as they would in its sockets and queues.
-    pub(super) fn unless_frozen(&mut self, due: Due) -> Option<Due> {
-        let node = match &due {
-            Due::Frame { to, .. } | Due::Notification { to, .. } => *to,
-            Due::Input { node, .. }
-            | Due::Deadline { node, .. }
-            | Due::Synced { node, .. }
-            | Due::BlockDone { node, .. }
-            | Due::TaskDone { node, .. }
-            | Due::Connect { node, .. } => *node,
-            Due::Start { .. }
-            | Due::Thaw { .. }
-            | Due::Relay(_)
-            | Due::Fault
-            | Due::Client
-            | Due::Turn(_)
-            | Due::Foreign
-            | Due::GuestsLeave
-            | Due::Stop(_)
-            | Due::TroubleOver => {
-                return Some(due);
-            }
-        };
-        match self.sleepers.get_mut(&node) {
-            None => Some(due),
-            Some(sleep) => {
-                sleep.missed.push(due);
-                None
-            }
-        }
+        self.engine.plan(until, Due::Thaw { node });
     }
 
     pub(super) fn thaw(&mut self, node: NodeId) -> Result<(), Violation> {
-        if self.sleepers.get(&node).is_none_or(|sleep| sleep.until > self.now) {
+        if self.sleepers.get(&node).is_none_or(|sleep| sleep.until > self.engine.now) {
             return Ok(());
         }
         let Some(sleep) = self.sleepers.remove(&node) else { return Ok(()) };
-        let slept = self.now.since(sleep.since);
-        let process = self.members.get_mut(&node).and_then(|member| member.process.as_mut());
+        let deferred = self.engine.frozen.remove(&node).unwrap_or_default();
+        let slept = self.engine.now.since(sleep.since);
+        let process = self.engine.members.get_mut(&node).and_then(|member| member.process.as_mut());
         if let Some(process) = process.filter(|_| sleep.stops_clock) {
             process.clock.slept(slept);
             self.clock_bounds.slept(slept);
@@ -73,11 +39,11 @@ impl World {
         if slept >= limits::SUSPENSION_MIN && is_noticed {
             self.handle(node, Input::Woke)?;
         }
-        sleep.missed.into_iter().try_for_each(|due| self.happen(due))
+        deferred.into_iter().try_for_each(|due| self.happen(due))
     }
 
     pub(super) fn thaw_all(&mut self) -> Result<(), Violation> {
-        self.sleepers.values_mut().for_each(|sleep| sleep.until = self.now);
+        self.sleepers.values_mut().for_each(|sleep| sleep.until = self.engine.now);
         let nodes: Vec<NodeId> = self.sleepers.keys().copied().collect();
         nodes.into_iter().try_for_each(|node| self.thaw(node))
     }

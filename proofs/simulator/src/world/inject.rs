@@ -4,13 +4,13 @@ use super::mesh::RelayEvent;
 use super::recovery::blocks;
 use super::{Due, World};
 use crate::faults::Fault;
-use crate::member::Member;
 use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Duration;
 use node::wire::session::Kind;
 use node::{BlockName, Input};
+use simulation::member::Member;
 
 /// More than this many members would only make runs slow.
 const MEMBERS_MAX: usize = 7;
@@ -18,12 +18,11 @@ const MEMBERS_MAX: usize = 7;
 impl World {
     /// The process dies, and the relay notices.
     pub(super) fn kill(&mut self, node: NodeId) {
-        let Some(member) = self.members.get_mut(&node).filter(|member| member.is_up()) else { return };
-        member.crash(&mut self.rng);
-        member.boot += 1;
+        let Some((member, rng)) = self.engine.kill(node) else { return };
+        member.disk.crash(rng);
         self.sleepers.remove(&node);
         self.workload.lost(node);
-        let turns = self.keys.lost(node, self.now, &mut self.rng);
+        let turns = self.keys.lost(node, self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
         self.hang_up(node).into_iter().for_each(|seated| self.leave(seated, false));
     }
@@ -32,14 +31,15 @@ impl World {
         if !self.troubled {
             return;
         }
-        let nodes: Vec<NodeId> = self.members.keys().copied().collect();
-        let fault = Fault::draw(&nodes, &mut self.rng);
+        let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
+        let fault = Fault::draw(&nodes, &mut self.engine.rng);
         // Other faults would disrupt a series of targeted crashes.
         let pause_max = if matches!(fault, Fault::TargetedCrash(_)) { 6_000 } else { 1_500 };
-        let next = self.now + self.rng.between(Duration::from_millis(20), Duration::from_millis(pause_max));
-        self.agenda.plan(next, Due::Fault);
+        let next = self.engine.now
+            + self.engine.rng.between(Duration::from_millis(20), Duration::from_millis(pause_max));
+        self.engine.plan(next, Due::Fault);
         self.faults += 1;
-        self.transcript.line(self.now, || format!("-- {fault:?}"));
+        self.transcript.line(self.engine.now, || format!("-- {fault:?}"));
         self.close_tabs();
         match fault {
             Fault::Crash { node, down } => self.crash(node, down),
@@ -53,11 +53,11 @@ impl World {
             }
             // Leases assume that clocks keep running.
             Fault::Freeze { node, time, stops_clock } => {
-                self.freeze(node, time, stops_clock && !self.config.raft.lease_reads);
+                self.freeze(node, time, stops_clock && !self.engine.config.raft.lease_reads);
             }
             Fault::SetClock { node } => {
-                if let Some(member) = self.members.get_mut(&node) {
-                    self.clock_bounds.step(&mut member.clock, &mut self.rng);
+                if let Some(member) = self.engine.members.get_mut(&node) {
+                    self.clock_bounds.step(&mut member.clock, &mut self.engine.rng);
                 }
             }
             Fault::Disconnect { node, time } => self.disconnect(node, time),
@@ -67,8 +67,8 @@ impl World {
             Fault::Weather(weather) => self.network.weather = weather,
             Fault::Rot { node } => self.rot(node),
             Fault::Full { node, time } => {
-                if let Some(member) = self.members.get_mut(&node) {
-                    member.full_until = self.now + time;
+                if let Some(member) = self.engine.members.get_mut(&node) {
+                    member.full_until = self.engine.now + time;
                     self.workload.had_full_disks = true;
                 }
             }
@@ -92,14 +92,14 @@ impl World {
         let Some(seated) = self.relays.seated(node) else { return };
         if self.relays.are_several() && self.relays.rng.below(2) == 0 {
             self.relays.half_open.push((node, seated));
-            self.agenda.plan(self.now + limits::SILENCE_MAX, Due::Relay(RelayEvent::TimedOut(seated)));
+            self.engine.plan(self.engine.now + limits::SILENCE_MAX, Due::Relay(RelayEvent::TimedOut(seated)));
             return self.lose_connection(node, None);
         }
         self.hang_up(node);
         self.leave(seated, true);
-        let boot = self.boot_of(node);
-        self.agenda.plan(self.now, Due::Input { node, boot, input: Input::Disconnected });
-        self.agenda.plan(self.now + time, Due::Connect { node, boot });
+        let boot = self.engine.boot_of(node);
+        self.engine.plan_input(self.engine.now, node, Input::Disconnected);
+        self.engine.plan(self.engine.now + time, Due::Connect { node, boot });
     }
 
     /// Crashes `node` if its last transition triggers the pending targeted crash.
@@ -107,19 +107,20 @@ impl World {
         let Some(crash) = self.targeted_crash.take_if(|crash| crash.strikes(before, after)) else { return };
         self.faults += 1;
         self.note(node, || format!("dies in an {crash:?}"));
-        let victims = if crash.is_power_cut() { self.members.keys().copied().collect() } else { vec![node] };
+        let victims =
+            if crash.is_power_cut() { self.engine.members.keys().copied().collect() } else { vec![node] };
         for victim in victims {
-            let down = crash.down(&mut self.rng);
+            let down = crash.down(&mut self.engine.rng);
             self.crash(victim, down);
         }
         if let Some(fallen) = crash.fallen() {
-            self.agenda.plan(self.now, Due::Start { node: fallen });
+            self.engine.plan(self.engine.now, Due::Start { node: fallen });
         }
-        self.targeted_crash = crash.next(node, &mut self.rng);
+        self.targeted_crash = crash.next(node, &mut self.engine.rng);
     }
 
     fn partition(&mut self, group: &[NodeId], one_way: bool) {
-        let nodes: Vec<NodeId> = self.members.keys().copied().collect();
+        let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
         for &inside in group {
             for &outside in nodes.iter().filter(|node| !group.contains(node)) {
                 self.network.cut(inside, outside);
@@ -131,7 +132,7 @@ impl World {
     }
 
     fn join(&mut self, kind: Kind) {
-        if self.members.values().filter(|member| !member.is_guest()).count() < MEMBERS_MAX {
+        if self.engine.members.values().filter(|member| !member.is_guest()).count() < MEMBERS_MAX {
             self.newcomer(kind);
         }
     }
@@ -140,23 +141,23 @@ impl World {
     /// wipes its disk and adds it as a new member.
     pub(super) fn start_over(&mut self, node: NodeId) {
         self.note(node, || "belongs to a cluster that was never founded, and starts over".to_owned());
-        let Some(kind) = self.members.get(&node).map(|member| member.profile.kind) else { return };
+        let Some(kind) = self.engine.members.get(&node).map(|member| member.profile.kind) else { return };
         self.kill(node);
-        self.members.remove(&node);
+        self.engine.members.remove(&node);
         self.newcomer(kind);
     }
 
     /// A disk is lost, and its member with it.
     fn replace(&mut self, node: NodeId) {
-        let has_disk = self.members.get(&node).filter(|member| member.profile.durable);
+        let has_disk = self.engine.members.get(&node).filter(|member| member.profile.durable);
         let Some(kind) = has_disk.map(|member| member.profile.kind) else { return };
-        if self.lost.is_some() || self.members.len() < 4 || !self.can_spare(node) {
+        if self.lost.is_some() || self.engine.members.len() < 4 || !self.can_spare(node) {
             return;
         }
         self.lost = Some(node);
         self.note(node, || "loses its disk".to_owned());
         self.kill(node);
-        self.members.remove(&node);
+        self.engine.members.remove(&node);
         self.newcomer(kind);
     }
 
@@ -165,17 +166,19 @@ impl World {
         if !self.rots {
             return;
         }
-        let others: Vec<&Member> = self.members.values().filter(|member| member.id != node).collect();
-        let Some(member) = self.members.get(&node) else { return };
+        let others: Vec<&Member> = self.engine.members.values().filter(|member| member.id != node).collect();
+        let Some(member) = self.engine.members.get(&node) else { return };
         let may_rot = |name: &BlockName| match name {
             BlockName::Content(hash) => others.iter().any(|other| other.keeps(hash)),
             BlockName::Partial(_) | BlockName::Receipt(_) => true,
         };
         let names: Vec<BlockName> = member.disk.names().filter(may_rot).collect();
-        for _ in 0..1 + self.rng.below(8).min(names.len() as u64) {
-            let Some(name) = names.get(self.rng.below(names.len().max(1) as u64) as usize) else { return };
-            if let Some(member) = self.members.get_mut(&node) {
-                member.disk.rot(*name, &mut self.rng);
+        for _ in 0..1 + self.engine.rng.below(8).min(names.len() as u64) {
+            let Some(name) = names.get(self.engine.rng.below(names.len().max(1) as u64) as usize) else {
+                return;
+            };
+            if let Some(member) = self.engine.members.get_mut(&node) {
+                member.disk.rot(*name, &mut self.engine.rng);
             }
         }
     }
@@ -183,14 +186,15 @@ impl World {
     /// Whether losing this disk is within the guarantees: no member is down, both halves of every possible
     /// configuration keep a majority, and no block loses its only copy, as it could just after the cluster has grown.
     fn can_spare(&self, node: NodeId) -> bool {
-        let stays = |voter: &&NodeId| **voter != node && self.members.contains_key(*voter);
-        let others = || self.members.values().filter(|member| member.id != node);
-        let states = self.members.values().filter_map(|member| Some(member.process.as_ref()?.node.state()));
+        let stays = |voter: &&NodeId| **voter != node && self.engine.members.contains_key(*voter);
+        let others = || self.engine.members.values().filter(|member| member.id != node);
+        let states =
+            self.engine.members.values().filter_map(|member| Some(member.process.as_ref()?.node.state()));
         let stored = states.flat_map(blocks).map(|block| block.hash);
         if !self.workload.blocks().chain(stored).all(|hash| others().any(|member| member.keeps(&hash))) {
             return false;
         }
-        self.members.values().all(|member| {
+        self.engine.members.values().all(|member| {
             let Some(process) = &member.process else { return false };
             let membership = process.node.inspect().raft.membership;
             [&membership.voters, &membership.outgoing]
@@ -200,7 +204,7 @@ impl World {
     }
 
     pub(super) fn leader(&self) -> Option<NodeId> {
-        self.members.values().find_map(|member| {
+        self.engine.members.values().find_map(|member| {
             let process = member.process.as_ref()?;
             process.node.inspect().raft.is_leader().then_some(member.id)
         })

@@ -1,8 +1,6 @@
 //! The lifecycle of members: joining, crashing and shutting down, and invited groups that leave with their disks.
 
 use super::{Due, World, recovery::blocks};
-use crate::disk::Disk;
-use crate::member::Member;
 use crate::workload::Call;
 use base::ids::{Hash, NodeId};
 use base::time::Duration;
@@ -11,17 +9,19 @@ use node::program::Program;
 use node::state_machine::JobState;
 use node::wire::session::{Eligibility, Kind, Profile};
 use node::{Input, RequestId};
+use simulation::disk::Disk;
+use simulation::member::Member;
 
 impl World {
     pub(super) fn newcomer(&mut self, kind: Kind) {
-        let soon = self.rng.between(Duration::ZERO, Duration::from_millis(300));
+        let soon = self.engine.rng.between(Duration::ZERO, Duration::from_millis(300));
         self.join_after(soon, kind, Eligibility::AtOnce);
     }
 
     pub(super) fn join_after(&mut self, delay: Duration, kind: Kind, eligibility: Eligibility) {
-        let id = NodeId::random(&mut self.rng);
-        let domain = self.rng.next_u64();
-        let clock = self.clock_bounds.clock(&mut self.rng);
+        let id = NodeId::random(&mut self.engine.rng);
+        let domain = self.engine.rng.next_u64();
+        let clock = self.clock_bounds.clock(&mut self.engine.rng);
         let name = self.transcript.next_name();
         let durable = eligibility == Eligibility::Never || self.memory.gives_disk(id, kind);
         // A tab without storage always loads the current version from the relay.
@@ -37,8 +37,8 @@ impl World {
         };
         self.transcript.meet(id, &profile);
         let disk = if durable { self.disks.disk_of(kind) } else { Disk::default() };
-        self.members.insert(id, Member::new(id, profile, clock, disk));
-        self.agenda.plan(self.now + delay, Due::Start { node: id });
+        self.engine.members.insert(id, Member::new(id, profile, clock, disk));
+        self.engine.plan(self.engine.now + delay, Due::Start { node: id });
     }
 
     /// With several relays, each runs one of the first servers, and the first relay sometimes two more.
@@ -49,21 +49,21 @@ impl World {
         let extra = if self.relays.rng.below(4) == 0 { 2 } else { 0 };
         (0..extra).for_each(|_| self.newcomer(Kind::Server));
         let hosts = std::iter::repeat_n(0, extra).chain(0..self.relays.all.len());
-        for (member, relay) in self.members.values_mut().zip(hosts) {
+        for (member, relay) in self.engine.members.values_mut().zip(hosts) {
             (member.host, member.profile.domain) = (Some(relay), relay as u64 + 1);
         }
     }
 
     /// Crashes a process and restarts it after `down`. Members without a disk are spared while others depend on them.
     pub(super) fn crash(&mut self, node: NodeId, down: Duration) {
-        let Some(member) = self.members.get(&node).filter(|member| member.is_up()) else { return };
+        let Some(member) = self.engine.members.get(&node).filter(|member| member.is_up()) else { return };
         let (kind, durable) = (member.profile.kind, member.profile.durable);
         if durable {
             self.kill(node);
-            self.agenda.plan(self.now + down, Due::Start { node });
+            self.engine.plan(self.engine.now + down, Due::Start { node });
         } else if self.memory.is_expendable || self.is_unheard(node) {
             self.kill(node);
-            self.members.remove(&node);
+            self.engine.members.remove(&node);
             self.join_after(down, kind, Eligibility::AtOnce);
         }
     }
@@ -71,8 +71,8 @@ impl World {
     /// Whether the node is the only member of its cluster, and no request has been acknowledged.
     fn is_unheard(&self, node: NodeId) -> bool {
         let cluster = |member: &Member| member.disk.issued_cluster();
-        let own = self.members.get(&node).and_then(cluster);
-        let is_alone = self.members.values().all(|other| other.id == node || cluster(other) != own);
+        let own = self.engine.members.get(&node).and_then(cluster);
+        let is_alone = self.engine.members.values().all(|other| other.id == node || cluster(other) != own);
         // The relays would wait minutes for a member that they did not see leave.
         let is_connected = self.network.connection_of(node).is_some();
         own.is_some() && is_connected && is_alone && self.workload.acknowledged + self.keys.answered == 0
@@ -81,7 +81,7 @@ impl World {
     /// Occasionally closes all tabs without a disk.
     pub(super) fn close_tabs(&mut self) {
         if self.memory.are_closed() {
-            let tabs = self.members.keys().copied().filter(|node| self.memory.contains(*node));
+            let tabs = self.engine.members.keys().copied().filter(|node| self.memory.contains(*node));
             for tab in tabs.collect::<Vec<NodeId>>() {
                 self.note(tab, || "is closed".to_owned());
                 self.crash(tab, Duration::from_millis(500));
@@ -104,16 +104,17 @@ impl World {
                     && !process.node.state().jobs.values().any(|job| is_running(&job.state))
             })
         };
-        let states = self.members.values().filter_map(|member| Some(member.process.as_ref()?.node.state()));
+        let states =
+            self.engine.members.values().filter_map(|member| Some(member.process.as_ref()?.node.state()));
         let mut promised = self.workload.blocks().chain(states.flat_map(blocks).map(|block| block.hash));
-        if self.members.values().all(has_settled) && promised.all(|hash| self.is_on_disk(&hash)) {
+        if self.engine.members.values().all(has_settled) && promised.all(|hash| self.is_on_disk(&hash)) {
             self.memory.is_expendable = true;
-            self.transcript.line(self.now, || "-- disks have all that was promised".to_owned());
+            self.transcript.line(self.engine.now, || "-- disks have all that was promised".to_owned());
         }
     }
 
     pub(super) fn is_on_disk(&self, hash: &Hash) -> bool {
-        self.members.values().any(|member| member.keeps(hash))
+        self.engine.members.values().any(|member| member.keeps(hash))
     }
 
     /// Adds a group of invited members to an established room, one group at a time.
@@ -125,19 +126,19 @@ impl World {
             let kind = if number % 2 == 0 { Kind::Server } else { Kind::Tab };
             self.join_after(Duration::ZERO, kind, Eligibility::Never);
         }
-        self.agenda.plan(self.now + stay, Due::GuestsLeave);
+        self.engine.plan(self.engine.now + stay, Due::GuestsLeave);
     }
 
     pub(super) fn guests_leave(&mut self) {
         for guest in self.guests() {
             self.note(guest, || "goes home".to_owned());
             self.kill(guest);
-            self.members.remove(&guest);
+            self.engine.members.remove(&guest);
         }
     }
 
     fn guests(&self) -> Vec<NodeId> {
-        (self.members.values()).filter(|member| member.is_guest()).map(|member| member.id).collect()
+        (self.engine.members.values()).filter(|member| member.is_guest()).map(|member| member.id).collect()
     }
 }
 
@@ -162,7 +163,7 @@ impl World {
     pub(super) fn stop_together(&mut self, nodes: Vec<NodeId>, returns: bool, down: Duration) {
         for node in nodes {
             let Some(boot) =
-                self.members.get(&node).filter(|member| member.is_up()).map(|member| member.boot)
+                self.engine.members.get(&node).filter(|member| member.is_up()).map(|member| member.boot)
             else {
                 continue;
             };
@@ -170,17 +171,17 @@ impl World {
             self.stops += 1;
             self.stopping.insert(id, Stop { node, boot, down });
             self.call(Call { node, input: Input::request(id, Request::Leave { returns }) });
-            self.agenda.plan(self.now + LEAVE_TIMEOUT, Due::Stop(id));
+            self.engine.plan(self.engine.now + LEAVE_TIMEOUT, Due::Stop(id));
         }
     }
 
     pub(super) fn stop(&mut self, id: RequestId) {
         let Some(Stop { node, boot, down }) = self.stopping.remove(&id) else { return };
-        if self.boot_of(node) == boot {
+        if self.engine.boot_of(node) == boot {
             self.crash(node, down);
         }
         // A tab that others depend on is not closed after all.
-        if self.boot_of(node) == boot && self.members.get(&node).is_some_and(Member::is_up) {
+        if self.engine.boot_of(node) == boot && self.engine.members.get(&node).is_some_and(Member::is_up) {
             self.call(Call { node, input: Input::Leaving(false) });
         }
     }

@@ -1,19 +1,19 @@
 //! The life of the relays: their disks, their links, and what goes wrong with both.
 
 use super::{Due, World};
-use crate::checker::Violation;
 use crate::relays::{End, Output, RelayLink, Seated};
 use base::ids::{NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
 use broker::{Broker, Message, Records, TICK};
 use node::wire::session::{Class, Frame, Kind};
+use simulation::checker::Violation;
 use std::collections::BTreeMap;
 
 /// The head of a frame that a relay has made up.
 pub(super) const FORGED: &[u8] = b"forged";
 
-pub(super) enum RelayEvent {
+pub(crate) enum RelayEvent {
     Tick,
     Fault,
     Start {
@@ -94,7 +94,7 @@ impl World {
     }
 
     fn plan(&mut self, delay: Duration, event: RelayEvent) {
-        self.agenda.plan(self.now + delay, Due::Relay(event));
+        self.engine.plan(self.engine.now + delay, Due::Relay(event));
     }
 
     fn draw_millis(&mut self, low: u64, high: u64) -> Duration {
@@ -123,10 +123,10 @@ impl World {
     fn start_relay(&mut self, index: usize) {
         let relay = &mut self.relays.all[index];
         if relay.broker.is_none() {
-            let mut broker = Broker::new(relay.config.clone(), relay.disk.clone(), self.now);
+            let mut broker = Broker::new(relay.config.clone(), relay.disk.clone(), self.engine.now);
             broker.set_address(Some(index.to_string()), None);
             relay.broker = Some(broker);
-            self.transcript.line(self.now, || format!("-- relay {index} starts"));
+            self.transcript.line(self.engine.now, || format!("-- relay {index} starts"));
         }
     }
 
@@ -135,7 +135,7 @@ impl World {
         for index in 0..self.relays.all.len() {
             let relay = &mut self.relays.all[index];
             let Some(broker) = &mut relay.broker else { continue };
-            broker.tick(self.now);
+            broker.tick(self.engine.now);
             let addresses = [relay.config.join.clone(), broker.unlinked()].concat();
             addresses
                 .iter()
@@ -146,7 +146,7 @@ impl World {
 
     fn dial(&mut self, from: usize, to: usize) {
         if self.relays.all[to].broker.is_none()
-            || self.free_at(from, to).max(self.free_at(to, from)) > self.now
+            || self.free_at(from, to).max(self.free_at(to, from)) > self.engine.now
         {
             return;
         }
@@ -162,9 +162,11 @@ impl World {
             let connection =
                 broker.link(peer, here == from, RelayLink { outputs, from: here, to: there, link });
             let connection = connection.expect("they have no link");
-            self.relays.ends.insert((here, there), End { link, peer, connection, busy_until: self.now });
+            self.relays
+                .ends
+                .insert((here, there), End { link, peer, connection, busy_until: self.engine.now });
         }
-        self.transcript.line(self.now, || format!("-- relay {from} links to relay {to}"));
+        self.transcript.line(self.engine.now, || format!("-- relay {from} links to relay {to}"));
     }
 
     fn free_at(&self, from: usize, to: usize) -> Time {
@@ -172,10 +174,10 @@ impl World {
     }
 
     pub(super) fn post(&mut self, from: usize, to: usize, link: u64, message: Message) {
-        let at = self.free_at(from, to).max(self.now) + self.draw_millis(0, 2);
+        let at = self.free_at(from, to).max(self.engine.now) + self.draw_millis(0, 2);
         if let Some(end) = self.relays.ends.get_mut(&(from, to)).filter(|end| end.link == link) {
             end.busy_until = at.max(end.busy_until);
-            self.agenda.plan(end.busy_until, Due::Relay(RelayEvent::Message { from, to, link, message }));
+            self.engine.plan(end.busy_until, Due::Relay(RelayEvent::Message { from, to, link, message }));
         }
     }
 
@@ -210,7 +212,8 @@ impl World {
         let Some(&end) = self.relays.ends.get(&(relay, peer)).filter(|end| end.link == link) else { return };
         self.relays.ends.remove(&(relay, peer));
         self.relays.all[relay].broker.iter_mut().for_each(|broker| broker.unlink(end.peer, end.connection));
-        self.transcript.line(self.now, || format!("-- relay {relay} has lost its link to relay {peer}"));
+        self.transcript
+            .line(self.engine.now, || format!("-- relay {relay} has lost its link to relay {peer}"));
     }
 
     /// Starts writing a relay's records, if they have changed. A relay that is alone never fails, so its writes take no time.
@@ -250,7 +253,8 @@ impl World {
         broker.saved(records);
         let owner = broker.owner_of(&room);
         if owner != before {
-            self.transcript.line(self.now, || format!("-- at relay {index}, the room belongs to {owner:?}"));
+            self.transcript
+                .line(self.engine.now, || format!("-- at relay {index}, the room belongs to {owner:?}"));
         }
         let Some(cluster) = owner.filter(broker::Owner::is_reserved).map(|owner| owner.cluster) else {
             return Ok(());
@@ -280,7 +284,7 @@ impl World {
             _ => RelayFault::Forge { relay },
         };
         self.faults += 1;
-        self.transcript.line(self.now, || format!("-- {fault:?}"));
+        self.transcript.line(self.engine.now, || format!("-- {fault:?}"));
         match fault {
             RelayFault::Die { relay, down, is_silent } => self.kill_relay(relay, down, is_silent),
             // Without --join, an empty relay rightly founds a cluster.
@@ -304,7 +308,12 @@ impl World {
     }
 
     fn hosted_by(&self, relay: usize) -> Vec<NodeId> {
-        self.members.values().filter(|member| member.host == Some(relay)).map(|member| member.id).collect()
+        self.engine
+            .members
+            .values()
+            .filter(|member| member.host == Some(relay))
+            .map(|member| member.id)
+            .collect()
     }
 
     pub(super) fn kill_relay(&mut self, index: usize, down: Duration, is_silent: bool) {
@@ -320,7 +329,8 @@ impl World {
         for peer in 0..self.relays.all.len() {
             self.relays.ends.remove(&(index, peer));
             if let Some(&End { link, .. }) = self.relays.ends.get(&(peer, index)) {
-                let delay = self.free_at(index, peer).since(self.now).clamp(noticed, limits::SILENCE_MAX);
+                let delay =
+                    self.free_at(index, peer).since(self.engine.now).clamp(noticed, limits::SILENCE_MAX);
                 self.plan(delay, RelayEvent::Unlink { relay: peer, peer: index, link });
             }
         }
@@ -342,7 +352,7 @@ impl World {
         if from == to {
             return;
         }
-        self.relays.stalled.insert((from, to), self.free_at(from, to).max(self.now + time));
+        self.relays.stalled.insert((from, to), self.free_at(from, to).max(self.engine.now + time));
         for (relay, peer) in [(from, to), (to, from)].into_iter().filter(|_| time > limits::SILENCE_MAX) {
             if let Some(&End { link, .. }) = self.relays.ends.get(&(relay, peer)) {
                 let delay = limits::SILENCE_MAX - self.draw_millis(0, 1000);
@@ -353,8 +363,9 @@ impl World {
 
     fn forge(&mut self, liar: usize, victim: usize) {
         let Some(&End { link, .. }) = self.relays.ends.get(&(liar, victim)) else { return };
-        let hosted = self.members.values().filter(|member| member.host.is_some_and(|host| host != liar));
-        for (from, to) in hosted.flat_map(|from| self.members.keys().map(|to| (from.id, *to))) {
+        let hosted =
+            self.engine.members.values().filter(|member| member.host.is_some_and(|host| host != liar));
+        for (from, to) in hosted.flat_map(|from| self.engine.members.keys().map(|to| (from.id, *to))) {
             let frame = Frame { head: FORGED.into(), ..Frame::default() };
             let message =
                 Message::Carry { room: RoomName::default(), from, to, class: Class::Control, frame };
@@ -372,7 +383,9 @@ impl World {
             return Some(format!("relay {relay} with the same members as the others"));
         }
         let mut votes: BTreeMap<u64, usize> = BTreeMap::new();
-        for server in self.members.values().filter(|it| it.profile.kind == Kind::Server && !it.is_guest()) {
+        for server in
+            self.engine.members.values().filter(|it| it.profile.kind == Kind::Server && !it.is_guest())
+        {
             *votes.entry(server.profile.domain).or_default() += usize::from(voters.contains(&server.id));
         }
         (votes.len() >= 3 && votes.values().any(|votes| *votes > voters.len() / 2))

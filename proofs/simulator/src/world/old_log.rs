@@ -8,32 +8,33 @@ use raft::{Entry, Index, Payload, Position, Stored};
 
 impl World {
     pub(super) fn log_gets_old(&mut self, node: NodeId, down: Duration) {
-        let is_up = |member: &&_| crate::member::Member::is_up(member);
-        let may_lose = |member: &&crate::member::Member| member.profile.durable && !member.disk.has_stores();
-        if self.members.get(&node).filter(is_up).filter(may_lose).is_none() {
+        let is_up = |member: &&_| simulation::member::Member::is_up(member);
+        let may_lose =
+            |member: &&simulation::member::Member| member.profile.durable && !member.disk.has_stores();
+        if self.engine.members.get(&node).filter(is_up).filter(may_lose).is_none() {
             return;
         }
         self.crash(node, down);
-        let Some(log) = self.members.get(&node).map(|member| member.disk.log()) else { return };
+        let Some(log) = self.engine.members.get(&node).map(|member| member.disk.log()) else { return };
         let (first, last) = (oldest(log), end_of(log));
         if first >= last.index || !self.is_held_by_others(node, last) {
             return;
         }
-        let kept = Index::new(first.get() + self.rng.below(last.index.get() - first.get()));
+        let kept = Index::new(first.get() + self.engine.rng.below(last.index.get() - first.get()));
         self.note(node, || format!("has lost its log from behind {kept} to {last}"));
-        self.durability.forgives_entries(node);
-        if let Some(member) = self.members.get_mut(&node) {
-            member.disk.lose_after(kept);
+        self.engine.durability.forgives_entries(node);
+        if let Some(member) = self.engine.members.get_mut(&node) {
+            member.disk.edit(|log| log.raft.entries.retain(|entry| entry.index <= kept));
         }
     }
 
     /// Whether other members with `last` on disk are a majority of both halves of every possible configuration.
     fn is_held_by_others(&self, node: NodeId, last: Position) -> bool {
         let holds = |voter: &&NodeId| {
-            let member = self.members.get(*voter).filter(|_| **voter != node);
+            let member = self.engine.members.get(*voter).filter(|_| **voter != node);
             member.is_some_and(|member| holds(member.disk.log(), last))
         };
-        let running = self.members.values().filter_map(|member| member.process.as_ref());
+        let running = self.engine.members.values().filter_map(|member| member.process.as_ref());
         let memberships = running.map(|process| process.node.inspect().raft.membership);
         // A new member knows no voters yet.
         let mut memberships = memberships.filter(|membership| !membership.voters.is_empty()).peekable();

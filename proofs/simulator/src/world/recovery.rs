@@ -1,8 +1,6 @@
 //! The recovery phase: without faults, the cluster must converge and still have everything that it acknowledged.
 
 use super::{Due, World};
-use crate::checker::Violation;
-use crate::member::Member;
 use base::ids::{Hash, Kind, NodeId};
 use base::limits;
 use base::time::Duration;
@@ -10,42 +8,41 @@ use node::program::{Level, Program};
 use node::state_machine::{BlockRef, JobState, State};
 use node::{BlockName, Input};
 use raft::Membership;
+use simulation::checker::Violation;
+use simulation::member::Member;
 
 impl World {
     pub(super) fn end_trouble(&mut self) -> Result<(), Violation> {
         self.troubled = false;
         self.targeted_crash = None;
         self.network.heal();
-        for member in self.members.values_mut() {
-            member.full_until = self.now;
+        for member in self.engine.members.values_mut() {
+            member.full_until = self.engine.now;
             member.disk.calm();
         }
-        self.transcript.line(self.now, || "-- no more faults".to_owned());
-        let nodes: Vec<NodeId> = self.members.keys().copied().collect();
+        self.transcript.line(self.engine.now, || "-- no more faults".to_owned());
+        let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
         for node in nodes {
-            let boot = self.boot_of(node);
+            let boot = self.engine.boot_of(node);
             let speaks_all = |member: &Member| member.profile.program == Program::this();
-            match self.members.get(&node).map(|member| (member.is_up(), speaks_all(member))) {
+            match self.engine.members.get(&node).map(|member| (member.is_up(), speaks_all(member))) {
                 Some((true, false)) => self.update(node),
                 Some((true, true)) => {
-                    self.agenda.plan(self.now, Due::Connect { node, boot });
-                    self.agenda.plan(
-                        self.now + Duration::from_millis(1),
-                        Due::Input { node, boot, input: Input::Deadline },
-                    );
+                    self.engine.plan(self.engine.now, Due::Connect { node, boot });
+                    self.engine.plan_input(self.engine.now + Duration::from_millis(1), node, Input::Deadline);
                 }
-                _ => self.agenda.plan(self.now, Due::Start { node }),
+                _ => self.engine.plan(self.engine.now, Due::Start { node }),
             }
         }
-        let turns = self.keys.trouble_over(self.now, &mut self.rng);
+        let turns = self.keys.trouble_over(self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
         self.thaw_all()
     }
 
     /// Checks durability with a final power failure.
     pub(super) fn check_disks(&mut self) -> Result<(), Violation> {
-        for member in self.members.values_mut() {
-            member.disk.crash(&mut self.rng);
+        for member in self.engine.members.values_mut() {
+            member.disk.crash(&mut self.engine.rng);
             if let Some(what) = member.disk.lost() {
                 return Err(Violation::Lost { node: member.id, what: what.to_owned() });
             }
@@ -55,7 +52,7 @@ impl World {
 
     /// Adds the final state of all members and the network to the transcript, for debugging.
     pub(super) fn dump_state(&mut self) {
-        for member in self.members.values() {
+        for member in self.engine.members.values() {
             let sleeps = if self.sleepers.contains_key(&member.id) { ", frozen" } else { "" };
             let stands = member.process.as_ref().map_or("is down".to_owned(), |process| {
                 let raft = process.node.inspect().raft;
@@ -66,15 +63,16 @@ impl World {
                 )
             });
             let name = self.transcript.name(member.id);
-            self.transcript.line(self.now, || format!("== {name}: {stands}; {:?}", member.clock));
+            self.transcript.line(self.engine.now, || format!("== {name}: {stands}; {:?}", member.clock));
         }
-        self.transcript.line(self.now, || format!("== {}", self.network));
+        self.transcript.line(self.engine.now, || format!("== {}", self.network));
     }
 
     /// A lost voter with an old program holds the level back until a third member with a disk takes its place. If there is none,
     /// this starts a server, as the manual tells operators to.
     fn replace_lost_voter(&mut self, membership: &Membership) {
-        let may_vote = self.members.values().filter(|member| member.profile.durable && !member.is_guest());
+        let may_vote =
+            self.engine.members.values().filter(|member| member.profile.durable && !member.is_guest());
         if may_vote.count() < 3 && self.lost.is_some_and(|lost| membership.is_voter(lost)) {
             self.newcomer(Kind::Server);
         }
@@ -82,10 +80,10 @@ impl World {
 
     /// The first unmet condition of recovery, if any.
     pub(super) fn what_is_missing(&mut self) -> Result<Option<String>, Violation> {
-        let seen: Vec<_> = (self.members.values())
+        let seen: Vec<_> = (self.engine.members.values())
             .filter_map(|member| Some((member.id, member.process.as_ref()?.node.inspect())))
             .collect();
-        if seen.len() < self.members.len() {
+        if seen.len() < self.engine.members.len() {
             return Ok(Some("a member".to_owned()));
         }
         let Some((leader, top)) = seen.iter().find(|(_, node)| node.raft.is_leader() && node.raft.ready)
@@ -101,12 +99,13 @@ impl World {
                 .as_ref()
                 .is_some_and(|process| process.node.state().programs.level() < Level::NEWEST)
         };
-        if let Some(behind) = self.members.values().find(behind).map(|member| member.id) {
+        if let Some(behind) = self.engine.members.values().find(behind).map(|member| member.id) {
             self.replace_lost_voter(&top.raft.membership);
             return Ok(Some(format!("{behind} at the newest level")));
         }
         let leader = *leader;
-        let Some(process) = self.members.get(&leader).and_then(|member| member.process.as_ref()) else {
+        let Some(process) = self.engine.members.get(&leader).and_then(|member| member.process.as_ref())
+        else {
             return Ok(Some("a leader".to_owned()));
         };
         self.named = self.faulty.named(process.node.state())?;
@@ -127,13 +126,14 @@ impl World {
         if let Some(hash) = self.workload.blocks().find(lost) {
             return Ok(Some(format!("block {hash} of an acknowledged document")));
         }
-        let rotten = self.members.values().find_map(|member| Some((member.id, member.disk.rotten()?)));
+        let rotten = self.engine.members.values().find_map(|member| Some((member.id, member.disk.rotten()?)));
         if let Some((node, name)) = rotten {
             return Ok(Some(format!("a member that notices that {name:?} is damaged on {node}")));
         }
         let in_danger = self.in_danger(&top.raft.membership, process.node.state());
         if in_danger.is_none() {
-            let found = |name| self.members.values().find_map(|member| member.disk.whole(name).cloned());
+            let found =
+                |name| self.engine.members.values().find_map(|member| member.disk.whole(name).cloned());
             self.workload.check_tables(process.node.state(), |hash| found(BlockName::Content(hash)))?;
         }
         Ok(in_danger)
@@ -144,17 +144,22 @@ impl World {
         if membership.is_joint() {
             return Some("the end of a change of voters".to_owned());
         }
-        let disks =
-            self.members.values().filter(|member| member.profile.durable && !member.is_guest()).count();
+        let disks = self
+            .engine
+            .members
+            .values()
+            .filter(|member| member.profile.durable && !member.is_guest())
+            .count();
         let in_danger = |block: &&BlockRef| {
-            let holds_it =
-                |voter: &&NodeId| self.members.get(*voter).is_some_and(|member| holds(member, &block.hash));
+            let holds_it = |voter: &&NodeId| {
+                self.engine.members.get(*voter).is_some_and(|member| holds(member, &block.hash))
+            };
             let copies = membership.voters.iter().filter(holds_it).count();
-            let kept = self.members.values().filter(|member| member.keeps(&block.hash)).count();
+            let kept = self.engine.members.values().filter(|member| member.keeps(&block.hash)).count();
             copies < membership.voters.len().div_ceil(2) || kept < disks.min(limits::COPIES)
         };
         let block = blocks(state).find(in_danger)?;
-        let holders: Vec<String> = (self.members.values())
+        let holders: Vec<String> = (self.engine.members.values())
             .filter(|member| holds(member, &block.hash))
             .map(|member| member.id.to_string())
             .collect();

@@ -1,7 +1,6 @@
 //! The members' connections to their relays: the handshake, and frames in both directions.
 
 use super::{Due, World};
-use crate::checker::Violation;
 use crate::network::FrameId;
 use crate::relays::{MemberLink, Output, Seated};
 use base::ids::{NodeId, RoomName};
@@ -9,8 +8,10 @@ use base::relay_list::Failure;
 use base::time::Duration;
 use broker::{Admitted, Stage};
 use node::program::Program;
-use node::wire::session::{Claim, Class, ClientFrame, Frame, Profile, Refusal, RelayFrame};
+use node::wire::session::{Claim, ClientFrame, Frame, Profile, Refusal, RelayFrame};
 use node::{Input, RelayNotice};
+use simulation::Scenario;
+use simulation::checker::Violation;
 
 /// The latency of the relay's own notifications. They are ordered and reliable, so all have the same.
 const NEWS_DELAY: Duration = Duration::from_millis(1);
@@ -18,9 +19,10 @@ const NEWS_DELAY: Duration = Duration::from_millis(1);
 impl World {
     /// Connects a member to its next relay, unless it is down or already connected.
     pub(super) fn connect(&mut self, node: NodeId) -> Result<(), Violation> {
-        let member = self.members.get_mut(&node).filter(|_| self.network.connection_of(node).is_none());
+        let member =
+            self.engine.members.get_mut(&node).filter(|_| self.network.connection_of(node).is_none());
         let Some(member) = member else { return Ok(()) };
-        let (Some(claim), profile) = (member.claim(&mut self.rng), member.profile.clone()) else {
+        let (Some(claim), profile) = (member.claim(&mut self.engine.rng), member.profile.clone()) else {
             return Ok(());
         };
         match self.admit(node, claim, profile) {
@@ -72,17 +74,17 @@ impl World {
             Some(Refusal::Level { .. }) => return self.update(node),
             Some(_) => Failure::Final,
         };
-        let (boot, are_several) = (self.boot_of(node), self.relays.are_several());
+        let (boot, are_several) = (self.engine.boot_of(node), self.relays.are_several());
         let Some(client) = self.relays.clients.get_mut(&node) else { return };
         let Some(pause) = client.relays.failed(failure) else { return self.start_over(node) };
         let pause =
             if are_several && client.host.is_none() { pause + NEWS_DELAY } else { Duration::from_millis(20) };
-        self.agenda.plan(self.now + pause, Due::Connect { node, boot });
+        self.engine.plan(self.engine.now + pause, Due::Connect { node, boot });
     }
 
     /// Ends a member's connection at its own end, and returns it.
     pub(super) fn hang_up(&mut self, node: NodeId) -> Option<Seated> {
-        self.network.disconnect(node, &mut self.rng);
+        self.network.disconnect(node, &mut self.engine.rng);
         self.relays.clients.get_mut(&node)?.seated.take()
     }
 
@@ -100,13 +102,12 @@ impl World {
     /// A member notices that its connection has ended.
     pub(super) fn lose_connection(&mut self, node: NodeId, refusal: Option<&Refusal>) {
         if self.hang_up(node).is_some() {
-            self.agenda
-                .plan(self.now, Due::Input { node, boot: self.boot_of(node), input: Input::Disconnected });
+            self.engine.plan_input(self.engine.now, node, Input::Disconnected);
             self.reconnect(node, refusal);
         }
     }
 
-    pub(super) fn notice(&mut self, node: NodeId, notice: RelayNotice) {
+    pub(super) fn notify_relay(&mut self, node: NodeId, notice: RelayNotice) {
         let frame = match notice {
             RelayNotice::Founded => ClientFrame::Founded,
             RelayNotice::Reserve => ClientFrame::Reserve,
@@ -114,7 +115,7 @@ impl World {
             // Takeover is not simulated: tabs that others depend on always return.
             RelayNotice::Succeed { .. } => return,
             RelayNotice::Profile(profile) => {
-                if let Some(member) = self.members.get_mut(&node) {
+                if let Some(member) = self.engine.members.get_mut(&node) {
                     member.profile = profile.clone();
                 }
                 ClientFrame::Profile(profile)
@@ -126,15 +127,8 @@ impl World {
         }
     }
 
-    pub(super) fn route(&mut self, from: NodeId, to: NodeId, class: Class, frame: Frame) {
-        let Some(seated) = self.relays.seated(from) else { return };
-        if let Some(broker) = self.relays.broker_of(seated) {
-            broker.route(seated.connection, to, class, frame);
-        }
-    }
-
     /// Carries out what the brokers have queued.
-    pub(super) fn run_relays(&mut self) -> Result<(), Violation> {
+    pub(super) fn drain_relays(&mut self) -> Result<(), Violation> {
         (0..self.relays.all.len()).for_each(|relay| self.save(relay));
         while let Some(output) = self.relays.outputs.pop() {
             match output {
@@ -159,8 +153,8 @@ impl World {
             Ok(RelayFrame::Deliver { from, frame }) => return self.deliver(from, to, frame),
             Ok(RelayFrame::Welcome(welcome)) => {
                 if welcome.follows.is_some() {
-                    self.durability.forgives_all(to);
-                    self.checkers.started(to);
+                    self.engine.durability.forgives_all(to);
+                    self.engine.checkers.started(to);
                 }
                 return self.handle(to, Input::Connected(welcome));
             }
@@ -183,7 +177,7 @@ impl World {
             }
         };
         if let Some(connection) = self.network.connection_of(to) {
-            self.agenda.plan(self.now + NEWS_DELAY, Due::Notification { to, connection, news });
+            self.engine.plan(self.engine.now + NEWS_DELAY, Due::Notification { to, connection, news });
         }
         Ok(())
     }
@@ -195,9 +189,11 @@ impl World {
         }
         let Some(connection) = self.network.connection_of(to) else { return Ok(()) };
         let frame_id: Option<FrameId> = self.network.post(from);
-        for delay in self.network.deliveries(from, to, &mut self.rng) {
-            self.agenda
-                .plan(self.now + delay, Due::Frame { to, connection, from, frame_id, frame: frame.clone() });
+        for delay in self.network.deliveries(from, to, &mut self.engine.rng) {
+            self.engine.plan(
+                self.engine.now + delay,
+                Due::Frame { to, connection, from, frame_id, frame: frame.clone() },
+            );
         }
         Ok(())
     }
@@ -211,7 +207,7 @@ impl World {
     /// Upgrades a member that was refused as too old.
     pub(super) fn update(&mut self, node: NodeId) {
         self.note(node, || "is too old for the cluster, and updated".to_owned());
-        if let Some(member) = self.members.get_mut(&node) {
+        if let Some(member) = self.engine.members.get_mut(&node) {
             member.profile.program = Program::this();
         }
         self.crash(node, Duration::from_millis(20));

@@ -364,6 +364,11 @@ impl Replay {
         &self.ready
     }
 
+    /// The node, and its output for the last input.
+    pub fn state(&self) -> (&Node, &Ready) {
+        (&self.node, &self.ready)
+    }
+
     pub fn inspect(&self) -> Inspection {
         self.node.inspect()
     }

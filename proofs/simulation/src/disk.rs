@@ -1,6 +1,5 @@
 //! A simulated disk, which loses unsynced writes in a crash.
 
-use crate::stores::Stores;
 use base::ids::{ClusterId, Hash};
 use base::rng::Rng;
 use bytes::Bytes;
@@ -19,11 +18,27 @@ pub struct Disk {
     under_way: VecDeque<Persist>,
     blocks: BTreeMap<BlockName, Block>,
     blocks_under_way: BTreeMap<BlockName, Block>,
-    stores: Option<Box<Stores>>,
+    stores: Option<Box<dyn Stores>>,
     /// The number of log writes covered by a failed sync.
     failed: Option<usize>,
     /// What the stores have lost although it was acknowledged.
     lost: Option<String>,
+}
+
+/// The real storage code behind a disk. It is a trait so that programs which never use it do not contain it.
+pub trait Stores {
+    fn apply(&mut self, operations: &[&PersistOp]) -> Result<(), StorageError>;
+    fn put(&mut self, name: BlockName, bytes: &[u8]) -> Result<(), BlockError>;
+    fn get(&mut self, name: BlockName) -> Result<Bytes, BlockError>;
+    fn delete(&mut self, name: BlockName);
+    /// No sync fails any more.
+    fn calm(&mut self);
+    /// Crashes while writing `operations` and `blocks`, then reopens the files and returns their contents.
+    fn restart(
+        &mut self,
+        operations: &[&PersistOp],
+        blocks: &[(BlockName, &[u8])],
+    ) -> Result<(Log, Vec<BlockName>), StorageError>;
 }
 
 /// As the stores keep it: with the hash of what was stored.
@@ -57,7 +72,7 @@ impl Log {
 
 impl Disk {
     /// A disk backed by the real storage code.
-    pub fn with(stores: Stores) -> Disk {
+    pub fn with(stores: impl Stores + 'static) -> Disk {
         Disk { stores: Some(Box::new(stores)), ..Disk::default() }
     }
 
@@ -102,7 +117,7 @@ impl Disk {
         let arrived = self.under_way.partition_point(|persist| persist.sequence <= sequence);
         if let Some(stores) = &mut self.stores {
             let operations = self.under_way.range(..arrived).flat_map(|persist| &persist.operations);
-            stores.apply(operations).inspect_err(|_| self.failed = Some(arrived))?;
+            stores.apply(&operations.collect::<Vec<_>>()).inspect_err(|_| self.failed = Some(arrived))?;
         }
         for persist in self.under_way.drain(..arrived) {
             self.durable.apply(&persist);
@@ -123,7 +138,7 @@ impl Disk {
     pub fn sync_block(&mut self, name: BlockName) -> Result<(), BlockError> {
         let Some(block) = self.blocks_under_way.remove(&name) else { return Ok(()) };
         if let Some(stores) = &mut self.stores {
-            stores.blocks().put(name, &block.bytes)?;
+            stores.put(name, &block.bytes)?;
         }
         self.blocks.insert(name, block);
         Ok(())
@@ -132,7 +147,7 @@ impl Disk {
     /// Verified, unless that rule is broken on purpose. What is damaged is removed.
     pub fn read(&mut self, name: BlockName, verify: bool) -> Result<Bytes, BlockError> {
         if let Some(stores) = &mut self.stores {
-            return stores.blocks().get(name, 0, u32::MAX).map(|(bytes, _)| bytes);
+            return stores.get(name);
         }
         let block = self.blocks.get(&name).ok_or(BlockError::Missing)?;
         if !verify || block.is_whole() {
@@ -172,8 +187,7 @@ impl Disk {
         self.blocks.remove(&name);
         self.blocks_under_way.remove(&name);
         if let Some(stores) = &mut self.stores {
-            // It is found again at the next start.
-            let _still_there = stores.blocks().delete([name]);
+            stores.delete(name);
         }
     }
 
@@ -194,33 +208,40 @@ impl Disk {
         }
     }
 
+    /// A crash that none of the pending writes survives. Not supported with real stores.
+    pub fn lose_pending(&mut self) {
+        self.under_way.clear();
+        self.blocks_under_way.clear();
+        self.issued = self.durable.clone();
+    }
+
+    /// Changes the durable log of a member that is not running. Not supported with real stores.
+    pub fn edit(&mut self, change: impl FnOnce(&mut Log)) {
+        change(&mut self.durable);
+        self.issued = self.durable.clone();
+    }
+
     pub fn has_stores(&self) -> bool {
         self.stores.is_some()
     }
 
-    /// Removes the entries after `kept`, even durable ones. Not supported with real stores.
-    pub fn lose_after(&mut self, kept: Index) {
-        self.durable.raft.entries.retain(|entry| entry.index <= kept);
-        self.issued = self.durable.clone();
-    }
-
     /// A crash with real stores, whose recovery decides what survives.
-    fn restart(&mut self, mut stores: Box<Stores>, rng: &mut Rng) {
+    fn restart(&mut self, mut stores: Box<dyn Stores>, rng: &mut Rng) {
         let any = rng.below(self.under_way.len() as u64 + 1) as usize;
         let group = self.failed.take().unwrap_or(any);
         let unanswered: Vec<Persist> = self.under_way.drain(..).take(group).collect();
         let mut attempted = self.durable.clone();
         unanswered.iter().for_each(|persist| attempted.apply(persist));
         let blocks = std::mem::take(&mut self.blocks_under_way);
-        let operations = unanswered.iter().flat_map(|persist| &persist.operations);
-        let found = stores.restart(operations, blocks.iter().map(|(name, block)| (*name, &block.bytes[..])));
-        match found {
+        let operations: Vec<_> = unanswered.iter().flat_map(|persist| &persist.operations).collect();
+        let blocks: Vec<_> = blocks.iter().map(|(name, block)| (*name, &block.bytes[..])).collect();
+        match stores.restart(&operations, &blocks) {
             Ok((log, names)) => {
                 if log != self.durable && log != attempted {
                     self.lost = Some("a part of its log".to_owned());
                 }
                 self.durable = log;
-                self.find_blocks(&mut stores, names);
+                self.find_blocks(&mut *stores, names);
             }
             Err(error) => self.lost = Some(format!("a store that opens ({error})")),
         }
@@ -228,10 +249,10 @@ impl Disk {
         self.stores = Some(stores);
     }
 
-    fn find_blocks(&mut self, stores: &mut Stores, names: Vec<BlockName>) {
+    fn find_blocks(&mut self, stores: &mut dyn Stores, names: Vec<BlockName>) {
         let mut found = BTreeMap::new();
         for name in names {
-            if let Ok((bytes, _)) = stores.blocks().get(name, 0, u32::MAX) {
+            if let Ok(bytes) = stores.get(name) {
                 let hash = Hash::of(&bytes);
                 found.insert(name, Block { bytes, hash });
             }

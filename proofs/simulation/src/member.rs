@@ -2,7 +2,6 @@
 
 use crate::disk::Disk;
 use crate::local_clock::{ProcessClock, WallClock};
-use crate::targeted_crash::RaftState;
 use base::ids::{ClusterId, Hash, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
@@ -29,11 +28,10 @@ pub struct Member {
 pub struct Process {
     pub clock: ProcessClock,
     pub node: Node,
-    pub raft_state: RaftState,
     /// Messages that wait for their persist.
-    pub held: BTreeMap<PersistSequence, Vec<Outgoing>>,
-    pub syncs: Syncs,
-    pub deadline: u64,
+    pub(crate) held: BTreeMap<PersistSequence, Vec<Outgoing>>,
+    pub(crate) syncs: Syncs,
+    pub(crate) deadline: u64,
     proposed: Option<ClusterId>,
 }
 
@@ -75,7 +73,13 @@ pub struct Recording {
 }
 
 impl Process {
-    pub fn handle(&mut self, now: Time, input: Input, ready: &mut Ready, recording: Option<&mut Recording>) {
+    pub(crate) fn handle(
+        &mut self,
+        now: Time,
+        input: Input,
+        ready: &mut Ready,
+        recording: Option<&mut Recording>,
+    ) {
         let now = self.clock.read(now);
         let Some(Recording { recorder, bytes }) = recording else {
             return self.node.handle(now, input, ready);
@@ -103,7 +107,7 @@ impl Member {
     }
 
     /// Starts a process on what the disk holds.
-    pub fn start(
+    pub(crate) fn start(
         &mut self,
         config: &NodeConfig,
         rng: &mut Rng,
@@ -127,7 +131,6 @@ impl Member {
         let node = start.node()?;
         self.process = Some(Process {
             clock,
-            raft_state: RaftState::of(&node.inspect()),
             node,
             held: BTreeMap::new(),
             syncs: Syncs { running_until: now, next_until: now },
@@ -147,11 +150,6 @@ impl Member {
                 Claim::Fresh { proposed: *process.proposed.get_or_insert(drawn) }
             }
         })
-    }
-
-    pub fn crash(&mut self, rng: &mut Rng) {
-        self.process = None;
-        self.disk.crash(rng);
     }
 
     /// It joined by invitation, and may leave for good with all that it has.

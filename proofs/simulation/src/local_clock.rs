@@ -69,6 +69,11 @@ impl ClockBounds {
 }
 
 impl WallClock {
+    /// A clock that runs at the right rate.
+    pub fn ahead_by(ahead: Duration) -> WallClock {
+        WallClock { ahead, behind: Duration::ZERO, rate: MILLION }
+    }
+
     pub fn process(&self, now: Time) -> ProcessClock {
         ProcessClock {
             started_at: now,
@@ -88,6 +93,11 @@ impl ProcessClock {
     pub fn when(&self, time: Time) -> Time {
         let micros = time.since(self.showed).as_micros() as u64;
         self.started_at + Duration::from_micros((micros * MILLION).div_ceil(self.rate))
+    }
+
+    /// Makes it show `time` now, unless it is already later.
+    pub fn skip_to(&mut self, now: Time, time: Time) {
+        self.showed = self.showed + time.since(self.read(now));
     }
 
     /// The machine slept: no time passed for it.

@@ -26,6 +26,10 @@ impl<T> EventQueue<T> {
         self.queue.push(Reverse(Item { at, order: self.planned, what }));
     }
 
+    pub fn next_at(&self) -> Option<Time> {
+        self.queue.peek().map(|Reverse(item)| item.at)
+    }
+
     pub fn next(&mut self) -> Option<(Time, T)> {
         self.queue.pop().map(|Reverse(item)| (item.at, item.what))
     }

@@ -1,0 +1,49 @@
+use super::{check, play};
+use lab::lessons::LESSONS;
+use lab::rules::RULES;
+use node::NodeConfig;
+use simulator::Sabotage;
+
+#[test]
+fn every_lesson_holds_for_100_seeds() {
+    for (lesson, seed) in LESSONS.iter().flat_map(|lesson| (1..=100).map(move |seed| (lesson, seed))) {
+        assert_eq!(check(&format!("seed {seed}\n{}", lesson.scene)).pauses().len(), 1, "{}", lesson.title);
+    }
+}
+
+#[test]
+fn every_wrong_answer_has_a_run_that_shows_what_it_claims() {
+    for lesson in &LESSONS {
+        let alternatives: Vec<_> =
+            lesson.answers.iter().filter_map(|answer| answer.alternative.as_ref()).collect();
+        assert_eq!(alternatives.len() + 1, lesson.answers.len(), "one answer is right in {}", lesson.title);
+        for (alternative, seed) in alternatives.iter().flat_map(|it| (1..=5).map(move |seed| (it, seed))) {
+            assert!(alternative.scene.contains("expect"));
+            assert_eq!(check(&format!("seed {seed}\n{}", alternative.scene)).pauses().len(), 1);
+        }
+    }
+}
+
+#[test]
+fn every_rule_is_needed_in_its_scene() {
+    for (rule, seed) in RULES.iter().flat_map(|rule| (1..=5).map(move |seed| (rule, seed))) {
+        let broken = play(&format!("seed {seed}\n{}", rule.broken_scene()));
+        assert_eq!(
+            broken.verdict().map(|verdict| verdict.property.name),
+            Some(rule.violates),
+            "{}",
+            rule.name
+        );
+        check(&format!("seed {seed}\n{}", rule.scene));
+    }
+}
+
+#[test]
+fn a_rule_is_the_simulators_sabotage_of_that_name() {
+    for rule in &RULES {
+        let (mut ours, mut theirs) = (NodeConfig::default(), NodeConfig::default());
+        rule.apply(&mut ours);
+        Sabotage::named(rule.name).expect(rule.name).apply(&mut theirs);
+        assert_eq!(ours, theirs, "{}", rule.name);
+    }
+}

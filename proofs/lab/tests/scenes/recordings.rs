@@ -1,0 +1,63 @@
+//! Opens the recordings of a simulator run, whose members have skewed clocks and crash.
+
+use node::recording::ReadError;
+use simulator::{Options, run};
+use std::collections::BTreeSet;
+use trace::Process;
+use trace::recordings::{Error, Loader, Recording, merge};
+
+fn load(bytes: &[u8]) -> Result<Recording, Error> {
+    let mut loader = Loader::default();
+    bytes.chunks(10_000).try_for_each(|part| loader.push(part))?;
+    loader.finish()
+}
+
+fn files(seed: u64) -> Vec<Vec<u8>> {
+    let verdict = run(Options { seed, record: true, ..Options::default() });
+    verdict.recordings.into_iter().map(|recording| recording.bytes).collect()
+}
+
+#[test]
+fn recordings_with_different_clocks_share_a_timeline() {
+    for seed in 1..=8 {
+        let recordings: Vec<Recording> = files(seed).iter().map(|bytes| load(bytes).unwrap()).collect();
+        let trace = merge(&recordings);
+        assert!(trace.steps.is_sorted_by_key(|step| step.at));
+        // Cause comes before effect: whoever is followed in a term has led it.
+        let mut leaders = BTreeSet::new();
+        for (number, step) in trace.steps.iter().enumerate() {
+            for (member, state) in trace.members.iter().map(|member| member.state_after(number)).enumerate() {
+                leaders.extend(state.leads().then_some((member, state.term)));
+                let is_known = |leader| leaders.contains(&(leader, state.term));
+                assert!(state.leader.is_none_or(is_known), "seed {seed}, step {number}: {}", step.text);
+            }
+        }
+        assert!(!leaders.is_empty());
+    }
+}
+
+#[test]
+fn clocks_that_are_minutes_apart_are_aligned() {
+    // In this run they differ by up to 40 minutes. A process that exchanged no message could not be placed.
+    let talkative = files(5).into_iter().filter(|bytes| bytes.len() > 20_000);
+    let recordings: Vec<Recording> = talkative.map(|bytes| load(&bytes).unwrap()).collect();
+    let seconds = merge(&recordings).steps.last().unwrap().at / 1_000_000;
+    assert!(recordings.len() > 2 && (15..40).contains(&seconds), "{seconds}");
+}
+
+#[test]
+fn a_recording_that_breaks_off_ends_with_its_last_complete_input() {
+    let longest = files(5).into_iter().max_by_key(Vec::len).unwrap();
+    let trace = merge(&[load(&longest[..longest.len() / 2]).unwrap()]);
+    let last = trace.steps.last().unwrap();
+    assert!(last.text.ends_with("it breaks off, as after a crash."), "{}", last.text);
+    let processes: Vec<Process> = trace.members.iter().map(|member| member.state().process).collect();
+    assert_eq!(processes[last.members[0]], Process::Crashed);
+    assert!(processes.contains(&Process::Unknown), "the others have no recording");
+
+    let mut damaged = longest.clone();
+    damaged[longest.len() / 2] ^= 1;
+    assert!(matches!(load(&damaged), Err(Error::Read(ReadError::Damaged { .. }))));
+    assert!(matches!(load(b"x=1"), Err(Error::Read(ReadError::NoRecording))));
+    assert!(matches!(load(b""), Err(Error::Read(ReadError::NoStart))));
+}
