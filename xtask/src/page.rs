@@ -49,7 +49,9 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
         let features = if profile == RELEASE_PROFILE { "--features=page/release" } else { "--features=" };
         let builder =
             scope.spawn(move || check(workspace.cargo(&["build", "--bin", "page", features]).args(NATIVE)));
-        check(workspace.wasm_cargo(&target, &build_modules(profile)).arg("--offline"))?;
+        for arguments in build_modules(profile) {
+            check(workspace.wasm_cargo(&target, &arguments).arg("--offline"))?;
+        }
         builder.join().expect("it does not panic")
     });
     builder.context("the page's code could not be built")?;
@@ -58,8 +60,9 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     let name = format!("{profile}-files");
     let built = workspace.target().join(&name);
     // The tool writes index.html last, so an interrupted run does not count.
-    let inputs = [&modules, &tool, &workspace.root().join("web-peer"), &workspace.root().join("index.html")];
-    if inputs.iter().any(|input| modified(input) >= modified(&built.join("index.html"))) {
+    let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
+    let mut inputs = sources.iter().chain([&modules, &tool]);
+    if inputs.any(|input| modified(input) >= modified(&built.join("index.html"))) {
         check(workspace.command(tool).arg(modules).arg(workspace.emptied(&name)?))
             .context("the page's files could not be assembled")?;
     }
@@ -87,8 +90,8 @@ pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow:
     trunk.env_remove("NO_COLOR").args(["build", "--release", "--offline=true", "--locked=true", "--dist"]);
     check(trunk.arg(&built))?;
     let (theirs, mut ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
-    // Trunk neither compresses files nor splits the application.
-    ours.retain(|name| !name.ends_with(".br") && !name.starts_with("app-"));
+    // Trunk neither compresses files nor splits the application, and the lab has its own index.html.
+    ours.retain(|name| !name.ends_with(".br") && !name.starts_with("app-") && name != "lab");
     if theirs != ours {
         bail!("trunk and `cargo xtask page` produce different files\n  trunk: {theirs:?}\n  page:  {ours:?}");
     }
@@ -149,6 +152,19 @@ fn fetch(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_lab_can_break_rules() {
+        let has_mutations = |build: Vec<&str>| {
+            let packages = build.windows(2).filter(|pair| pair[0] == "--package").flatten();
+            let mut tree = Command::new(wasm_build::current_cargo());
+            tree.args(["tree", "--locked", "--target", WASM_TARGET, "--edges", "normal", "--format", "{f}"]);
+            let output = tree.args(packages).output().unwrap();
+            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            String::from_utf8_lossy(&output.stdout).contains("mutations")
+        };
+        assert_eq!(build_modules(RELEASE_PROFILE).map(has_mutations), [false, true]);
+    }
 
     #[test]
     fn a_mirror_changes_only_what_differs() {

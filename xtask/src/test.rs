@@ -132,7 +132,7 @@ fn simulate(workspace: &Workspace, tally: &mut Tally) {
 
 fn static_checks(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget) {
     let wasm =
-        ["--locked", "--package", "web-peer", "--package", "wordraft-javascript", "--target", WASM_TARGET];
+        ["--locked", "--package", "web-*", "--package", "wordraft-javascript", "--target", WASM_TARGET];
     tally.check("Format", "checking with rustfmt", || {
         check(&mut workspace.cargo(&["fmt", "--all", "--check"]))?;
         check(&mut workspace.cargo(&["fmt", "--all", "--check", "--manifest-path", bench::MANIFEST]))?;

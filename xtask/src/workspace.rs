@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// Selects all native packages. Commands share this selection, because another would change features and rebuild dependencies.
-pub const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-peer"];
+pub const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-*"];
 
 pub struct Workspace {
     root: PathBuf,

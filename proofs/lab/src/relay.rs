@@ -9,15 +9,17 @@ use node::{Input, RelayNotice};
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
+type Delivery = (NodeId, RelayFrame);
+
 pub struct Relay {
     broker: Broker,
     pub cluster: ClusterId,
     connections: BTreeMap<NodeId, ConnectionId>,
-    outbox: (Sender<(NodeId, RelayFrame)>, Receiver<(NodeId, RelayFrame)>),
+    outbox: (Sender<Delivery>, Receiver<Delivery>),
 }
 
 #[derive(Debug)]
-struct MemberLink(NodeId, Sender<(NodeId, RelayFrame)>);
+struct MemberLink(NodeId, Sender<Delivery>);
 
 impl Link<RelayFrame> for MemberLink {
     fn offer(&self, _: Class, frame: RelayFrame) -> Offered {

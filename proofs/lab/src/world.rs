@@ -186,7 +186,8 @@ impl Scenario for World {
         let message = content.map(|content| self.tracer.send(link, &content, times));
         let is_cut = self.state(link[0]).cut_from.contains(&link[1]);
         if is_cut || self.engine.process(to).is_none() {
-            let at = if is_cut { times[0].midpoint(times[1]) } else { times[1] };
+            // In the diagram, a cut stops a message shortly before its receiver.
+            let at = if is_cut { self.micros_at(self.engine.now + delay * 4 / 5) } else { times[1] };
             return message.into_iter().for_each(|message| self.tracer.lose(message, at));
         }
         self.sent += 1;

@@ -90,7 +90,7 @@ fn short(bytes: &[u8]) -> String {
 /// Names up to three entries, and counts more.
 pub(crate) fn entries<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> String {
     let name = |entry: &Entry| match entry.label.strip_prefix("term ") {
-        Some(term) => format!("the first entry of term {term}"),
+        Some(term) => format!("the empty entry of term {term}"),
         None if entry.is_write() => entry.label.clone(),
         None => format!("entry {} ({})", entry.index, entry.label),
     };
@@ -163,6 +163,7 @@ impl Content {
             Content::PreVoteResponse { refusal: None } | Content::VoteResponse { granted: true } => "yes",
             Content::PreVoteResponse { .. } | Content::VoteResponse { .. } => "no",
             Content::Append(None, _) => "log check",
+            Content::Append(Some(first), 1) if first.starts_with("term ") => "empty entry",
             Content::Append(Some(first), 1) | Content::Forward(first) => first,
             Content::Append(_, entries) => return format!("{entries} entries"),
             Content::Accepted => "stored",

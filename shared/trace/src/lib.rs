@@ -71,6 +71,19 @@ pub struct Message {
     /// When it arrives, or would have.
     pub due_at: Micros,
     pub lost_at: Option<Micros>,
+    /// The steps after which it was sent and lost. Several steps can have the same time.
+    sent_after: usize,
+    lost_after: usize,
+}
+
+impl Message {
+    pub fn is_sent_by(&self, now: Micros, step: usize) -> bool {
+        self.sent_at <= now && self.sent_after <= step
+    }
+
+    pub fn is_lost_by(&self, now: Micros, step: usize) -> bool {
+        self.lost_at.is_some_and(|at| at <= now) && self.lost_after <= step
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

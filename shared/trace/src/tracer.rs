@@ -73,7 +73,8 @@ impl Tracer {
     pub fn amend(&mut self, member: MemberId, change: impl FnOnce(&mut State)) {
         let mut state = self.trace.members[member].state().clone();
         change(&mut state);
-        self.trace.members[member].states.push((self.trace.steps.len().saturating_sub(1), state));
+        let step = self.last_step();
+        self.trace.members[member].states.push((step, state));
     }
 
     /// Replaces a member's state with what its disk holds, as part of the last step.
@@ -96,12 +97,28 @@ impl Tracer {
         [sent_at, due_at]: [Micros; 2],
     ) -> usize {
         let (label, is_routine) = (content.label(), content.is_routine());
-        self.trace.messages.push(Message { from, to, label, is_routine, sent_at, due_at, lost_at: None });
+        let (sent_after, lost_at, lost_after) = (self.last_step(), None, 0);
+        self.trace.messages.push(Message {
+            from,
+            to,
+            label,
+            is_routine,
+            sent_at,
+            due_at,
+            lost_at,
+            sent_after,
+            lost_after,
+        });
         self.trace.messages.len() - 1
     }
 
     pub fn lose(&mut self, message: usize, at: Micros) {
+        self.trace.messages[message].lost_after = self.last_step();
         self.trace.messages[message].lost_at = Some(at);
+    }
+
+    fn last_step(&self) -> usize {
+        self.trace.steps.len().saturating_sub(1)
     }
 
     pub(crate) fn arrive(&mut self, message: usize, at: Micros) {

@@ -42,6 +42,8 @@ pub fn Header(props: &Props) -> Html {
                 { for views.map(|view| html! {
                     <ViewLink to={view} id={format!("to-{}", view.title().to_lowercase())}>{ view.title() }</ViewLink>
                 }) }
+                // In a new tab, because leaving this page would stop its node.
+                <a id="to-lab" href="/lab" target="_blank">{ "Lab" }</a>
             </nav>
             <p id="connection" class={state} data-node={me.map(|me| me.node.to_string())} data-role={me.map(|me| me.role.to_string())}>{ text::connection(model) }</p>
             if watches {

@@ -33,6 +33,7 @@ mod notices;
 mod place;
 mod plot;
 mod popover;
+mod qr;
 mod reading;
 mod relays;
 mod rules;

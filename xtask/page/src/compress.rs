@@ -9,7 +9,9 @@ const FILE_BYTES_MAX: u64 = 4_000_000;
 
 pub fn add_copies(folder: &Path) -> io::Result<()> {
     let files = std::fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
-    let files = files.iter().filter(|file| file.metadata().is_ok_and(|about| about.len() <= FILE_BYTES_MAX));
+    let files = files
+        .iter()
+        .filter(|file| file.metadata().is_ok_and(|about| about.is_file() && about.len() <= FILE_BYTES_MAX));
     std::thread::scope(|scope| {
         let copies: Vec<_> = files.map(|file| scope.spawn(|| add_copy(&file.path()))).collect();
         copies.into_iter().try_for_each(|copy| copy.join().expect("it does not panic"))

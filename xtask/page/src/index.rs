@@ -37,19 +37,19 @@ pub fn parse(line: &str) -> anyhow::Result<Option<Entry<'_>>> {
     Ok(Some(entry))
 }
 
-/// The HTML elements that load and start the application.
+/// The HTML elements that load and start the application, whose URL is given without its ending.
 pub fn start_of(name: &str) -> Vec<String> {
     vec![
         preload_of(&format!("{name}.js")),
         format!(
-            "<link rel=\"preload\" href=\"/{name}_bg.wasm\" as=\"fetch\" type=\"application/wasm\" crossorigin />"
+            "<link rel=\"preload\" href=\"{name}_bg.wasm\" as=\"fetch\" type=\"application/wasm\" crossorigin />"
         ),
-        format!("<script type=\"module\">import start from \"/{name}.js\"; start();</script>"),
+        format!("<script type=\"module\">import start from \"{name}.js\"; start();</script>"),
     ]
 }
 
 pub fn preload_of(script: &str) -> String {
-    format!("<link rel=\"modulepreload\" href=\"/{script}\" />")
+    format!("<link rel=\"modulepreload\" href=\"{script}\" />")
 }
 
 /// The script that a worker is started with.

@@ -12,68 +12,104 @@ use index::Entry;
 use std::path::Path;
 use wasm_bindgen_cli_support::Bindgen;
 
-/// Writes the page into `out`. Reads the compiled modules from `modules`, and everything else from the current directory.
+/// Writes the page into `out`, and the lab into its folder `lab`. Reads the compiled modules from `modules`, and everything else
+/// from the current directory.
 pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
-    std::fs::create_dir_all(out)?;
-    let index = read(Path::new("index.html"))?;
-    let index = String::from_utf8(index).context("index.html is not UTF-8")?;
-    let lines: Vec<&str> = index.lines().collect();
-    // In parallel, because wasm-bindgen mostly uses one core per module.
-    let built = std::thread::scope(|scope| {
-        let built: Vec<_> = lines.iter().map(|line| scope.spawn(|| build_line(line, modules, out))).collect();
-        built
-            .into_iter()
-            .map(|line| line.join().expect("it does not panic"))
-            .collect::<anyhow::Result<Vec<_>>>()
-    })?;
-    #[cfg(feature = "release")]
-    compress::add_copies(out)?;
-    std::fs::write(out.join("index.html"), built.concat())?;
-    Ok(())
-}
-
-/// Builds the files for one line of `index.html`, and returns the line's replacement.
-fn build_line(line: &str, modules: &Path, out: &Path) -> anyhow::Result<String> {
-    let indent = &line[..line.len() - line.trim_start().len()];
-    let Some(entry) = index::parse(line)? else { return Ok(format!("{line}\n")) };
-    let lines = match entry {
-        Entry::Asset { rel, path, rest } => {
-            let name = store(Path::new(path), out)?;
-            vec![format!("<link rel=\"{rel}\" href=\"/{name}\"{rest} />")]
-        }
-        Entry::Copy { path } => {
-            let path = Path::new(path);
-            std::fs::write(out.join(path.file_name().unwrap_or_default()), read(path)?)?;
-            Vec::new()
-        }
-        Entry::Application { binary } => application(modules, binary, out)?,
-        Entry::Worker { binary } => {
-            bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| it.no_modules(true).map(drop))?;
-            std::fs::write(out.join(format!("{binary}_loader.js")), index::loader_of(binary))?;
-            Vec::new()
-        }
+    let page = Site { modules, sources: Path::new(""), out, base: "/", is_split: true };
+    let lab = Site {
+        modules,
+        sources: Path::new("web-peer/lab"),
+        out: &out.join("lab"),
+        base: "/lab/",
+        is_split: false,
     };
-    Ok(lines.iter().map(|line| format!("{indent}{line}\n")).collect())
+    let index = std::thread::scope(|scope| {
+        let lab = scope.spawn(|| anyhow::Ok(std::fs::write(lab.out.join("index.html"), lab.build()?)?));
+        let index = page.build();
+        lab.join().expect("it does not panic").and(index)
+    })?;
+    Ok(std::fs::write(out.join("index.html"), index)?)
 }
 
-/// Writes the application, and returns the elements that start it.
-#[cfg(not(feature = "release"))]
-fn application(modules: &Path, binary: &str, out: &Path) -> anyhow::Result<Vec<String>> {
-    let module = modules.join(format!("{binary}.wasm"));
-    let name = format!("{binary}-{}", hash(&read(&module)?));
-    bind(&module, &name, out, as_application)?;
-    Ok(index::start_of(&name))
+/// An `index.html`, and where its files go.
+struct Site<'a> {
+    modules: &'a Path,
+    sources: &'a Path,
+    out: &'a Path,
+    /// The URL of `out`.
+    base: &'a str,
+    /// Whether a release splits the application into parts.
+    is_split: bool,
 }
 
-/// Writes the application in parts, and returns the elements that start it.
-#[cfg(feature = "release")]
-fn application(modules: &Path, binary: &str, out: &Path) -> anyhow::Result<Vec<String>> {
-    let module = read(&modules.join(format!("{binary}_split.wasm")))?;
-    let (name, scratch) = (format!("{binary}-{}", hash(&module)), tempfile::tempdir()?);
-    let main = split::split(&module, &name, scratch.path(), out)?;
-    // The parts import the main module's table and globals.
-    bind(&main, &name, out, |bindgen| as_application(bindgen.keep_lld_exports(true)))?;
-    Ok([vec![index::preload_of(&split::loader_of(&name))], index::start_of(&name)].concat())
+impl Site<'_> {
+    /// Writes the files that `index.html` needs, and returns its final text.
+    fn build(&self) -> anyhow::Result<String> {
+        std::fs::create_dir_all(self.out)?;
+        let index = read(&self.sources.join("index.html"))?;
+        let index = String::from_utf8(index).context("index.html is not UTF-8")?;
+        // In parallel, because wasm-bindgen mostly uses one core per module.
+        let built = std::thread::scope(|scope| {
+            let built: Vec<_> = index.lines().map(|line| scope.spawn(|| self.build_line(line))).collect();
+            built
+                .into_iter()
+                .map(|line| line.join().expect("it does not panic"))
+                .collect::<anyhow::Result<String>>()
+        })?;
+        #[cfg(feature = "release")]
+        compress::add_copies(self.out)?;
+        Ok(built)
+    }
+
+    /// Builds the files for one line of `index.html`, and returns the line's replacement.
+    fn build_line(&self, line: &str) -> anyhow::Result<String> {
+        let Site { modules, sources, out, base, .. } = *self;
+        let indent = &line[..line.len() - line.trim_start().len()];
+        let Some(entry) = index::parse(line)? else { return Ok(format!("{line}\n")) };
+        let lines = match entry {
+            Entry::Asset { rel, path, rest } => {
+                let name = store(&sources.join(path), out)?;
+                vec![format!("<link rel=\"{rel}\" href=\"{base}{name}\"{rest} />")]
+            }
+            Entry::Copy { path } => {
+                let path = sources.join(path);
+                std::fs::write(out.join(path.file_name().unwrap_or_default()), read(&path)?)?;
+                Vec::new()
+            }
+            Entry::Application { binary } => self.application(binary)?,
+            Entry::Worker { binary } => {
+                bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| {
+                    it.no_modules(true).map(drop)
+                })?;
+                std::fs::write(out.join(format!("{binary}_loader.js")), index::loader_of(binary))?;
+                Vec::new()
+            }
+        };
+        Ok(lines.iter().map(|line| format!("{indent}{line}\n")).collect())
+    }
+
+    /// Writes the application, and returns the elements that start it.
+    fn application(&self, binary: &str) -> anyhow::Result<Vec<String>> {
+        if self.is_split {
+            #[cfg(feature = "release")]
+            return self.application_in_parts(binary);
+        }
+        let module = self.modules.join(format!("{binary}.wasm"));
+        let name = format!("{binary}-{}", hash(&read(&module)?));
+        bind(&module, &name, self.out, as_application)?;
+        Ok(index::start_of(&format!("{}{name}", self.base)))
+    }
+
+    #[cfg(feature = "release")]
+    fn application_in_parts(&self, binary: &str) -> anyhow::Result<Vec<String>> {
+        let module = read(&self.modules.join(format!("{binary}_split.wasm")))?;
+        let (name, scratch) = (format!("{binary}-{}", hash(&module)), tempfile::tempdir()?);
+        let main = split::split(&module, &name, scratch.path(), self.out)?;
+        // The parts import the main module's table and globals.
+        bind(&main, &name, self.out, |bindgen| as_application(bindgen.keep_lld_exports(true)))?;
+        let url = format!("{}{name}", self.base);
+        Ok([vec![index::preload_of(&split::loader_of(&url))], index::start_of(&url)].concat())
+    }
 }
 
 /// By default, the script then loads the module from its own folder.

@@ -22,8 +22,18 @@ const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 /// Debian 12 uses the first name, later releases the second.
 const LINKERS: [&str; 2] = ["wasm-ld-14", "wasm-ld"];
-const PAGE_SOURCES: [&str; 7] =
-    [".cargo", "Cargo.lock", "Cargo.toml", "index.html", "shared", "web-peer", "xtask/page"];
+const PAGE_SOURCES: [&str; 10] = [
+    ".cargo",
+    "Cargo.lock",
+    "Cargo.toml",
+    "index.html",
+    "proofs/lab",
+    "proofs/linearizability",
+    "proofs/simulation",
+    "shared",
+    "web-peer",
+    "xtask/page",
+];
 /// Prefixes of the variables that describe the outer build. Its flags would replace those in `.cargo/config.toml`, and the
 /// nested build scripts would mistake its features and target for their own.
 const OUTER_VARIABLES: [&str; 7] = [
@@ -100,12 +110,18 @@ impl WasmTarget {
     }
 }
 
-/// Cargo's arguments to compile the page's modules.
-pub fn build_modules(profile: &str) -> Vec<&str> {
+/// Cargo's arguments to compile the page's modules, and then the lab's.
+///
+/// These must be two calls: cargo unifies features, and only the lab may have `mutations`. The second selects `web-peer` too, so
+/// that the dependencies keep their features and are not compiled again.
+pub fn build_modules(profile: &str) -> [Vec<&str>; 2] {
     let application = if profile == RELEASE_PROFILE { "app_split" } else { "app" };
     let binaries = [application].into_iter().chain(WORKERS).flat_map(|binary| ["--bin", binary]);
     let build = ["build", "--locked", "--package", "web-peer", "--target", WASM_TARGET, "--profile", profile];
-    build.into_iter().chain(binaries).collect()
+    [
+        build.into_iter().chain(binaries).collect(),
+        [&build[..], &["--package", "web-lab", "--bin", "lab"]].concat(),
+    ]
 }
 
 /// Whether the build that runs this build script embeds the page. Other builds read it from `dist/` at run time.
@@ -158,9 +174,11 @@ impl Source {
 
 fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
     let (build, page) = (out.join("target"), out.join("page"));
-    let mut compile = Command::new(target.cargo());
-    target.prepare(&mut compile);
-    run_nested(compile.args(build_modules(RELEASE_PROFILE)), &build)?;
+    for arguments in build_modules(RELEASE_PROFILE) {
+        let mut compile = Command::new(target.cargo());
+        target.prepare(&mut compile);
+        run_nested(compile.args(arguments), &build)?;
+    }
     if page.exists() {
         std::fs::remove_dir_all(&page)?;
     }

@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 use std::sync::LazyLock;
 
 const INDEX: &str = "index.html";
+const LAB: &str = "lab/index.html";
 
 const NOT_BUILT: &str = "\
 wordraft runs, but its page is not built yet.
@@ -34,8 +35,11 @@ pub async fn serve(request: Request) -> Response {
     let path = request.uri().path().trim_start_matches('/').to_owned();
     let of_docs = path.strip_prefix("api/docs/").and_then(|name| docs::file(name, request.headers()));
     let of_docs = of_docs.or_else(|| manual::file(&path));
-    let is_page = path.is_empty() || is_room_link(&path);
-    let name = if is_page { INDEX } else { &path };
+    let (is_page, name) = match path.as_str() {
+        "lab" | "lab/" => (true, LAB),
+        path if path.is_empty() || is_room_link(path) => (true, INDEX),
+        path => (false, path),
+    };
     let found = file(name);
     if !(is_page || of_docs.is_some() || found.is_some()) {
         // People mistype links to rooms, and a browser would show them JSON.
@@ -78,8 +82,10 @@ async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response 
         headers.insert(header::ETAG, tag);
     }
     // A 304 needs the policy too, because its headers replace the cached ones.
-    if name == INDEX {
-        headers.extend(policy_of(&file.data));
+    match name {
+        INDEX => headers.extend(policy_of(&file.data)),
+        LAB => headers.extend(header_of(lab_policy(&inline_scripts(&file.data)))),
+        _ => {}
     }
     if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes() == tag.as_bytes()) {
         return (StatusCode::NOT_MODIFIED, headers).into_response();
@@ -148,8 +154,23 @@ fn inline_scripts(html: &[u8]) -> Vec<String> {
 
 /// The `Content-Security-Policy` header for a page.
 pub fn policy_of(html: &[u8]) -> HeaderMap {
-    let policy = HeaderValue::try_from(content_security_policy(&inline_scripts(html)));
-    policy.into_iter().map(|policy| (header::CONTENT_SECURITY_POLICY, policy)).collect()
+    header_of(content_security_policy(&inline_scripts(html)))
+}
+
+fn header_of(policy: String) -> HeaderMap {
+    HeaderValue::try_from(policy)
+        .into_iter()
+        .map(|policy| (header::CONTENT_SECURITY_POLICY, policy))
+        .collect()
+}
+
+/// Any page may show the lab in a frame, since it has no access to a room and connects to no other host.
+fn lab_policy(inline_scripts: &[String]) -> String {
+    format!(
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' {}; connect-src 'self'; style-src 'self' 'unsafe-inline'; \
+         img-src 'self'; base-uri 'none'; form-action 'none'",
+        inline_scripts.join(" ")
+    )
 }
 
 /// Nothing from other hosts, and no script but the page's own. Sockets and requests may go to any relay.

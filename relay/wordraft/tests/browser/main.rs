@@ -24,6 +24,7 @@ mod firefox;
 mod first_minute;
 mod hosts;
 mod keys;
+mod lab;
 mod leaving;
 mod links;
 mod outdated;

@@ -4,6 +4,7 @@ mod timeline;
 
 use crate::{Content, MemberId, Micros, Observation, Observer, Process, Trace, Tracer};
 use base::ids::{Hash, NodeId};
+use base::time::Time;
 use node::recording::{Divergence, End, ReadError, Reader, Record, Replay};
 use node::wire::session::{Frame, Peer, Presence};
 use node::{Input, NodeError, Outgoing, PersistSequence};
@@ -29,6 +30,8 @@ pub enum Error {
 pub struct Loader {
     reader: Reader,
     replay: Option<(Replay, Observer, Recording)>,
+    /// An input is replayed once a later record shows that the node survived it. A panic would end the lab's page.
+    last: Option<(Time, Input)>,
     /// Messages that leave when their write is durable.
     held: BTreeMap<PersistSequence, Vec<Outgoing>>,
 }
@@ -79,26 +82,25 @@ impl Loader {
             self.replay = Some((Replay::new(start)?, observer, recording));
         }
         while let Some(record) = self.reader.record()? {
-            self.replay_record(record)?;
+            self.last.take().into_iter().for_each(|(at, input)| self.replay_input(at, input));
+            let Some((replay, _, recording)) = &mut self.replay else { break };
+            match record {
+                Record::Input { before, at, input } => {
+                    self.last = replay.compare(before).map(|()| Some((at, input)))?
+                }
+                Record::End { why, .. } => recording.end = Some(why),
+            }
         }
         Ok(())
     }
 
-    /// A recording that a crash has cut off ends with its last complete input.
     pub fn finish(self) -> Result<Recording, Error> {
         let recording = self.replay.map(|(.., recording)| recording).filter(|it| !it.moments.is_empty());
         Ok(recording.ok_or(ReadError::NoStart)?)
     }
 
-    fn replay_record(&mut self, record: Record) -> Result<(), Error> {
-        let Some((replay, observer, recording)) = &mut self.replay else { return Ok(()) };
-        let (at, input) = match record {
-            Record::End { why, .. } => {
-                recording.end = Some(why);
-                return Ok(());
-            }
-            Record::Input { before, at, input } => replay.compare(before).map(|()| (at, input))?,
-        };
+    fn replay_input(&mut self, at: Time, input: Input) {
+        let Some((replay, observer, recording)) = &mut self.replay else { return };
         let (mut received, mut sent) = (Vec::new(), Vec::new());
         let mut meet = |peer: &Peer| _ = recording.names.insert(peer.node, peer.profile.name.clone());
         match &input {
@@ -130,7 +132,6 @@ impl Loader {
         if recording.moments.len() > INPUTS_MAX {
             recording.is_truncated = recording.moments.pop_front().is_some();
         }
-        Ok(())
     }
 }
 

@@ -1,0 +1,181 @@
+//! The lab's page: lessons, free play, handing in, and recordings.
+
+use ::lab::Run;
+use ::lab::lessons::LESSONS;
+use base::ids::Hash;
+use serde_json::json;
+use std::fs;
+use testkit::cluster::PATIENCE;
+use testkit::{Browser, Tab, TestNode, TestRelay, wordraft};
+
+/// WebDriver's codes.
+const END: &str = "\u{e010}";
+const LEFT: &str = "\u{e012}";
+const RIGHT: &str = "\u{e014}";
+const PAGE_DOWN: &str = "\u{e00f}";
+
+fn address(relay: &TestRelay, rest: &str) -> String {
+    format!("http://127.0.0.1:{}/lab{rest}", relay.port())
+}
+
+async fn shows(tab: &Tab, selector: &str, text: &str) {
+    let condition =
+        format!("document.querySelector({})?.textContent.includes({})", json!(selector), json!(text));
+    tab.until(&condition, PATIENCE).await;
+}
+
+async fn hand_in_link(tab: &Tab) -> String {
+    tab.element("#hand-in").await.prop("href").await.unwrap().unwrap()
+}
+
+#[tokio::test]
+async fn each_lesson_is_handed_in_with_the_fingerprint_of_the_native_run() {
+    let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
+    let tab = browser.open(&address(&relay, "")).await;
+    let mut link = String::new();
+    for (lesson, number) in LESSONS.iter().zip(1..) {
+        tab.goto(&address(&relay, &format!("#lesson.{number}"))).await;
+        shows(&tab, "#title", lesson.title).await;
+        tab.click("#skip").await;
+        let right = 1 + lesson.answers.iter().position(|answer| answer.alternative.is_none()).unwrap();
+        tab.click(&format!("[name=answer][value='{right}']")).await;
+        tab.click("#predict").await;
+        shows(&tab, ".takeaway", lesson.takeaway).await;
+        link = hand_in_link(&tab).await;
+        let native = Run::of(lesson.scene.parse().unwrap()).fingerprint();
+        assert!(link.contains(&format!("run.{native}")), "{native} is not in {link}");
+        tab.goto(&link).await;
+        shows(&tab, "#result", "The run matches").await;
+        shows(&tab, "#lesson", "which is right").await;
+    }
+    tab.goto(&link.replace("110.write", "111.write")).await;
+    shows(&tab, "#result", "The run doesn't match").await;
+    shows(&tab, "#lesson", "The student has changed the scene").await;
+    tab.goto(&link.replace(::lab::core(), "00000000").replace("110.write", "111.write")).await;
+    shows(&tab, "#result", "another version").await;
+    assert!(browser.console_errors().await.is_empty());
+}
+
+#[tokio::test]
+async fn a_wrong_prediction_plays_the_run_in_which_it_is_right() {
+    let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
+    let tab = browser.open(&address(&relay, "")).await;
+    tab.element(".lessons").await;
+    tab.has_no_barriers("lab").await;
+    tab.click("[href='#lesson.6']").await;
+    tab.type_into("#stage", &format!("{END}{RIGHT}{PAGE_DOWN}")).await;
+    shows(&tab, "#sentence", "A learns that C has x=2: 3 of 5 copies.").await;
+    tab.has_no_barriers("lab-question").await;
+
+    tab.click("[name=answer][value='1']").await;
+    tab.click("#predict").await;
+    tab.click("#as-text").await;
+    tab.type_into("#stage", END).await;
+    shows(&tab, "#sentence", "E leads term 5 without entry 27 (x=2), which was committed.").await;
+    shows(&tab, "#verdict", "leader completeness").await;
+    tab.has_no_barriers("lab-violation").await;
+    tab.click("#real").await;
+    shows(&tab, ".story", "C removes x=2, which the leader does not have.").await;
+
+    tab.goto(&address(&relay, "?show#lesson.2")).await;
+    tab.type_into("#stage", &PAGE_DOWN.repeat(2)).await;
+    shows(&tab, ".takeaway", LESSONS[1].takeaway).await;
+    tab.screenshot("lab-projector").await;
+}
+
+#[tokio::test]
+async fn a_stale_read_is_built_by_hand_and_the_past_is_changed() {
+    let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
+    let tab = browser.open(&address(&relay, "#servers.5")).await;
+    tab.click("#switches summary").await;
+    tab.click("[name=check-quorum]").await;
+    tab.choose("#rule", "read-without-round").await;
+    tab.click("[data-action='cut A']").await;
+    tab.type_into("#stage", &format!("{END}2w{END}1r{END}")).await;
+    shows(&tab, "#sentence", "No order of the requests explains why A told its client that x is 0.").await;
+    tab.has_no_barriers("lab-free-play").await;
+    let picture = String::from_utf8(tab.download("#save").await).unwrap();
+    assert!(picture.contains("xmlns=\"http://www.w3.org/2000/svg\"") && picture.contains("★ A"), "{picture}");
+
+    // Before the read, the cut heals. The run with the violation stays.
+    tab.type_into("#stage", &LEFT.repeat(4)).await;
+    tab.click("[data-action=heal]").await;
+    shows(&tab, "#checker", "nothing wrong").await;
+    tab.click(".branches button:nth-last-child(2)").await;
+    shows(&tab, "#checker", "linearizability").await;
+    tab.reload().await;
+    shows(&tab, "#checker", "linearizability").await;
+
+    tab.goto(&address(&relay, "#100.write.%3Cb%3E=1.at.A")).await;
+    shows(&tab, "#error", "line 1: a key has 1 to 8 lower-case letters, unlike “<b>”").await;
+    assert_eq!(tab.run("return document.querySelector('#scene').value").await, "100 write <b>=1 at A");
+}
+
+/// The start of a recording by 603609b: the format's line, and a frame with its versions.
+fn recording_of_a_release() -> Vec<u8> {
+    let versions = b"\x050.2.0\x04\x07";
+    let length = versions.len() as u32;
+    let head =
+        [&length.to_le_bytes()[..], &(!length).to_le_bytes(), &Hash::of(versions).as_bytes()[..8]].concat();
+    [b"wordraft recording 1\n", &head[..], versions].concat()
+}
+
+#[tokio::test]
+async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
+    let directory = tempfile::tempdir().unwrap();
+    let files = ["heron", "otter", "old"].map(|name| directory.path().join(format!("{name}.recording")));
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let start = |name, file: &std::path::Path| {
+        TestNode::start_with(&relay.link(), name, &["--record", file.to_str().unwrap()])
+    };
+    let mut nodes = [start("Quiet Heron", &files[0]), start("<i>Otter</i>", &files[1])];
+    relay.cluster().see_voters(3).await;
+    let heron = relay.cluster().see_member("Quiet Heron").await;
+    relay.cluster().make_leader(&heron).await;
+    wordraft(&["kv", "put", "--relay", &relay.link(), "x", "7"], b"").await.output();
+    let tab = browser.open(&address(&relay, "")).await;
+    nodes.iter_mut().for_each(TestNode::kill);
+
+    fs::write(&files[2], recording_of_a_release()).unwrap();
+    tab.choose_files("[type=file]", &[&files[2]]).await;
+    shows(&tab, "#error", "made by wordraft \"0.2.0\" (peers' protocol 4, state 7)").await;
+    tab.choose_files("[type=file]", &[&files[0], &files[1]]).await;
+    shows(&tab, "#sentence", "breaks off, as after a crash").await;
+    tab.click("#as-text").await;
+    for told in ["Quiet Heron wins term", "<i>Otter</i> follows Quiet Heron", "It commits x=7"] {
+        shows(&tab, ".story", told).await;
+    }
+    tab.has_no_barriers("lab-recordings").await;
+}
+
+#[tokio::test]
+async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
+    let relay = TestRelay::start(0).await;
+    let origin = testkit::Http::new(&format!("http://127.0.0.1:{}", relay.port()));
+    let get = async |path: &str| {
+        origin.request(reqwest::Method::GET, path).header("accept-encoding", "gzip").send().await.unwrap()
+    };
+    let policy =
+        async |path| get(path).await.headers()["content-security-policy"].to_str().unwrap().to_owned();
+    assert!(
+        policy("r/lobby").await.contains("frame-ancestors 'none'")
+            && !policy("lab").await.contains("frame-ancestors")
+    );
+
+    let dist = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dist");
+    assert!(
+        !fs::read_to_string(dist.join("index.html")).unwrap().contains("/lab/"),
+        "a room loads nothing of the lab"
+    );
+    let mut bytes = 0;
+    for name in
+        fs::read_dir(dist.join("lab")).unwrap().map(|file| file.unwrap().file_name().into_string().unwrap())
+    {
+        if !name.ends_with(".br") {
+            bytes +=
+                get(&format!("lab/{name}")).await.error_for_status().unwrap().bytes().await.unwrap().len();
+        }
+    }
+    println!("the lab with gzip: {} of 1000 kB", bytes / 1000);
+    assert!((100_000..=1_000_000).contains(&bytes), "{bytes}");
+}

@@ -1,0 +1,115 @@
+//! The address, the focus, downloads, and the other things that the page needs from the browser.
+
+use gloo_timers::callback::Timeout;
+use wasm_bindgen::prelude::*;
+use web_sys::{
+    Blob, BlobPropertyBag, Document, HtmlAnchorElement, HtmlElement, Url, UrlSearchParams, Window,
+    XmlSerializer,
+};
+
+/// How long the object URL of a download stays valid.
+const DOWNLOAD_MILLIS: u32 = 60_000;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Layout {
+    Full,
+    /// `?embed`: in a frame of another page.
+    Embed,
+    /// `?show`: on a projector.
+    Show,
+}
+
+pub fn window() -> Window {
+    web_sys::window().expect("the lab runs on the main thread")
+}
+
+fn document() -> Document {
+    window().document().expect("a window has a document")
+}
+
+fn parameter(name: &str) -> Option<String> {
+    UrlSearchParams::new_with_str(&window().location().search().ok()?).ok()?.get(name)
+}
+
+pub fn layout() -> Layout {
+    match (parameter("show"), parameter("embed")) {
+        (Some(_), _) => Layout::Show,
+        (_, Some(_)) => Layout::Embed,
+        _ => Layout::Full,
+    }
+}
+
+/// `?at=`, in microseconds.
+pub fn linked_moment() -> Option<u64> {
+    Some((parameter("at")?.parse::<f64>().ok()? * 1e3).round() as u64)
+}
+
+/// The part of the address after `#`. Chat programs and mail clients may have percent-encoded it.
+pub fn fragment() -> String {
+    let hash = window().location().hash().unwrap_or_default();
+    let hash = hash.trim_start_matches('#');
+    js_sys::decode_uri_component(hash).map_or_else(|_| hash.to_owned(), String::from)
+}
+
+/// Changes the address without a new entry in the history.
+pub fn set_fragment(link: &str) {
+    if let Some(history) = window().history().ok().filter(|_| fragment() != link) {
+        let _address_stays = history.replace_state_with_url(&JsValue::NULL, "", Some(&format!("#{link}")));
+    }
+}
+
+/// The full address of a scene. `query` is empty, or starts with `?`.
+pub fn address(query: &str, link: &str) -> String {
+    let location = window().location();
+    format!(
+        "{}{}{query}#{link}",
+        location.origin().unwrap_or_default(),
+        location.pathname().unwrap_or_default()
+    )
+}
+
+pub fn set_title(title: &str) {
+    document().set_title(&format!("{title} · wordraft"));
+}
+
+/// Uses the theme that was chosen on the page of a room.
+pub fn apply_theme() {
+    let theme =
+        window().local_storage().ok().flatten().and_then(|local| local.get_item("wordraft theme").ok()?);
+    if let (Some(theme), Some(root)) = (theme, document().document_element()) {
+        let _never = root.set_attribute("data-theme", &theme);
+    }
+}
+
+pub fn has_focus() -> bool {
+    document().has_focus().unwrap_or(false)
+}
+
+pub fn focus(id: &str) {
+    if let Some(element) = document().get_element_by_id(id) {
+        let _stays = element.unchecked_into::<HtmlElement>().focus();
+    }
+}
+
+pub fn save_svg(id: &str, name: &str) -> Option<()> {
+    let text =
+        XmlSerializer::new().ok()?.serialize_to_string(&document().get_element_by_id(id)?.into()).ok()?;
+    let options = BlobPropertyBag::new();
+    options.set_type("image/svg+xml");
+    let blob = Blob::new_with_str_sequence_and_options(&js_sys::Array::of1(&text.into()), &options).ok()?;
+    let url = Url::create_object_url_with_blob(&blob).ok()?;
+    let link: HtmlAnchorElement = document().create_element("a").ok()?.unchecked_into();
+    link.set_href(&url);
+    link.set_download(name);
+    link.click();
+    Timeout::new(DOWNLOAD_MILLIS, move || drop(Url::revoke_object_url(&url))).forget();
+    Some(())
+}
+
+/// A panic ends the module, so this replaces the page.
+pub fn show_failure(reason: &str) {
+    let text = format!(
+        "The lab has failed. Reload the page, and please report this text with the page's address: {reason}"
+    );
+    document().body().into_iter().for_each(|body| body.set_text_content(Some(&text)));
+}

@@ -1,0 +1,233 @@
+//! The player's view: the title bar, the stage with its controls, and the panel next to it.
+
+use crate::browser::{self, Layout};
+use crate::copyable::CopyButton;
+use crate::player::Player;
+use crate::{Ui, diagram, export, keys, lesson, qr, table, tools};
+use trace::{Micros, Weight};
+use web_sys::{HtmlInputElement, HtmlSelectElement};
+use yew::prelude::*;
+
+/// The run as text has this many lines on each side of the current step.
+const TEXT_LINES_MAX: usize = 500;
+const MARKS_MAX: usize = 200;
+
+const PACES: [(Option<u64>, &str); 5] = [
+    (None, "By event"),
+    (Some(1000), "1/1000 speed"),
+    (Some(100), "1/100 speed"),
+    (Some(10), "1/10 speed"),
+    (Some(1), "Real time"),
+];
+
+/// Formats a time like "1,522 ms".
+pub fn millis(at: Micros) -> String {
+    let digits = (at / 1_000).to_string();
+    let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
+    format!("{} ms", groups.join(","))
+}
+
+pub fn page(ui: &Ui, player: &Player) -> Html {
+    let (model, link) = (ui.model, ui.model.link().unwrap_or_default());
+    let has_tools = model.can_act() && ui.layout == Layout::Full;
+    let has_panel = has_tools || model.lesson.is_some() || ui.layout == Layout::Show;
+    let is_introduced = player.barrier.is_some() && !player.is_at_end();
+    let layout = match ui.layout {
+        Layout::Full => "full",
+        Layout::Embed => "embed",
+        Layout::Show => "show",
+    };
+    html! {
+        <main class={classes!("player", layout, has_panel.then_some("with-panel"), is_introduced.then_some("introduced"))} onkeydown={keys::remote(ui)}>
+            { title_bar(ui, player, &link) }
+            { stage(ui, player) }
+            if has_panel {
+                <div class="sidebar">
+                    { lesson::panel(ui, player) }
+                    if has_tools {
+                        { tools::panel(ui, player) }
+                    }
+                    if ui.layout == Layout::Show {
+                        { qr::qr_code(&browser::address("", &link)) }
+                    }
+                </div>
+            }
+            if model.is_exporting {
+                <div hidden=true>{ export::picture(player) }</div>
+            }
+        </main>
+    }
+}
+
+fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
+    let (model, is_scene) = (ui.model, player.branch().run().is_some());
+    html! {
+        <div class="bar">
+            if ui.layout == Layout::Full {
+                <a href="#">{ "‹ Lessons" }</a>
+            }
+            <h1 id="title" tabindex="-1">
+                { model.lesson.as_ref().map(|progress| format!("{}. ", progress.number)) }{ model.title.clone() }
+            </h1>
+            if ui.layout != Layout::Show {
+                <div class="choices share">
+                    <button id="as-text" aria-expanded={model.shows_text.to_string()} onclick={ui.on(|model, _| model.shows_text ^= true)}>
+                        { "Read as text" }
+                    </button>
+                    if ui.layout == Layout::Embed {
+                        <a href={browser::address("", link)} target="_blank">{ "Open in the lab" }</a>
+                    } else {
+                        <button id="save" onclick={ui.on(|model, _| model.is_exporting = true)}>{ "Save SVG" }</button>
+                        if is_scene {
+                            <CopyButton text={browser::address("", link)} what="this scene" label="Copy link" />
+                            <a href={browser::address("?show", link)} target="_blank">{ "Projector" }</a>
+                        }
+                    }
+                </div>
+            }
+        </div>
+    }
+}
+
+fn stage(ui: &Ui, player: &Player) -> Html {
+    let (first, step) = (player.branches[0].trace(), player.sentence());
+    let verdict = player
+        .branch()
+        .run()
+        .and_then(|run| run.verdict())
+        .filter(|_| player.step + 1 == player.trace().steps.len());
+    html! {
+        <section id="stage" tabindex="0" aria-label="The cluster. Arrow keys step, and Space plays." onkeydown={keys::stage(ui)}>
+            if player.branches.len() > 1 {
+                <div class="choices branches" role="group" aria-label="Runs">
+                    { for player.branches.iter().enumerate().map(|(number, branch)| html! {
+                        <button aria-pressed={(number == player.current).to_string()}
+                            onclick={ui.on(move |model, _| { model.draft = None; model.navigate(|player| player.switch(number)) })}>
+                            { branch.name.clone() }
+                        </button>
+                    }) }
+                </div>
+            }
+            <div class="cluster" style={format!("--rows: {}", player.trace().members.len())}>
+                { table::current(ui, player) }
+                <svg class="messages" aria-hidden="true">{ diagram::messages(player, Some(ui)) }</svg>
+            </div>
+            { table::legend(ui, player) }
+            <div class="dock">
+                <div class={classes!("sentence", verdict.map(|_| "violation"))}>
+                    <p id="sentence"><span class="time">{ millis(step.at) }</span>{ " " }{ step.text.clone() }</p>
+                    if let Some(verdict) = verdict {
+                        <p id="verdict">{ "This violates " }<b>{ verdict.property.name }</b>{ ". " }{ verdict.property.meaning }</p>
+                    }
+                </div>
+                <p class="unseen" role="status">{ player.announcement.clone() }</p>
+                if ui.layout != Layout::Show {
+                    { transport(ui, player) }
+                }
+            </div>
+            if ui.model.shows_text {
+                { as_text(ui, player) }
+            }
+            if player.current > 0 && ui.layout == Layout::Full {
+                <details class="comparison" open=true>
+                    <summary>{ format!("{}, at the same time", player.branches[0].name) }</summary>
+                    { table::other(first, first.step_at(player.now)) }
+                </details>
+            }
+        </section>
+    }
+}
+
+fn transport(ui: &Ui, player: &Player) -> Html {
+    let (is_first, is_last) = (player.step == 0 && player.now == 0, player.is_at_end() && !player.can_grow());
+    // Disabled buttons would lose the focus.
+    let button =
+        |id: &'static str, label: &'static str, icon: &'static str, is_off: bool, change: fn(&mut Player)| {
+            html! {
+                <button {id} class="icon" aria-label={label} title={label} aria-disabled={is_off.to_string()}
+                    onclick={ui.on(move |model, _| model.navigate(change))}>
+                    <svg viewBox="0 0 16 16" aria-hidden="true"><path d={icon} /></svg>
+                </button>
+            }
+        };
+    let pace = ui.on(|model, event: Event| {
+        let chosen =
+            PACES[event.target_unchecked_into::<HtmlSelectElement>().selected_index().max(0) as usize].0;
+        model.player.iter_mut().for_each(|player| player.slowdown = chosen);
+    });
+    html! {
+        <div class="transport">
+            <div class="buttons">
+                { button("previous-milestone", "Previous milestone", "M12 3 7 8l5 5M4 3v10", is_first, |it| it.back(Weight::Milestone)) }
+                { button("previous", "Previous step", "M10 3 5 8l5 5", is_first, |it| it.back(Weight::News)) }
+                <button id="play" class="primary" onclick={ui.on(|model, _| model.player.iter_mut().for_each(Player::play_or_pause))}>
+                    { if player.is_playing { "Pause" } else if is_last { "Replay" } else { "Play" } }
+                </button>
+                { button("next", "Next step", "m6 3 5 5-5 5", is_last, |it| it.forward(Weight::News)) }
+                { button("next-milestone", "Next milestone", "m4 3 5 5-5 5M12 3v10", is_last, |it| it.forward(Weight::Milestone)) }
+            </div>
+            { slider(ui, player) }
+            <select aria-label="Pace" onchange={pace}>
+                { for PACES.map(|(slowdown, name)| html! { <option selected={slowdown == player.slowdown}>{ name }</option> }) }
+            </select>
+        </div>
+    }
+}
+
+fn slider(ui: &Ui, player: &Player) -> Html {
+    let end = player.end().div_ceil(1_000).max(1);
+    let seek = ui.on(|model, event: InputEvent| {
+        let millis = event.target_unchecked_into::<HtmlInputElement>().value_as_number() as Micros;
+        model.navigate(|player| player.seek(millis * 1_000));
+    });
+    let (mut marks, mut free_from) = (Vec::new(), 0.0);
+    for step in
+        player.trace().steps[..=player.last_step()].iter().filter(|step| step.weight == Weight::Milestone)
+    {
+        let left = step.at as f64 / (end as f64 * 10.0);
+        if marks.last().is_none_or(|(last, _)| left - last > 100.0 / MARKS_MAX as f64) {
+            // A caption is left out where it would overlap the one before.
+            let width =
+                step.caption.as_ref().map_or(0.0, |caption| caption.chars().count() as f64 * 0.8 + 1.0);
+            let caption = step.caption.clone().filter(|_| step.at > 0 && left - width >= free_from);
+            free_from = if caption.is_some() { left + width } else { free_from };
+            marks.push((left, caption));
+        }
+    }
+    html! {
+        <div class="slider">
+            <input id="time" type="range" min="0" max={end.to_string()} value={player.now.div_ceil(1_000).to_string()} oninput={seek}
+                aria-label="Time" aria-valuetext={millis(player.now)} />
+            <div class="marks" aria-hidden="true">
+                { for marks.into_iter().map(|(left, caption)| html! { <span style={format!("left: {left:.2}%")}>{ caption }</span> }) }
+            </div>
+        </div>
+    }
+}
+
+fn as_text(ui: &Ui, player: &Player) -> Html {
+    let steps = player.trace().steps[..=player.last_step()].iter().enumerate();
+    let news: Vec<_> = steps.filter(|(_, step)| step.weight > Weight::Routine).collect();
+    let current = news.partition_point(|(number, _)| *number < player.told);
+    let shown = &news[current.saturating_sub(TEXT_LINES_MAX)..news.len().min(current + TEXT_LINES_MAX)];
+    let link = ui.model.link().unwrap_or_default();
+    html! {
+        <section class="story" aria-labelledby="story">
+            <h2 id="story">{ "The run as text" }</h2>
+            if shown.len() < news.len() {
+                <p class="quiet">{ format!("These are the {} steps around the current one, of {}.", shown.len(), news.len()) }</p>
+            }
+            <ol>
+                { for shown.iter().map(|&(number, step)| html! {
+                    <li aria-current={(number == player.told).then_some("step")} class={step.caption.as_ref().map(|_| "milestone")}>
+                        <a href={format!("?at={}#{link}", step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
+                            event.prevent_default();
+                            model.navigate(|player| player.go(number));
+                        })}>{ millis(step.at) }</a>
+                        { " " }<span>{ step.text.clone() }</span>
+                    </li>
+                }) }
+            </ol>
+        </section>
+    }
+}

@@ -1,0 +1,127 @@
+//! The lab's page: a player for scenes and recordings. It runs no member, and sends nothing anywhere.
+//!
+//! [`model::Model`] holds the runs and the position in them. The other modules draw it, and change it with [`Ui::on`].
+
+mod browser;
+mod controls;
+mod diagram;
+mod export;
+mod home;
+mod keys;
+mod lesson;
+mod model;
+mod player;
+mod table;
+mod tools;
+
+// These two are shared with the page of a room. Depending on its package would compile all of it a second time.
+#[path = "../../src/page/copyable.rs"]
+mod copyable;
+#[path = "../../src/page/qr.rs"]
+mod qr;
+
+use browser::Layout;
+use gloo_timers::callback::Timeout;
+use model::Model;
+use wasm_bindgen::prelude::*;
+use yew::html::Scope;
+use yew::prelude::*;
+
+fn main() {
+    browser::apply_theme();
+    yew::set_custom_panic_hook(Box::new(|panic| browser::show_failure(&panic.to_string())));
+    yew::Renderer::<App>::new().render();
+}
+
+type Change = Box<dyn FnOnce(&mut Model)>;
+
+struct App {
+    model: Model,
+    layout: Layout,
+    /// The next step of the playback.
+    timer: Option<Timeout>,
+    _on_navigation: Closure<dyn Fn()>,
+}
+
+/// What the views need.
+struct Ui<'a> {
+    model: &'a Model,
+    layout: Layout,
+    scope: &'a Scope<App>,
+}
+
+impl Ui<'_> {
+    /// An event handler that changes the model.
+    fn on<E: 'static>(&self, change: impl Fn(&mut Model, E) + Clone + 'static) -> Callback<E> {
+        self.scope.callback(move |event| -> Change {
+            let change = change.clone();
+            Box::new(move |model| change(model, event))
+        })
+    }
+}
+
+impl Component for App {
+    type Message = Change;
+    type Properties = ();
+
+    fn create(context: &Context<App>) -> App {
+        let scope = context.link().clone();
+        let open = || -> Change { Box::new(|model| *model = Model::open(&browser::fragment())) };
+        let on_navigation = Closure::<dyn Fn()>::new(move || scope.send_message(open()));
+        browser::window().set_onhashchange(Some(on_navigation.as_ref().unchecked_ref()));
+        let mut model = Model::open(&browser::fragment());
+        if let (Some(player), Some(micros)) = (&mut model.player, browser::linked_moment()) {
+            player.seek(micros);
+        }
+        App { model, layout: browser::layout(), timer: None, _on_navigation: on_navigation }
+    }
+
+    fn update(&mut self, context: &Context<App>, change: Change) -> bool {
+        change(&mut self.model);
+        let scope = context.link().clone();
+        let advance: Change = Box::new(Model::advance);
+        let delay = self.model.player.as_ref().and_then(player::Player::delay);
+        self.timer = delay.map(|delay| Timeout::new(delay, move || scope.send_message(advance)));
+        self.model.link().into_iter().for_each(|link| browser::set_fragment(&link));
+        true
+    }
+
+    fn view(&self, context: &Context<App>) -> Html {
+        let ui = Ui { model: &self.model, layout: self.layout, scope: context.link() };
+        html! {
+            <>
+                if self.layout == Layout::Full {
+                    <header class="top">
+                        <p class="brand">{ "word" }<span>{ "raft" }</span></p>
+                        <nav aria-label="Lab" class="choices">
+                            <a href="#">{ "Lab" }</a>
+                            <a href="/manual/lab" target="_blank">{ "Manual" }</a>
+                        </nav>
+                    </header>
+                }
+                if let Some(player) = &self.model.player {
+                    { controls::page(&ui, player) }
+                } else {
+                    { home::page(&ui) }
+                }
+            </>
+        }
+    }
+
+    fn rendered(&mut self, context: &Context<App>, _: bool) {
+        browser::set_title(&self.model.title);
+        // An embedded lab must not take the focus from the page around it.
+        if let Some(id) =
+            self.model.focus.take().filter(|_| self.layout != Layout::Embed || browser::has_focus())
+        {
+            browser::focus(id);
+        }
+        if std::mem::take(&mut self.model.is_new) {
+            browser::window().scroll_to_with_x_and_y(0.0, 0.0);
+        }
+        if self.model.is_exporting {
+            browser::save_svg("export", "raft.svg");
+            context.link().send_message(Box::new(|model: &mut Model| model.is_exporting = false) as Change);
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! The runs that are open, and the position in them. Moving only changes numbers: no node runs again.
+
+use lab::{MILLIS_MAX, Run, Scene, SceneError};
+use trace::{Message, Micros, State, Step, Trace, Weight};
+
+/// How much longer a run gets when the user reaches its end.
+const EXTENSION_MILLIS: u64 = 3_000;
+const FRAME_MILLIS: u32 = 40;
+const BRANCHES_MAX: usize = 6;
+
+pub enum Source {
+    Scene(Box<Run>),
+    Recordings(Trace),
+}
+
+pub struct Branch {
+    pub name: String,
+    pub source: Source,
+    /// The user has made it. It grows at its end, where other runs stay as they are.
+    pub is_own: bool,
+    /// Its earlier scenes, for undoing.
+    pub history: Vec<Scene>,
+}
+
+pub struct Player {
+    pub branches: Vec<Branch>,
+    pub current: usize,
+    /// The states are those after this step.
+    pub step: usize,
+    /// The step whose sentence is shown. Between two steps it is the latest one that was not routine.
+    pub told: usize,
+    pub now: Micros,
+    /// The player does not pass this step, until a lesson's question is answered.
+    pub barrier: Option<usize>,
+    pub is_playing: bool,
+    /// How many times slower than real time it plays. `None`: by event.
+    pub slowdown: Option<u64>,
+    /// For screen readers. During playback it has only milestones.
+    pub announcement: String,
+}
+
+impl Branch {
+    pub fn of(name: &str, run: Run) -> Branch {
+        Branch {
+            name: name.to_owned(),
+            source: Source::Scene(Box::new(run)),
+            is_own: false,
+            history: Vec::new(),
+        }
+    }
+
+    pub fn run(&self) -> Option<&Run> {
+        if let Source::Scene(run) = &self.source { Some(run) } else { None }
+    }
+
+    pub fn trace(&self) -> &Trace {
+        match &self.source {
+            Source::Scene(run) => run.trace(),
+            Source::Recordings(trace) => trace,
+        }
+    }
+
+    pub fn end(&self) -> Micros {
+        let last = self.trace().steps.last().map_or(0, |step| step.at);
+        self.run().filter(|run| run.verdict().is_none()).map_or(last, |run| run.millis() * 1_000)
+    }
+}
+
+impl Player {
+    pub fn of(branch: Branch) -> Player {
+        let (step, told, now, barrier, is_playing, slowdown, announcement) = Default::default();
+        Player {
+            branches: vec![branch],
+            current: 0,
+            step,
+            told,
+            now,
+            barrier,
+            is_playing,
+            slowdown,
+            announcement,
+        }
+    }
+
+    pub fn branch(&self) -> &Branch {
+        &self.branches[self.current]
+    }
+
+    pub fn trace(&self) -> &Trace {
+        self.branch().trace()
+    }
+
+    pub fn state(&self, member: usize) -> &State {
+        self.trace().members[member].state_after(self.step)
+    }
+
+    pub fn sentence(&self) -> &Step {
+        &self.trace().steps[self.told]
+    }
+
+    /// The messages that have been sent by now.
+    pub fn sent(&self) -> &[Message] {
+        let messages = &self.trace().messages;
+        &messages[..messages.partition_point(|message| message.is_sent_by(self.now, self.step))]
+    }
+
+    pub fn is_in_flight(&self, message: &Message) -> bool {
+        message.due_at > self.now && !message.is_lost_by(self.now, self.step)
+    }
+
+    pub fn last_step(&self) -> usize {
+        self.barrier.unwrap_or(self.trace().steps.len() - 1)
+    }
+
+    pub fn end(&self) -> Micros {
+        self.barrier.map_or(self.branch().end(), |step| self.trace().steps[step].at)
+    }
+
+    pub fn is_at_end(&self) -> bool {
+        self.step == self.last_step() && self.now >= self.end()
+    }
+
+    pub fn can_grow(&self) -> bool {
+        let is_open = |run: &Run| run.verdict().is_none() && run.millis() < MILLIS_MAX;
+        self.branch().is_own && self.branch().run().is_some_and(is_open)
+    }
+
+    pub fn go(&mut self, step: usize) {
+        self.step = step.min(self.last_step());
+        (self.told, self.now) = (self.step, self.trace().steps[self.step].at);
+        self.announce();
+    }
+
+    pub fn seek(&mut self, at: Micros) {
+        self.now = at.min(self.end());
+        self.step = self.trace().step_at(self.now).min(self.last_step());
+        self.told = self.trace().previous(self.step + 1, Weight::News).unwrap_or(0);
+        self.announce();
+    }
+
+    fn announce(&mut self) {
+        if !self.is_playing || self.sentence().weight == Weight::Milestone {
+            self.announcement = self.sentence().text.clone();
+        }
+    }
+
+    /// Moves to the next step of at least this weight, or to the end.
+    pub fn forward(&mut self, weight: Weight) {
+        if self.is_at_end() {
+            self.grow();
+        }
+        match self.trace().next(self.step, weight).filter(|step| *step <= self.last_step()) {
+            Some(step) => self.go(step),
+            None => self.seek(self.end()),
+        }
+    }
+
+    pub fn back(&mut self, weight: Weight) {
+        let is_between = self.now > self.trace().steps[self.step].at || self.told < self.step;
+        self.go(self.trace().previous(self.step + usize::from(is_between), weight).unwrap_or(0));
+    }
+
+    fn grow(&mut self) {
+        if self.can_grow()
+            && let Source::Scene(run) = &mut self.branches[self.current].source
+        {
+            run.extend(run.millis() + EXTENSION_MILLIS);
+        }
+    }
+
+    pub fn play_or_pause(&mut self) {
+        self.is_playing = !self.is_playing;
+        if self.is_playing && self.is_at_end() {
+            if self.can_grow() { self.grow() } else { self.go(0) }
+        }
+    }
+
+    /// Milliseconds until [`Player::advance`] is due. By event, that is the time to read the sentence.
+    pub fn delay(&self) -> Option<u32> {
+        let reading = 800 + 15 * self.sentence().text.len().min(160) as u32;
+        self.is_playing.then_some(if self.slowdown.is_some() { FRAME_MILLIS } else { reading })
+    }
+
+    pub fn advance(&mut self) {
+        let before = self.step;
+        match self.slowdown {
+            Some(slowdown) => self.seek(self.now + u64::from(FRAME_MILLIS) * 1_000 / slowdown),
+            None => self.forward(Weight::News),
+        }
+        let pauses = self.branch().run().map_or(&[][..], Run::pauses);
+        if let Some(pause) = pauses.iter().copied().find(|pause| (before + 1..=self.step).contains(pause)) {
+            self.go(pause);
+            self.is_playing = false;
+        } else if self.is_at_end() {
+            self.is_playing = self.slowdown.is_some() && self.can_grow();
+            if self.is_playing {
+                self.grow();
+            }
+        }
+    }
+
+    /// Shows another run at the same time.
+    pub fn switch(&mut self, branch: usize) {
+        self.current = branch;
+        self.seek(self.now);
+    }
+
+    pub fn add(&mut self, branch: Branch) {
+        if self.branches.len() == BRANCHES_MAX {
+            let oldest = self.branches.iter().skip(1).position(|branch| branch.is_own).unwrap_or(0);
+            self.branches.remove(1 + oldest);
+        }
+        self.branches.push(branch);
+        self.switch(self.branches.len() - 1);
+    }
+
+    /// Opens a changed scene next to the current run, which stays.
+    pub fn fork(&mut self, change: &str, scene: Scene) {
+        self.add(Branch { is_own: true, ..Branch::of(change, Run::of(scene)) });
+    }
+
+    /// Adds an action at the current time. Unless it is the last one of the user's own run, that starts a branch.
+    pub fn act(&mut self, action: &str) -> Result<(), SceneError> {
+        let Some(run) = self.branch().run() else { return Ok(()) };
+        let (millis, before) = (self.now.div_ceil(1_000), run.scene().bare());
+        let mut changed = Run::of(before.edited(|_| false, &[&format!("{millis} {action}")])?);
+        changed.extend(run.millis());
+        let mut steps = run.trace().steps.iter().zip(&changed.trace().steps);
+        let difference = steps.position(|(old, new)| (old.at, &old.text) != (new.at, &new.text));
+        let difference = difference.unwrap_or(run.trace().steps.len());
+        if self.branch().is_own && !before.continues_after(millis) {
+            let branch = &mut self.branches[self.current];
+            branch.history.push(before);
+            branch.source = Source::Scene(Box::new(changed));
+        } else {
+            self.add(Branch { is_own: true, ..Branch::of(&format!("{action} ({millis} ms)"), changed) });
+        }
+        let is_now = self.trace().steps.get(difference).is_some_and(|step| step.at <= millis * 1_000);
+        if is_now {
+            self.go(difference)
+        } else {
+            self.seek(millis * 1_000)
+        }
+        Ok(())
+    }
+
+    pub fn undo(&mut self) {
+        let branch = &mut self.branches[self.current];
+        if let Some(scene) = branch.history.pop() {
+            let mut run = Run::of(scene);
+            run.extend(self.now.div_ceil(1_000));
+            branch.source = Source::Scene(Box::new(run));
+            self.seek(self.now);
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! One row per member: its state in words, and the end of its log.
+
+use crate::Ui;
+use crate::player::Player;
+use std::ops::Range;
+use trace::{Entry, MemberId, Process, Role, State, Trace};
+use yew::prelude::*;
+
+const COLUMNS: u64 = 5;
+
+/// The log indexes that are shown: the last ones, but none from before the trace began.
+pub fn columns(trace: &Trace, step: usize) -> Range<u64> {
+    let known = |step| {
+        trace
+            .members
+            .iter()
+            .map(move |member| member.state_after(step))
+            .filter(|it| it.process != Process::Unknown)
+    };
+    let start = known(0).map(State::last_index).min().unwrap_or(1).max(1);
+    let first =
+        start.max((known(step).map(State::last_index).max().unwrap_or(0) + 1).saturating_sub(COLUMNS));
+    first..first + COLUMNS
+}
+
+pub fn role(trace: &Trace, state: &State) -> String {
+    let tally = format!("{} of {}", state.votes.len(), state.voters);
+    let role = match (state.role, state.leader) {
+        (Role::Leader, _) => "leads".to_owned(),
+        (Role::Candidate, _) => format!("has {tally} votes"),
+        (Role::PreCandidate, _) => "seeks support".to_owned(),
+        (_, Some(leader)) => format!("follows {}", trace.names(&[leader])),
+        (_, None) => "has no leader".to_owned(),
+    };
+    match state.process {
+        Process::Running => format!("{role}, term {}", state.term),
+        Process::Frozen => format!("frozen; {role}, term {}", state.term),
+        Process::Crashed => format!("down, term {}", state.term),
+        Process::Unknown => "not recorded".to_owned(),
+    }
+}
+
+pub fn faults(trace: &Trace, state: &State) -> Option<String> {
+    let cut = match state.cut_from.len() {
+        0 => None,
+        all if all + 1 == trace.members.len() => Some("cut off".to_owned()),
+        _ => Some(format!("cut from {}", trace.names(&state.cut_from))),
+    };
+    let faults: Vec<String> = cut.into_iter().chain(state.is_slow.then(|| "slow".to_owned())).collect();
+    (!faults.is_empty()).then(|| faults.join("; "))
+}
+
+pub fn label(entry: &Entry) -> &str {
+    if entry.label.starts_with("term ") { "empty" } else { &entry.label }
+}
+
+/// The table of the current run, with a column over which the messages are drawn.
+pub fn current(ui: &Ui, player: &Player) -> Html {
+    let (trace, columns) = (player.trace(), columns(player.trace(), player.step));
+    let row = |member: MemberId| {
+        let state = player.state(member);
+        let before = trace.members[member].state_after(player.told.saturating_sub(1));
+        let cell = |index: u64| {
+            let inspect = ui.on(move |model, _| {
+                model.inspected = Some((member, index)).filter(|it| Some(*it) != model.inspected)
+            });
+            html! { <td>{ entry(state, before, index, Some(inspect)) }</td> }
+        };
+        let name = html! { <>if state.leads() { <span aria-hidden="true">{ "★ " }</span> }{ trace.names(&[member]) }</> };
+        let timeout = state.timeout.filter(|_| state.process == Process::Running);
+        let left = timeout.map(|(from, until)| {
+            until.saturating_sub(player.now) as f64 / until.saturating_sub(from).max(1) as f64
+        });
+        let is_selected = ui.model.can_act() && ui.model.selected.contains(&member);
+        html! {
+            <tr class={classes!((state.process != Process::Running).then_some("stopped"), player.sentence().members.contains(&member).then_some("acts"))}>
+                <th scope="row">
+                    if ui.model.can_act() {
+                        <button class="name" aria-pressed={is_selected.to_string()} onclick={ui.on(move |model, _| model.selected = [member].into())}>{ name }</button>
+                    } else {
+                        <span class="name">{ name }</span>
+                    }
+                    if let Some(left) = left {
+                        <span class="timer" aria-hidden="true"><span style={format!("width: {:.0}%", left.min(1.0) * 100.0)} /></span>
+                    }
+                    <small>{ role(trace, state) }</small>
+                    <small class="warning">{ faults(trace, state) }</small>
+                </th>
+                <td class="lane" aria-hidden="true" />
+                { for columns.clone().map(cell) }
+            </tr>
+        }
+    };
+    html! {
+        <table id="logs" aria-label="Servers and their logs">
+            <thead><tr><th scope="col">{ "Server" }</th><th class="lane" aria-hidden="true">{ "Messages; time runs to the right" }</th>{ head(&columns) }</tr></thead>
+            <tbody>{ for (0..trace.members.len()).map(row) }</tbody>
+        </table>
+    }
+}
+
+/// The table of another run, for comparison.
+pub fn other(trace: &Trace, step: usize) -> Html {
+    let columns = columns(trace, step);
+    html! {
+        <table aria-label="Servers and their logs in the first run">
+            <thead><tr><th scope="col">{ "Server" }</th>{ head(&columns) }</tr></thead>
+            <tbody>
+                { for trace.members.iter().map(|member| (member, member.state_after(step))).map(|(member, state)| html! {
+                    <tr>
+                        <th scope="row"><b>{ member.name.clone() }</b>{ " " }{ role(trace, state) }{ " " }<span class="warning">{ faults(trace, state) }</span></th>
+                        { for columns.clone().map(|index| html! { <td>{ entry(state, state, index, None) }</td> }) }
+                    </tr>
+                }) }
+            </tbody>
+        </table>
+    }
+}
+
+fn head(columns: &Range<u64>) -> Html {
+    let cell = |index| {
+        html! {
+            <th scope="col" class="index"><span class={(index > columns.start).then_some("unseen")}>{ "Entry " }</span>{ index }</th>
+        }
+    };
+    columns.clone().map(cell).collect()
+}
+
+fn entry(state: &State, before: &State, index: u64, inspect: Option<Callback<MouseEvent>>) -> Html {
+    let is_same = |old: &&Entry| state.entry(index).is_some_and(|entry| entry.term == old.term);
+    let removed = before.entry(index).filter(|old| !is_same(old) && state.process != Process::Unknown);
+    let removed =
+        removed.map(|old| html! { <del><span class="unseen">{ "removed " }</span>{ label(old) }</del> });
+    let Some(entry) = state.entry(index) else {
+        return html! { <span class="log-entry none">{ removed }<span class="unseen">{ "none" }</span></span> };
+    };
+    let is_committed = index <= state.commit;
+    let is_new = before.entry(index).filter(is_same).is_none() || is_committed != (index <= before.commit);
+    let class = classes!("log-entry", is_committed.then_some("committed"), is_new.then_some("new"));
+    let content = html! {
+        <>
+            { removed }
+            <code>{ label(entry) }</code>{ " " }
+            <small>{ if entry.is_duplicate { "repeat".to_owned() } else { format!("term {}", entry.term) } }</small>
+            <span class="unseen">{ if is_committed { ", committed" } else { ", written only" } }</span>
+        </>
+    };
+    match inspect {
+        Some(onclick) => html! { <button {class} {onclick} title={entry.label.clone()}>{ content }</button> },
+        None => html! { <span {class}>{ content }</span> },
+    }
+}
+
+/// The key to the symbols, or the explanation of the entry that was clicked.
+pub fn legend(ui: &Ui, player: &Player) -> Html {
+    html! {
+        <div class="symbols">
+            <p id="explanation" role="status">{ ui.model.inspected.and_then(|(member, index)| explanation(player, member, index)) }</p>
+            <p aria-hidden="true" class="choices">
+                <span><span class="timer"><span style="width: 60%" /></span>{ "election timeout" }</span>
+                <span><span class="log-entry committed" />{ "known to be committed" }</span>
+                <span><span class="log-entry" />{ "written only" }</span>
+                <span>{ "Click an entry to see why." }</span>
+            </p>
+        </div>
+    }
+}
+
+/// Who has an entry, and why it is committed or not.
+fn explanation(player: &Player, member: MemberId, index: u64) -> Option<String> {
+    let (trace, own) = (player.trace(), player.trace().members.get(member)?.state_after(player.step));
+    let entry = own.entry(index)?;
+    let has = |other: &MemberId| player.state(*other).entry(index).is_some_and(|it| it.term == entry.term);
+    let holders: Vec<MemberId> = (0..trace.members.len()).filter(has).collect();
+    let leader = holders
+        .iter()
+        .map(|it| player.state(*it))
+        .filter(|state| state.leads())
+        .max_by_key(|state| state.term);
+    let why = match leader {
+        _ if index <= own.commit => "It is committed, so every future leader will have it.".to_owned(),
+        _ if holders.iter().any(|it| index <= player.state(*it).commit) => format!("It is committed, but {} hasn't heard that yet.", trace.names(&[member])),
+        _ if holders.len() * 2 <= own.voters => "It isn't committed, because that is not a majority.".to_owned(),
+        None => "That is a majority, but there is no leader with this entry to commit it.".to_owned(),
+        Some(leader) if leader.term > entry.term => {
+            format!("That is a majority, but it's committed only when an entry of the leader's term, {}, has one too.", leader.term)
+        }
+        Some(_) => "That is a majority. The leader commits it when enough servers have reported that it's on their disks.".to_owned(),
+    };
+    let kind = match (label(entry), entry.is_duplicate) {
+        ("empty", _) => " A leader starts its term with an empty entry.",
+        (_, true) => " It repeats an earlier request, so it changes nothing.",
+        _ => "",
+    };
+    let (label, term, names) = (label(entry), entry.term, trace.names(&holders));
+    Some(format!(
+        "Entry {index} ({label}, term {term}) is on {names}: {} of {}. {why}{kind}",
+        holders.len(),
+        own.voters
+    ))
+}
