@@ -63,7 +63,7 @@ pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Resul
     let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
     let mut inputs = sources.iter().chain([&modules, &tool]);
     if inputs.any(|input| modified(input) >= modified(&built.join("index.html"))) {
-        check(workspace.command(tool).arg(modules).arg(workspace.emptied(&name)?))
+        check(workspace.command(&tool).arg(&modules).arg(workspace.emptied(&name)?))
             .context("the page's files could not be assembled")?;
     }
     let dist = workspace.root().join("dist");

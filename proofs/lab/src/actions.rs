@@ -107,12 +107,7 @@ impl Action {
 impl World {
     pub fn act(&mut self, action: &Action) -> Result<(), Violation> {
         match action {
-            Action::Crash(members) => {
-                let running = [Process::Running, Process::Frozen];
-                self.affect(members, &running, "crash", ["crashes", "crash"])
-                    .into_iter()
-                    .for_each(|it| self.crash(it));
-            }
+            Action::Crash(members) => self.crash_all(members),
             Action::Restart(members) => {
                 let verbs = ["restarts from its disk", "restart from their disks"];
                 self.affect(members, &[Process::Crashed], "restart", verbs)
@@ -131,14 +126,7 @@ impl World {
                 thawed.into_iter().try_for_each(|member| self.thaw(member))?;
             }
             Action::Cut(group, others) => self.cut(group, others),
-            Action::Heal => {
-                self.note(&[], "heal", "All connections and disks work normally again.".to_owned());
-                self.slow.clear();
-                self.slow_disks.clear();
-                (0..self.nodes.len()).for_each(|it| {
-                    self.tracer.amend(it, |state| (state.cut_from, state.is_slow) = Default::default())
-                });
-            }
+            Action::Heal => self.heal(),
             Action::Slow(member, millis) | Action::SlowDisk(member, millis) => {
                 let (slow, what) = match action {
                     Action::Slow(..) => (&mut self.slow, "Messages to and from"),
@@ -193,6 +181,34 @@ impl World {
             self.note(&affected, &format!("{caption} {}", names.join(" ")), text);
         }
         affected
+    }
+
+    fn crash_all(&mut self, members: &[MemberId]) {
+        let running = [Process::Running, Process::Frozen];
+        for member in self.affect(members, &running, "crash", ["crashes", "crash"]) {
+            let is_writing = self.state(member).saved < self.state(member).last_index();
+            self.crash(member);
+            if is_writing {
+                self.note(
+                    &[member],
+                    "lost write",
+                    format!("{} loses what had not reached its disk yet.", name(member)),
+                );
+            }
+        }
+    }
+
+    fn heal(&mut self) {
+        let is_down = (0..self.nodes.len()).any(|it| self.state(it).process == Process::Crashed);
+        let network =
+            if self.slow_disks.is_empty() { "The network is" } else { "The network and the disks are" };
+        let rest = if is_down { ", but the crashed servers are still down" } else { "" };
+        self.note(&[], "heal", format!("{network} back to normal{rest}."));
+        self.slow.clear();
+        self.slow_disks.clear();
+        (0..self.nodes.len()).for_each(|it| {
+            self.tracer.amend(it, |state| (state.cut_from, state.is_slow) = Default::default())
+        });
     }
 
     fn thaw(&mut self, member: MemberId) -> Result<(), Violation> {

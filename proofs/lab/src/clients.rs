@@ -149,9 +149,12 @@ impl Clients {
             let (at, answered) = (call.called_at + 1, call.answered.map(|(at, answer)| (at + 1, answer)));
             let (key, request) = match &call.operation {
                 Operation::Write { key, value, ttl } => {
-                    // An expiry is an unanswered delete. Without an answer to the write, its version is unknown.
+                    // An expiry is an unanswered delete. Its version is unknown without an answer, or after an increment.
+                    let adds = |it: &Call| matches!(&it.operation, Operation::Add { key: other, .. } if other == key);
                     let version = match answered {
-                        Some((_, Answer::Written(version))) => Condition::Version(version),
+                        Some((_, Answer::Written(version))) if !self.calls.values().any(adds) => {
+                            Condition::Version(version)
+                        }
                         _ => Condition::Any,
                     };
                     let expires_at = ttl.map(|ttl| at + (ttl * 1_000).saturating_sub(self.skew));

@@ -42,21 +42,22 @@ pub static LESSONS: [Lesson; 6] = [MAJORITY, LEADER, UNCOMMITTED, RETRY, STALE_R
 const MAJORITY: Lesson = Lesson {
     title: "A majority of whom?",
     introduction: "Five servers each keep a log: a numbered list of writes. One of them, the leader, adds each write to its log and \
-        sends it to the others. A write is committed once it is safe from crashes, and only then is the client told that it succeeded.",
+        sends it to the others. A write is committed once it is safe from crashes, and only then is the client told that it succeeded. \
+        Servers that lose their leader try to elect a new one; each election has a number, its term.",
     scene: "500 crash D E
         700 write x=1 at A
         742 expect x=1 is committed
         1200 crash C
         1560 expect nobody leads
-        2000 write x=2 at A
         2000 pause
+        2000 write x=2 at A
         2990 expect no log holds x=2
         3000 restart C
         4500 expect x=2 is committed
         4500 expect the write has succeeded
         end 4500",
     situation: "With D and E down, x=1 was still committed. Then C crashed too. A and B are healthy and can reach each other, and a \
-        client has just sent x=2 to A.",
+        client is about to send x=2 to A.",
     question: "What happens to x=2?",
     answers: &[
         wrong(
@@ -65,22 +66,22 @@ const MAJORITY: Lesson = Lesson {
                 form a majority of their own, without x=2.",
             "servers 3
             1200 crash C
-            2000 write x=2 at A
             2000 pause
+            2000 write x=2 at A
             2042 expect x=2 is committed
             end 2300",
         ),
         right("It waits, in no log, until a third server is back"),
         wrong(
             "A writes it to its log now, and commits it later",
-            "That is what happens if a leader never steps down, as in the Raft paper. This core also has check-quorum: a leader \
-                that hears from no majority steps down. Here that is switched off.",
+            "That is what happens if a leader never steps down, as in the Raft paper. In this changed scene, A \
+                keeps leading although it hears from no majority.",
             "off check-quorum
             500 crash D E
             700 write x=1 at A
             1200 crash C
-            2000 write x=2 at A
             2000 pause
+            2000 write x=2 at A
             2990 expect B holds x=2
             2990 expect not x=2 is committed
             3000 restart C
@@ -94,8 +95,8 @@ const MAJORITY: Lesson = Lesson {
             500 crash D E
             700 write x=1 at A
             1200 crash C
-            2000 write x=2 at A
             2000 pause
+            2000 write x=2 at A
             2600 expect the write has failed
             3000 restart C
             4500 expect no log holds x=2
@@ -109,8 +110,8 @@ const MAJORITY: Lesson = Lesson {
 
 const LEADER: Lesson = Lesson {
     title: "Who leads?",
-    introduction: "The leader sends heartbeats. A server that hears none before its election timeout ends asks the others for their \
-        votes. Each election has a number, its term, and a server votes only once per term.",
+    introduction: "The leader sends heartbeats: short messages that say it's alive. A server that hears none before its election timeout \
+        ends first asks who would support it. Only with a majority does it start an election, in a new term. Each server votes once per term.",
     scene: "300 cut A
         300 pause
         660 expect not A leads
@@ -143,8 +144,8 @@ const LEADER: Lesson = Lesson {
         ),
         wrong(
             "Both A and one of the others",
-            "That happens in the Raft paper, where a leader steps down only when it hears of a later term. Here check-quorum is \
-                switched off. The two lead in different terms, and A can't commit anything, so no harm is done.",
+            "That happens in the Raft paper, where a leader steps down only when it hears of a later term. This changed scene \
+                works like that. The two lead in different terms, and A can't commit anything, so no harm is done.",
             "off check-quorum
             300 cut A
             300 pause
@@ -163,7 +164,7 @@ const LEADER: Lesson = Lesson {
 
 const UNCOMMITTED: Lesson = Lesson {
     title: "Written is not committed",
-    introduction: "A dashed entry has only been written. A filled one is committed, as far as that server knows. In this scene the \
+    introduction: "An entry is first written only (dashed), and later known to be committed (filled). In this scene the \
         network splits while a client is writing, and clients give up after one second.",
     scene: "clients wait 1000
         300 cut A B
@@ -196,7 +197,7 @@ const UNCOMMITTED: Lesson = Lesson {
         ),
         wrong(
             "The write with the latest clock time wins",
-            "No run makes this right, because Raft compares terms and never clocks. Here A's clock is an hour ahead, and x=7 is \
+            "This never happens, because Raft compares terms and never clocks. Here A's clock is an hour ahead, and x=7 is \
                 removed all the same.",
             "clients wait 1000
             clock A ahead 3600 s
@@ -229,8 +230,8 @@ const UNCOMMITTED: Lesson = Lesson {
 
 const RETRY: Lesson = Lesson {
     title: "No answer",
-    introduction: "The counter n is 0. A client asks B to add 1, and B passes the request to the leader. In this scene the relay, \
-        which connects the servers, reports crashes at once.",
+    introduction: "The counter n is 0. A client asks B to add 1, and B passes the request to the leader. In this scene, the relay \
+        that carries all messages reports crashes at once. B gives each request a number, which stays the same if it has to send it again.",
     scene: "on notifications
         300 add 1 to n at B
         when A has committed n+1: crash A
@@ -240,7 +241,7 @@ const RETRY: Lesson = Lesson {
         900 expect the write has succeeded
         900 expect n is 1
         end 1000",
-    situation: "A committed n+1, and crashed before it could tell anyone. B has no answer, so it will send the request again to the \
+    situation: "Server A committed n+1, and crashed before it could tell anyone. B has no answer, so it will send the request again to the \
         next leader.",
     question: "What is n after the retry?",
     answers: &[
@@ -259,8 +260,8 @@ const RETRY: Lesson = Lesson {
         right("1"),
         wrong(
             "2",
-            "That is what you get if requests have no numbers. Here that rule is broken: the retry counts as a new request, and the \
-                checker objects.",
+            "That happens if servers can't recognise a retry. In this changed scene they ignore the request numbers, so n+1 \
+                counts twice, and the lab's checker reports an error.",
             "on notifications
             break retry-applied-twice
             300 add 1 to n at B
@@ -284,13 +285,13 @@ const RETRY: Lesson = Lesson {
     ],
     explanation: "The new leader has the first n+1, and writes the retry as a second entry. Both carry the same request number, so \
         the servers skip the second and repeat the first answer.",
-    takeaway: "No answer doesn't mean that it failed, and a request number makes retries safe.",
+    takeaway: "A request without an answer may have succeeded, so only its number makes a retry safe.",
 };
 
 const STALE_READ: Lesson = Lesson {
     title: "Old news",
-    introduction: "A read changes nothing, so it needs no log entry. But it must never return a value that has already been \
-        overwritten. In this scene clients give up after one second.",
+    introduction: "A read changes nothing, so it needs no log entry. But it must not return a value that was overwritten \
+        before the read began. In this scene clients give up after one second.",
     scene: "clients wait 1000
         300 cut A
         1500 write x=2 at B
@@ -302,13 +303,13 @@ const STALE_READ: Lesson = Lesson {
         3200 read x at A stale
         3200 expect the read returns 0
         end 3300",
-    situation: "A led until it was cut off. The others have since committed x=2, but A's copy still says 0. Now a client asks A for x.",
+    situation: "Server A led until it was cut off. The others have since committed x=2, but A's copy still says 0. Now a client asks A for x.",
     question: "What does A answer?",
     answers: &[
         wrong(
             "0",
             "That takes a leader that trusts its own copy. Here A never steps down, and answers without asking a majority. The \
-                checker objects, because x=2 had already succeeded.",
+                checker reports an error, because x=2 had already succeeded.",
             "clients wait 1000
             off check-quorum
             break read-without-round
@@ -333,8 +334,8 @@ const STALE_READ: Lesson = Lesson {
         ),
         wrong(
             "An error, at once",
-            "A can't tell lost messages from late ones, so it waits. A client gets an error at once only if the server is down, as \
-                it is here.",
+            "Some implementations of Raft do refuse at once. This one waits, because it can't tell lost messages from late \
+                ones. Its clients get an error at once only if the server is down, as in this changed scene.",
             "clients wait 1000
             300 crash A
             1500 write x=2 at B
@@ -346,13 +347,13 @@ const STALE_READ: Lesson = Lesson {
         right("Nothing for a second, and then an error"),
     ],
     explanation: "Before it answers, A needs a leader to confirm with a majority that the copy is current. None does, so the read \
-        fails. At the end, a client explicitly asks for a stale read, and gets 0 at once.",
+        fails. At the end, a client explicitly asks for A's own, possibly outdated copy (a stale read), and gets 0 at once.",
     takeaway: "Reads need a majority too.",
 };
 
 const FIGURE_8: Lesson = Lesson {
-    title: "On three of five, and still not committed",
-    introduction: "This is Figure 8 of the Raft paper. Each entry belongs to the term of the leader that wrote it, and a new leader \
+    title: "Three of five",
+    introduction: "Each entry belongs to the term of the leader that wrote it, and a new leader \
         starts with an empty entry of its own term. A server votes only for a candidate whose last entry is at least as recent as \
         its own: terms are compared first.",
     scene: "off batching
@@ -383,7 +384,7 @@ const FIGURE_8: Lesson = Lesson {
         wrong(
             "Yes, because it's on a majority",
             "Here A commits by your rule. Then A and B crash, and E wins the election, because its last entry is from a later term \
-                than x=2. E doesn't have the committed entry, and the checker objects.",
+                than x=2. E doesn't have the committed entry, and the checker reports an error.",
             "off batching
             break commit-prior-term
             100 cut A B
@@ -428,6 +429,6 @@ const FIGURE_8: Lesson = Lesson {
         ),
     ],
     explanation: "A and B crash. E's last entry is from term 3, which beats C's from term 2, so E is elected and C has to remove x=2. \
-        Had A's entry of term 4 reached C, E could not have won.",
+        If A's entry of term 4 had reached C, E could not have won. This scene is Figure 8 of the Raft paper.",
     takeaway: "A leader commits by counting copies only for entries of its own term; earlier entries are committed along with them.",
 };

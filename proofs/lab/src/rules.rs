@@ -44,7 +44,7 @@ pub static RULES: [Rule; 11] = [
             375 timeout E
             when E leads: crash B
             600 restart B",
-        violates: "election safety",
+        violates: "durability",
         switch: Switch::Raft(Mutation::VoteNotPersisted),
     },
     Rule {

@@ -75,9 +75,7 @@ impl World {
             );
         }
         let mut clients = Clients::default();
-        // `timeout` moves clocks too, by less than a second each time.
-        clients.skew =
-            (settings.clocks.iter().map(|(_, seconds)| *seconds).max().unwrap_or(0) + 10) * 1_000_000;
+        clients.skew = settings.clocks.iter().map(|(_, seconds)| seconds * 1_000_000).max().unwrap_or(0);
         World {
             engine,
             frozen_at: vec![Time::ZERO; nodes.len()],
@@ -126,7 +124,7 @@ impl World {
     fn begin_trace(&mut self, settings: &Settings) -> Result<(), Violation> {
         let text = match settings.logs.is_empty() {
             true => format!(
-                "A leads {} servers in term {FIRST_TERM}. All of them agree that x is 0.",
+                "A leads {} servers in term {FIRST_TERM}. They store two values, x and n, and both are 0.",
                 self.nodes.len()
             ),
             false => "The servers start with different logs, and without a leader.".to_owned(),

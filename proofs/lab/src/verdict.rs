@@ -13,24 +13,24 @@ pub struct Property {
     pub meaning: &'static str,
 }
 
-const ELECTION: Property = Property {
-    name: "election safety",
-    meaning: "A server votes once per term, so a term has at most one leader.",
-};
+const ELECTION: Property =
+    Property { name: "election safety", meaning: "A term must have at most one leader." };
 const LEADER: Property =
-    Property { name: "leader completeness", meaning: "Every later leader has all committed entries." };
+    Property { name: "leader completeness", meaning: "Every later leader must have all committed entries." };
 const STATE: Property = Property {
     name: "state machine safety",
-    meaning: "All servers apply the same entries in the same order.",
+    meaning: "All servers must apply the same entries in the same order.",
 };
-const DURABILITY: Property =
-    Property { name: "durability", meaning: "What a server has acknowledged survives its crash." };
+const DURABILITY: Property = Property {
+    name: "durability",
+    meaning: "A server's votes and acknowledged entries must survive its crash.",
+};
 const LINEARIZABILITY: Property = Property {
     name: "linearizability",
-    meaning: "Clients get the answers that a single server could have given, one request at a time.",
+    meaning: "Clients must get the answers that a single server could have given, one request at a time.",
 };
 const OPERATION: Property =
-    Property { name: "normal operation", meaning: "A server starts from its disk, and keeps running." };
+    Property { name: "normal operation", meaning: "A server must start from its disk, and keep running." };
 
 impl Property {
     pub(crate) fn named(name: &str) -> Parsed<Property> {
@@ -81,7 +81,7 @@ impl Verdict {
                     who(node),
                     who(candidate)
                 );
-                (ELECTION, vec![*node], text)
+                (DURABILITY, vec![*node], text)
             }
             Violation::IncompleteLeader { node, term, index } => {
                 let text = format!(

@@ -117,7 +117,9 @@ impl World {
         if let Some(process) = self.engine.process_mut(node)
             && let Some(deadline) = process.node.raft().deadline()
         {
-            process.clock.skip_to(now, deadline);
+            let jump = deadline.since(process.clock.read(now));
+            process.clock.jump(jump);
+            self.clients.skew += jump.as_micros() as Micros;
         }
         self.handle(node, Input::Deadline)
     }

@@ -95,9 +95,8 @@ impl ProcessClock {
         self.started_at + Duration::from_micros((micros * MILLION).div_ceil(self.rate))
     }
 
-    /// Makes it show `time` now, unless it is already later.
-    pub fn skip_to(&mut self, now: Time, time: Time) {
-        self.showed = self.showed + time.since(self.read(now));
+    pub fn jump(&mut self, ahead: Duration) {
+        self.showed = self.showed + ahead;
     }
 
     /// The machine slept: no time passed for it.

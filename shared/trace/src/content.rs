@@ -4,7 +4,7 @@ use node::api::{Consistency, ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{CacheOperation, Call, Command, KeyChange, KeyOperation, Stamped};
 use node::wire::peer::{Ask, PeerMessage, Proposal};
 use node::wire::session::Frame;
-use raft::{AppendOutcome, Message, Payload, Refusal};
+use raft::{AppendOutcome, Index, Message, Payload, Refusal};
 
 /// Longer keys and values are truncated.
 const SHOWN_CHARS: usize = 12;
@@ -117,6 +117,8 @@ pub enum Content {
     Append(Option<String>, usize),
     Accepted,
     Rejected,
+    /// The response to a leader whose term is over.
+    StaleTerm,
     Heartbeat,
     HeartbeatResponse,
     Snapshot,
@@ -140,6 +142,10 @@ impl Content {
                     Content::Append(entries.first().map(|entry| Entry::of(entry, &[]).label), entries.len())
                 }
                 Message::AppendResponse { outcome: AppendOutcome::Accepted { .. }, .. } => Content::Accepted,
+                Message::AppendResponse {
+                    outcome: AppendOutcome::Rejected { previous: Index::ZERO, .. },
+                    ..
+                } => Content::StaleTerm,
                 Message::AppendResponse { .. } => Content::Rejected,
                 Message::Heartbeat { .. } => Content::Heartbeat,
                 Message::HeartbeatResponse { .. } => Content::HeartbeatResponse,
@@ -168,6 +174,7 @@ impl Content {
             Content::Append(_, entries) => return format!("{entries} entries"),
             Content::Accepted => "stored",
             Content::Rejected => "mismatch",
+            Content::StaleTerm => "old term",
             Content::Heartbeat => "heartbeat",
             Content::HeartbeatResponse => "alive",
             Content::Snapshot => "snapshot",

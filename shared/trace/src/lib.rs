@@ -110,6 +110,8 @@ pub struct State {
     pub timeout: Option<(Micros, Micros)>,
     /// The highest commit index that the member has known, also before a restart.
     pub commit: u64,
+    /// The log is on disk up to this index.
+    pub saved: u64,
     /// The last entries of the log.
     pub log: Rc<[Entry]>,
     /// How far a leader knows that the other voters' logs match its own.

@@ -4,18 +4,23 @@ use crate::content::{ClientRequest, Content, Entry};
 use base::ids::NodeId;
 use base::time::{Duration, Time};
 use node::wire::session::Presence;
-use node::{Input, Node, PersistOp, Ready, RequestId};
+use node::{Input, Node, PersistOp, PersistSequence, Ready, RequestId};
 use raft::{Role, StorageOp};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// How much of the end of a log is kept.
-const ENTRIES_MAX: usize = 48;
+const ENTRIES_MAX: usize = 32;
+
+/// A leader steps down if a write takes this long.
+const STALL: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Default)]
 pub struct Observer {
     disk: Disk,
     requests: BTreeMap<RequestId, ClientRequest>,
+    /// The first index of each pending write of entries.
+    writing: BTreeMap<PersistSequence, u64>,
     /// Those of the input that the node is handling.
     causes: Vec<Cause>,
 }
@@ -47,6 +52,8 @@ pub struct Observation {
     pub(crate) role: Role,
     pub(crate) leader: Option<NodeId>,
     pub(crate) commit: u64,
+    pub(crate) saved: u64,
+    pub(crate) is_disk_stalled: bool,
     pub(crate) voters: usize,
     pub(crate) matched: Vec<(NodeId, u64)>,
     /// The time until the election timer expires.
@@ -90,6 +97,7 @@ impl Observer {
                     self.causes.push(Cause::Request(request));
                 }
             }
+            Input::Persisted(done) => self.writing.retain(|sequence, _| sequence > done),
             Input::Abandoned { id } => drop(self.requests.remove(id)),
             Input::Presence(Presence::Left(node)) => self.causes.push(Cause::Left(*node)),
             _ => {}
@@ -98,10 +106,17 @@ impl Observer {
 
     /// Call this afterwards. `now` is the time by the node's clock.
     pub fn output(&mut self, node: &Node, ready: &Ready, now: Time) -> Observation {
-        for operation in ready.persist.iter().flat_map(|persist| &persist.operations) {
+        let writes = ready
+            .persist
+            .iter()
+            .flat_map(|persist| persist.operations.iter().map(|it| (persist.sequence, it)));
+        for (sequence, operation) in writes {
             match operation {
                 PersistOp::Raft(StorageOp::HardState(state)) => self.disk.vote = state.vote,
-                PersistOp::Raft(StorageOp::Append(entries)) => self.disk.append(entries),
+                PersistOp::Raft(StorageOp::Append(entries)) => {
+                    self.writing.extend(entries.first().map(|entry| (sequence, entry.index.get())));
+                    self.disk.append(entries);
+                }
                 PersistOp::Raft(StorageOp::Snapshot(_)) => self.disk.log = Rc::default(),
                 PersistOp::Raft(StorageOp::CompactTo { .. }) | PersistOp::Cluster(_) => {}
             }
@@ -119,6 +134,8 @@ impl Observer {
             role: raft.role,
             leader: raft.leader,
             commit: raft.commit.get(),
+            saved: self.writing.values().min().map_or(raft.last.index.get(), |first| first - 1),
+            is_disk_stalled: raft.writing_since.is_some_and(|since| now.since(since) >= STALL),
             voters: raft.membership.voters.len(),
             matched: peers.map(|(node, peer)| (*node, peer.matched.get())).collect(),
             timeout: node.raft().deadline().filter(|_| !raft.is_leader()).map(|deadline| deadline.since(now)),

@@ -73,6 +73,7 @@ impl Change<'_> {
         self.log(&mut clauses);
         if let Some((to, Content::Forward(what))) =
             self.sent(|content| matches!(content, Content::Forward(_)))
+            && !matches!(cause, Some(Cause::Left(node)) if node == to)
         {
             clauses.add("passes|pass {}", &format!("{what} to the leader, {}", self.name(*to)));
         }
@@ -96,6 +97,7 @@ impl Change<'_> {
                 };
                 clauses.add("receives|receive {}", &format!("{what} from {}", self.name(*from)));
             }
+            _ if self.after.saved > self.before.saved => clauses.add("finishes|finish writing to disk", ""),
             (_, Some((_, Content::Heartbeat))) => clauses.add("sends|send heartbeats", ""),
             (_, Some(_)) => clauses.add("sends|send a message again", ""),
             _ => {}
@@ -144,7 +146,7 @@ impl Change<'_> {
         let response = self.observation.sent.iter().find(|(to, _)| *to == from).map(|(_, content)| content);
         let is_counted =
             after.role == self.before.role && after.role != Role::Leader && after.votes != self.before.votes;
-        let tally = format!("{name}: {} of {}", after.votes.len(), after.voters);
+        let tally = format!("{name}: {} of {}, counting itself", after.votes.len(), after.voters);
         match (content, response) {
             (Content::PreVote, Some(Content::PreVoteResponse { refusal: None })) => {
                 clauses.add("would vote for {}", name)
@@ -154,7 +156,9 @@ impl Change<'_> {
                     Refusal::VoteGiven => "would not vote for {}, whose term is out of date",
                     Refusal::LeaderAlive => "would not vote for {}, because a leader was active a moment ago",
                     Refusal::LogBehind => "would not vote for {}, whose log is behind",
-                    Refusal::Stands => "would rather be elected than vote for {}",
+                    Refusal::Stands => {
+                        "would not vote for {}, because it|they is|are asking too and wins|win the tie"
+                    }
                 };
                 clauses.add(rest, name);
             }
@@ -166,6 +170,13 @@ impl Change<'_> {
                 clauses.add("has|have the support of {}", &tally)
             }
             (Content::VoteResponse { .. }, _) if is_counted => clauses.add("has|have the vote of {}", &tally),
+            (Content::PreVoteResponse { .. }, _) if after.term > self.before.term => {
+                clauses
+                    .add("learns|learn that term {} has begun, and will try again", &after.term.to_string());
+            }
+            (_, Some(Content::StaleTerm)) => {
+                clauses.add("rejects|reject the entries from {}, whose term is over", name)
+            }
             (Content::Append(..), Some(Content::Rejected)) => {
                 clauses.add("rejects|reject the entries from {}, which do not fit its|their log|logs", name);
             }
@@ -203,6 +214,8 @@ impl Change<'_> {
         if before.role == Role::Leader && (after.role != Role::Leader || after.term > before.term) {
             let why = if after.term > before.term {
                 ", because term {} has begun"
+            } else if self.observation.is_disk_stalled {
+                ", because its|their disk has stalled"
             } else {
                 ", because it|they has|have not heard from a majority"
             };
@@ -211,12 +224,12 @@ impl Change<'_> {
         }
         if self.sent(|content| *content == Content::PreVote).is_some() {
             clauses
-                .add("hears|hear from no leader, and asks|ask whether the others would vote for it|them", "");
+                .add("hears|hear from no leader, so it|they asks|ask who would support it|them in an election (a pre-vote)", "");
         } else if self.sent(|content| *content == Content::Vote).is_some() {
             let rest = if before.role == Role::PreCandidate {
-                "has|have the support of a majority, and asks|ask for votes in term {}"
+                "has|have the support of a majority, and starts|start the election for term {}"
             } else {
-                "asks|ask for votes in term {}"
+                "starts|start the election for term {}"
             };
             clauses.add(rest, &term);
         }

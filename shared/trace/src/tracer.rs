@@ -40,6 +40,7 @@ impl Tracer {
                 voters: 0,
                 timeout: None,
                 commit: 0,
+                saved: 0,
                 log: Rc::default(),
                 matched: Vec::new(),
                 cut_from: Vec::new(),
@@ -85,7 +86,7 @@ impl Tracer {
             let (leader, votes, timeout, matched) = Default::default();
             *state =
                 State { process, role, term, leader, vote, votes, timeout, log, matched, ..state.clone() };
-            state.commit = state.commit.min(state.last_index());
+            (state.commit, state.saved) = (state.commit.min(state.last_index()), state.last_index());
         });
     }
 
@@ -204,6 +205,7 @@ impl Tracer {
             timeout: timeout
                 .map(|until| before.timeout.filter(|(_, old)| *old == until).unwrap_or((at, until))),
             commit: before.commit.max(seen.commit),
+            saved: seen.saved,
             log: seen.disk.log.clone(),
             matched: seen.matched.iter().map(|(node, index)| (self.id(*node), *index)).collect(),
             ..before

@@ -81,8 +81,17 @@ pub fn apply_theme() {
     }
 }
 
+/// Whether the style sheet uses its layout for phones.
+pub fn is_narrow() -> bool {
+    window().inner_width().ok().and_then(|width| width.as_f64()).is_some_and(|width| width <= 760.0)
+}
+
 pub fn has_focus() -> bool {
     document().has_focus().unwrap_or(false)
+}
+
+pub fn has_lost_focus() -> bool {
+    has_focus() && document().active_element().is_none_or(|element| element.tag_name() == "BODY")
 }
 
 pub fn focus(id: &str) {

@@ -3,7 +3,7 @@
 use crate::browser::{self, Layout};
 use crate::copyable::CopyButton;
 use crate::player::Player;
-use crate::{Ui, diagram, export, keys, lesson, qr, table, tools};
+use crate::{Ui, diagram, export, glossary, keys, lesson, qr, table, tools};
 use trace::{Micros, Weight};
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -31,26 +31,38 @@ pub fn page(ui: &Ui, player: &Player) -> Html {
     let (model, link) = (ui.model, ui.model.link().unwrap_or_default());
     let has_tools = model.can_act() && ui.layout == Layout::Full;
     let has_panel = has_tools || model.lesson.is_some() || ui.layout == Layout::Show;
-    let is_introduced = player.barrier.is_some() && !player.is_at_end();
+    let is_asking = player.barrier.is_some() && player.is_at_end();
+    let is_panel_first = model.hand_in.is_some() || (model.lesson.is_some() && !is_asking);
     let layout = match ui.layout {
         Layout::Full => "full",
         Layout::Embed => "embed",
         Layout::Show => "show",
     };
+    let panel = html! {
+        if has_panel {
+            <div class="sidebar">
+                { lesson::panel(ui, player) }
+                if has_tools {
+                    { tools::panel(ui, player) }
+                }
+                if ui.layout == Layout::Show {
+                    { qr::qr_code(&browser::address("", &link)) }
+                } else {
+                    { glossary::panel() }
+                }
+            </div>
+        }
+    };
     html! {
-        <main class={classes!("player", layout, has_panel.then_some("with-panel"), is_introduced.then_some("introduced"))} onkeydown={keys::remote(ui)}>
+        <main class={classes!("player", layout, has_panel.then_some("with-panel"), is_panel_first.then_some("panel-first"))} onkeydown={keys::remote(ui)}>
             { title_bar(ui, player, &link) }
-            { stage(ui, player) }
-            if has_panel {
-                <div class="sidebar">
-                    { lesson::panel(ui, player) }
-                    if has_tools {
-                        { tools::panel(ui, player) }
-                    }
-                    if ui.layout == Layout::Show {
-                        { qr::qr_code(&browser::address("", &link)) }
-                    }
-                </div>
+            // Screen readers get a lesson's text first, and the tools last.
+            if model.lesson.is_some() || model.hand_in.is_some() {
+                { panel }
+                { stage(ui, player) }
+            } else {
+                { stage(ui, player) }
+                { panel }
             }
             if model.is_exporting {
                 <div hidden=true>{ export::picture(player) }</div>
@@ -70,7 +82,7 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
                 { model.lesson.as_ref().map(|progress| format!("{}. ", progress.number)) }{ model.title.clone() }
             </h1>
             if ui.layout != Layout::Show {
-                <div class="choices share">
+                <div class="choices links">
                     <button id="as-text" aria-expanded={model.shows_text.to_string()} onclick={ui.on(|model, _| model.shows_text ^= true)}>
                         { "Read as text" }
                     </button>
@@ -90,7 +102,7 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
 }
 
 fn stage(ui: &Ui, player: &Player) -> Html {
-    let (first, step) = (player.branches[0].trace(), player.sentence());
+    let step = player.sentence();
     let verdict = player
         .branch()
         .run()
@@ -98,12 +110,15 @@ fn stage(ui: &Ui, player: &Player) -> Html {
         .filter(|_| player.step + 1 == player.trace().steps.len());
     html! {
         <section id="stage" tabindex="0" aria-label="The cluster. Arrow keys step, and Space plays." onkeydown={keys::stage(ui)}>
+            if ui.layout != Layout::Full {
+                <p role="alert" class="warning">{ ui.model.error.clone() }</p>
+            }
             if player.branches.len() > 1 {
                 <div class="choices branches" role="group" aria-label="Runs">
                     { for player.branches.iter().enumerate().map(|(number, branch)| html! {
                         <button aria-pressed={(number == player.current).to_string()}
                             onclick={ui.on(move |model, _| { model.draft = None; model.navigate(|player| player.switch(number)) })}>
-                            { branch.name.clone() }
+                            { format!("{}. {}", branch.number + 1, branch.name) }
                         </button>
                     }) }
                 </div>
@@ -112,12 +127,15 @@ fn stage(ui: &Ui, player: &Player) -> Html {
                 { table::current(ui, player) }
                 <svg class="messages" aria-hidden="true">{ diagram::messages(player, Some(ui)) }</svg>
             </div>
-            { table::legend(ui, player) }
+            { table::legend() }
             <div class="dock">
+                <p id="explanation" role="status">{ ui.model.inspected.and_then(|(member, index)| table::explanation(player, member, index)) }</p>
                 <div class={classes!("sentence", verdict.map(|_| "violation"))}>
                     <p id="sentence"><span class="time">{ millis(step.at) }</span>{ " " }{ step.text.clone() }</p>
                     if let Some(verdict) = verdict {
                         <p id="verdict">{ "This violates " }<b>{ verdict.property.name }</b>{ ". " }{ verdict.property.meaning }</p>
+                    } else {
+                        <p class="quiet">{ player.remark() }</p>
                     }
                 </div>
                 <p class="unseen" role="status">{ player.announcement.clone() }</p>
@@ -128,10 +146,10 @@ fn stage(ui: &Ui, player: &Player) -> Html {
             if ui.model.shows_text {
                 { as_text(ui, player) }
             }
-            if player.current > 0 && ui.layout == Layout::Full {
-                <details class="comparison" open=true>
-                    <summary>{ format!("{}, at the same time", player.branches[0].name) }</summary>
-                    { table::other(first, first.step_at(player.now)) }
+            if let Some(parent) = player.parent().filter(|_| ui.layout == Layout::Full) {
+                <details class="comparison" open={!browser::is_narrow()}>
+                    <summary>{ format!("At the same time in run {} ({})", parent.number + 1, parent.name) }</summary>
+                    { table::other(parent.trace(), parent.trace().step_at(player.now)) }
                 </details>
             }
         </section>
@@ -150,6 +168,11 @@ fn transport(ui: &Ui, player: &Player) -> Html {
                 </button>
             }
         };
+    let is_asking = is_last && player.barrier.is_some();
+    let play = ui.on(move |model, _| match &mut model.player {
+        Some(player) if !is_asking => player.play_or_pause(),
+        _ => model.focus = Some("lesson"),
+    });
     let pace = ui.on(|model, event: Event| {
         let chosen =
             PACES[event.target_unchecked_into::<HtmlSelectElement>().selected_index().max(0) as usize].0;
@@ -160,8 +183,8 @@ fn transport(ui: &Ui, player: &Player) -> Html {
             <div class="buttons">
                 { button("previous-milestone", "Previous milestone", "M12 3 7 8l5 5M4 3v10", is_first, |it| it.back(Weight::Milestone)) }
                 { button("previous", "Previous step", "M10 3 5 8l5 5", is_first, |it| it.back(Weight::News)) }
-                <button id="play" class="primary" onclick={ui.on(|model, _| model.player.iter_mut().for_each(Player::play_or_pause))}>
-                    { if player.is_playing { "Pause" } else if is_last { "Replay" } else { "Play" } }
+                <button id="play" class="primary" onclick={play}>
+                    { if player.is_playing { "Pause" } else if is_asking { "Predict" } else if is_last { "Replay" } else { "Play" } }
                 </button>
                 { button("next", "Next step", "m6 3 5 5-5 5", is_last, |it| it.forward(Weight::News)) }
                 { button("next-milestone", "Next milestone", "m4 3 5 5-5 5M12 3v10", is_last, |it| it.forward(Weight::Milestone)) }
@@ -189,7 +212,10 @@ fn slider(ui: &Ui, player: &Player) -> Html {
             // A caption is left out where it would overlap the one before.
             let width =
                 step.caption.as_ref().map_or(0.0, |caption| caption.chars().count() as f64 * 0.8 + 1.0);
-            let caption = step.caption.clone().filter(|_| step.at > 0 && left - width >= free_from);
+            let caption = step
+                .caption
+                .clone()
+                .filter(|_| step.at > 0 && left - width >= free_from && left + width <= 103.0);
             free_from = if caption.is_some() { left + width } else { free_from };
             marks.push((left, caption));
         }

@@ -17,10 +17,8 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
         (_, Some(scene)) => check(player, scene),
         _ => return Html::default(),
     };
-    let is_asking = player.barrier.is_some() && player.is_at_end();
     html! {
         <section id="lesson" tabindex="-1" aria-label="Lesson">
-            <p class="unseen" role="status">{ is_asking.then_some("The scene has paused. The lesson asks for your prediction.") }</p>
             { content }
         </section>
     }
@@ -32,7 +30,7 @@ fn introduction(ui: &Ui, player: &Player, progress: &Progress) -> Html {
         model.focus = Some("stage");
     });
     let skip = ui.on(|model, _| {
-        model.navigate(|player| player.go(usize::MAX));
+        model.navigate(|player| player.rest_at(usize::MAX));
         model.focus = Some("lesson");
     });
     html! {
@@ -89,7 +87,7 @@ fn solution(ui: &Ui, player: &Player, progress: &Progress) -> Html {
         });
         return html! {
             <>
-                <h2 id="result">{ "Not in this scene" }</h2>
+                <h2 id="result" tabindex="-1">{ "Not quite" }</h2>
                 <p>{ format!("You predicted: “{}”. You're now watching a changed scene.", answer.text) }</p>
                 <p>{ alternative.explanation }</p>
                 <button id="real" class="primary wide" onclick={real}>{ "See what really happens" }</button>
@@ -101,11 +99,11 @@ fn solution(ui: &Ui, player: &Player, progress: &Progress) -> Html {
     let is_right = chosen.is_some_and(|answer| answer.alternative.is_none());
     html! {
         <>
-            <h2 id="result">{ if is_right { "You're right" } else { "What really happens" } }</h2>
+            <h2 id="result" tabindex="-1">{ if is_right { "You're right" } else { "What really happens" } }</h2>
             <p>{ lesson.question }{ " " }<b>{ right }{ "." }</b></p>
             <p>{ lesson.explanation }</p>
             <p class="takeaway"><small>{ "Remember " }</small>{ lesson.takeaway }</p>
-            <p class="choices share">
+            <p class="choices links">
                 if progress.number < LESSONS.len() {
                     <a class="button primary" href={format!("#lesson.{}", progress.number + 1)}>{ "Next lesson" }</a>
                 } else {
@@ -134,7 +132,7 @@ fn check(player: &Player, scene: &Scene) -> Html {
     let fingerprint = player.branches[0].run().map(|run| run.fingerprint());
     let (heading, text) = match (fingerprint == scene.fingerprint, scene.core.as_deref()) {
         (true, _) => (
-            "The run matches",
+            "The link is intact",
             "This tab played the scene again, and the servers did the same, byte for byte.".to_owned(),
         ),
         (false, Some(core)) if core != lab::core() => (
@@ -145,7 +143,7 @@ fn check(player: &Player, scene: &Scene) -> Html {
             ),
         ),
         (false, _) => (
-            "The run doesn't match",
+            "The link doesn't match its run",
             "Playing the scene gives a different fingerprint. The link was edited or cut short.".to_owned(),
         ),
     };
@@ -153,8 +151,6 @@ fn check(player: &Player, scene: &Scene) -> Html {
     let answer = lesson.zip(scene.answer).and_then(|((_, lesson), answer)| lesson.answers.get(answer - 1));
     html! {
         <>
-            <h2 id="result" data-fingerprint={fingerprint}>{ heading }</h2>
-            <p>{ text }</p>
             if let Some((number, lesson)) = lesson {
                 <p>
                     { format!("Lesson {number}: {} ", lesson.question) }
@@ -170,6 +166,8 @@ fn check(player: &Player, scene: &Scene) -> Html {
                     } }
                 </p>
             }
+            <h2 id="result" tabindex="-1">{ heading }</h2>
+            <p>{ text }</p>
         </>
     }
 }

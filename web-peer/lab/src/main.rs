@@ -6,6 +6,7 @@ mod browser;
 mod controls;
 mod diagram;
 mod export;
+mod glossary;
 mod home;
 mod keys;
 mod lesson;
@@ -71,7 +72,10 @@ impl Component for App {
         browser::window().set_onhashchange(Some(on_navigation.as_ref().unchecked_ref()));
         let mut model = Model::open(&browser::fragment());
         if let (Some(player), Some(micros)) = (&mut model.player, browser::linked_moment()) {
-            player.seek(micros);
+            // Times are shown without their fractions.
+            let step =
+                player.trace().step_at(if micros % 1_000 == 0 { micros.saturating_add(999) } else { micros });
+            player.seek(micros.max(player.trace().steps[step].at));
         }
         App { model, layout: browser::layout(), timer: None, _on_navigation: on_navigation }
     }
@@ -82,7 +86,12 @@ impl Component for App {
         let advance: Change = Box::new(Model::advance);
         let delay = self.model.player.as_ref().and_then(player::Player::delay);
         self.timer = delay.map(|delay| Timeout::new(delay, move || scope.send_message(advance)));
-        self.model.link().into_iter().for_each(|link| browser::set_fragment(&link));
+        // A link with a mistake stays in the address until it is corrected.
+        self.model
+            .link()
+            .filter(|_| self.model.draft.is_none())
+            .into_iter()
+            .for_each(|link| browser::set_fragment(&link));
         true
     }
 
@@ -114,7 +123,10 @@ impl Component for App {
         if let Some(id) =
             self.model.focus.take().filter(|_| self.layout != Layout::Embed || browser::has_focus())
         {
-            browser::focus(id);
+            browser::focus(if self.layout == Layout::Show { "stage" } else { id });
+        } else if std::mem::take(&mut self.model.has_acted) && browser::has_lost_focus() {
+            // The button that was pressed has disappeared.
+            browser::focus("stage");
         }
         if std::mem::take(&mut self.model.is_new) {
             browser::window().scroll_to_with_x_and_y(0.0, 0.0);

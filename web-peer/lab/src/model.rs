@@ -30,6 +30,7 @@ pub struct Model {
     pub is_exporting: bool,
     /// It has not been rendered yet.
     pub is_new: bool,
+    pub has_acted: bool,
     /// The id of the element that takes the focus after the next render.
     pub focus: Option<&'static str>,
 }
@@ -98,24 +99,18 @@ impl Model {
         let (run, title) = (Run::of(scene_of(progress.lesson().scene)), progress.lesson().title);
         let player =
             Player { barrier: run.pauses().first().copied(), ..Player::of(Branch::of("The real run", run)) };
-        Model { player: Some(player), lesson: Some(progress), focus: Some("stage"), ..Model::titled(title) }
+        Model { player: Some(player), lesson: Some(progress), ..Model::titled(title) }
     }
 
     pub fn replay(trace: Trace) -> Model {
-        let branch = Branch {
-            name: "Recordings".to_owned(),
-            source: Source::Recordings(trace),
-            is_own: false,
-            history: Vec::new(),
-        };
-        let mut player = Player::of(branch);
+        let mut player = Player::of(Branch::new("Recordings", Source::Recordings(trace)));
         player.go(usize::MAX);
         Model { player: Some(player), focus: Some("stage"), ..Model::titled("Recordings") }
     }
 
-    /// The link to the current run. A link with a mistake stays in the address until it is corrected.
+    /// The link to the current run.
     pub fn link(&self) -> Option<String> {
-        let branch = self.player.as_ref().filter(|_| self.draft.is_none())?.branch();
+        let branch = self.player.as_ref()?.branch();
         Some(match (&self.lesson, branch.run()) {
             (Some(progress), _) if !branch.is_own => format!("lesson.{}", progress.number),
             (_, Some(run)) if run.scene().lines().is_empty() => "servers.5".to_owned(),
@@ -165,15 +160,25 @@ impl Model {
 
     pub fn act(&mut self, action: &str) {
         let Some(player) = self.player.as_mut().filter(|player| player.barrier.is_none()) else { return };
+        let is_over = |run: &Run| run.verdict().is_some() && player.now.div_ceil(1_000) >= run.millis();
+        if player.branch().run().is_some_and(is_over) {
+            self.error =
+                Some("The checker has stopped this run. Step back to act before the violation.".to_owned());
+            return;
+        }
         self.error = player.act(action).err().map(|error| format!("That isn't possible: {}.", error.message));
-        self.draft = None;
+        (self.draft, self.has_acted) = (None, true);
     }
 
     /// Reruns the scene with `line` in place of the lines that start with `prefix`.
     pub fn set(&mut self, change: &str, prefix: &str, line: &str) {
         let Some(run) = self.player.as_ref().and_then(|player| player.branch().run()) else { return };
         match run.scene().bare().edited(|line| line.starts_with(prefix), &[line]) {
-            Ok(scene) => self.fork(change, scene),
+            Ok(scene) => {
+                let mut changed = Run::of(scene);
+                changed.extend(run.millis());
+                self.fork(change, changed);
+            }
             Err(error) => self.error = Some(format!("That isn't possible: {}.", error.message)),
         }
     }
@@ -181,7 +186,7 @@ impl Model {
     pub fn play_draft(&mut self) {
         match self.draft.as_deref().map(str::parse) {
             Some(Ok(scene)) => {
-                self.fork("Edited scene", scene);
+                self.fork("Edited scene", Run::of(scene));
                 self.navigate(|player| player.go(0));
             }
             Some(Err(error)) => self.error = Some(format!("The scene has a mistake in {error}.")),
@@ -189,8 +194,8 @@ impl Model {
         }
     }
 
-    fn fork(&mut self, change: &str, scene: Scene) {
-        self.navigate(|player| player.fork(change, scene));
+    fn fork(&mut self, change: &str, run: Run) {
+        self.navigate(|player| player.fork(change, run));
         (self.draft, self.error) = (None, None);
     }
 
@@ -208,9 +213,9 @@ impl Model {
 
     pub fn play_from_question(&mut self) {
         self.navigate(|player| {
-            player.go(player.branch().run().and_then(|run| run.pauses().first().copied()).unwrap_or(0));
+            player.rest_at(player.branch().run().and_then(|run| run.pauses().first().copied()).unwrap_or(0));
             player.is_playing = true;
         });
-        self.focus = Some("lesson");
+        self.focus = Some("result");
     }
 }

@@ -15,6 +15,9 @@ pub enum Source {
 
 pub struct Branch {
     pub name: String,
+    /// Runs are numbered from 0 as they are opened. `parent` is the run from which this one was made.
+    pub number: usize,
+    pub parent: usize,
     pub source: Source,
     /// The user has made it. It grows at its end, where other runs stay as they are.
     pub is_own: bool,
@@ -40,13 +43,12 @@ pub struct Player {
 }
 
 impl Branch {
+    pub fn new(name: &str, source: Source) -> Branch {
+        Branch { name: name.to_owned(), number: 0, parent: 0, source, is_own: false, history: Vec::new() }
+    }
+
     pub fn of(name: &str, run: Run) -> Branch {
-        Branch {
-            name: name.to_owned(),
-            source: Source::Scene(Box::new(run)),
-            is_own: false,
-            history: Vec::new(),
-        }
+        Branch::new(name, Source::Scene(Box::new(run)))
     }
 
     pub fn run(&self) -> Option<&Run> {
@@ -84,6 +86,11 @@ impl Player {
 
     pub fn branch(&self) -> &Branch {
         &self.branches[self.current]
+    }
+
+    /// The run with which the current one is compared.
+    pub fn parent(&self) -> Option<&Branch> {
+        self.branches[..self.current].iter().find(|branch| branch.number == self.branch().parent)
     }
 
     pub fn trace(&self) -> &Trace {
@@ -138,9 +145,28 @@ impl Player {
         self.announce();
     }
 
+    /// Moves to a step. If that is routine, the sentence is that of the last one that was not.
+    pub fn rest_at(&mut self, step: usize) {
+        self.go(step);
+        self.told = self.trace().previous(self.step + 1, Weight::News).unwrap_or(0);
+        self.announce();
+    }
+
+    /// Says that the sentence is from an earlier time, or that the run is over.
+    pub fn remark(&self) -> Option<String> {
+        let now = crate::controls::millis(self.now);
+        match (self.is_at_end() && !self.can_grow(), self.barrier) {
+            (true, Some(_)) => Some("The scene pauses here for your prediction.".to_owned()),
+            (true, None) => Some(format!("The run ends at {now}.")),
+            (false, _) => (self.now >= self.sentence().at + 1_000)
+                .then(|| format!("Nothing new has happened since. It's now {now}.")),
+        }
+    }
+
     fn announce(&mut self) {
-        if !self.is_playing || self.sentence().weight == Weight::Milestone {
-            self.announcement = self.sentence().text.clone();
+        if !self.is_playing || self.sentence().weight == Weight::Milestone || self.is_at_end() {
+            let remark = self.remark().filter(|_| !self.is_playing || self.is_at_end());
+            self.announcement = format!("{} {}", self.sentence().text, remark.unwrap_or_default());
         }
     }
 
@@ -189,7 +215,7 @@ impl Player {
         }
         let pauses = self.branch().run().map_or(&[][..], Run::pauses);
         if let Some(pause) = pauses.iter().copied().find(|pause| (before + 1..=self.step).contains(pause)) {
-            self.go(pause);
+            self.rest_at(pause);
             self.is_playing = false;
         } else if self.is_at_end() {
             self.is_playing = self.slowdown.is_some() && self.can_grow();
@@ -205,7 +231,9 @@ impl Player {
         self.seek(self.now);
     }
 
-    pub fn add(&mut self, branch: Branch) {
+    pub fn add(&mut self, mut branch: Branch) {
+        (branch.parent, branch.number) =
+            (self.branch().number, self.branches.last().map_or(0, |last| last.number + 1));
         if self.branches.len() == BRANCHES_MAX {
             let oldest = self.branches.iter().skip(1).position(|branch| branch.is_own).unwrap_or(0);
             self.branches.remove(1 + oldest);
@@ -214,9 +242,9 @@ impl Player {
         self.switch(self.branches.len() - 1);
     }
 
-    /// Opens a changed scene next to the current run, which stays.
-    pub fn fork(&mut self, change: &str, scene: Scene) {
-        self.add(Branch { is_own: true, ..Branch::of(change, Run::of(scene)) });
+    /// Opens a changed run next to the current one, which stays.
+    pub fn fork(&mut self, change: &str, run: Run) {
+        self.add(Branch { is_own: true, ..Branch::of(change, run) });
     }
 
     /// Adds an action at the current time. Unless it is the last one of the user's own run, that starts a branch.
@@ -229,17 +257,19 @@ impl Player {
         let difference = steps.position(|(old, new)| (old.at, &old.text) != (new.at, &new.text));
         let difference = difference.unwrap_or(run.trace().steps.len());
         if self.branch().is_own && !before.continues_after(millis) {
-            let branch = &mut self.branches[self.current];
-            branch.history.push(before);
-            branch.source = Source::Scene(Box::new(changed));
+            self.branches[self.current].source = Source::Scene(Box::new(changed));
         } else {
-            self.add(Branch { is_own: true, ..Branch::of(&format!("{action} ({millis} ms)"), changed) });
+            self.fork(&format!("{action} ({millis} ms)"), changed);
         }
+        self.branches[self.current].history.push(before);
         let is_now = self.trace().steps.get(difference).is_some_and(|step| step.at <= millis * 1_000);
         if is_now {
             self.go(difference)
         } else {
             self.seek(millis * 1_000)
+        }
+        if !self.is_playing {
+            self.announcement += " Play or step to continue.";
         }
         Ok(())
     }
@@ -251,6 +281,7 @@ impl Player {
             run.extend(self.now.div_ceil(1_000));
             branch.source = Source::Scene(Box::new(run));
             self.seek(self.now);
+            self.announcement.insert_str(0, "Undone. ");
         }
     }
 }

@@ -64,7 +64,7 @@ pub fn current(ui: &Ui, player: &Player) -> Html {
             let inspect = ui.on(move |model, _| {
                 model.inspected = Some((member, index)).filter(|it| Some(*it) != model.inspected)
             });
-            html! { <td>{ entry(state, before, index, Some(inspect)) }</td> }
+            html! { <td>{ entry(state, before, index, Some((&trace.members[member].name, inspect))) }</td> }
         };
         let name = html! { <>if state.leads() { <span aria-hidden="true">{ "★ " }</span> }{ trace.names(&[member]) }</> };
         let timeout = state.timeout.filter(|_| state.process == Process::Running);
@@ -103,7 +103,7 @@ pub fn current(ui: &Ui, player: &Player) -> Html {
 pub fn other(trace: &Trace, step: usize) -> Html {
     let columns = columns(trace, step);
     html! {
-        <table aria-label="Servers and their logs in the first run">
+        <table aria-label="Servers and their logs in the other run">
             <thead><tr><th scope="col">{ "Server" }</th>{ head(&columns) }</tr></thead>
             <tbody>
                 { for trace.members.iter().map(|member| (member, member.state_after(step))).map(|(member, state)| html! {
@@ -126,7 +126,7 @@ fn head(columns: &Range<u64>) -> Html {
     columns.clone().map(cell).collect()
 }
 
-fn entry(state: &State, before: &State, index: u64, inspect: Option<Callback<MouseEvent>>) -> Html {
+fn entry(state: &State, before: &State, index: u64, inspect: Option<(&str, Callback<MouseEvent>)>) -> Html {
     let is_same = |old: &&Entry| state.entry(index).is_some_and(|entry| entry.term == old.term);
     let removed = before.entry(index).filter(|old| !is_same(old) && state.process != Process::Unknown);
     let removed =
@@ -140,23 +140,25 @@ fn entry(state: &State, before: &State, index: u64, inspect: Option<Callback<Mou
     let content = html! {
         <>
             { removed }
-            <code>{ label(entry) }</code>{ " " }
-            <small>{ if entry.is_duplicate { "repeat".to_owned() } else { format!("term {}", entry.term) } }</small>
-            <span class="unseen">{ if is_committed { ", committed" } else { ", written only" } }</span>
+            <code>{ label(entry) }if entry.is_duplicate { <span aria-hidden="true">{ "↻" }</span> }</code>{ " " }
+            <small>{ format!("term {}", entry.term) }</small>
+            <span class="unseen">{ if is_committed { ", committed" } else { ", written only" } }{ entry.is_duplicate.then_some(", repeated") }</span>
         </>
     };
     match inspect {
-        Some(onclick) => html! { <button {class} {onclick} title={entry.label.clone()}>{ content }</button> },
+        Some((name, onclick)) => html! {
+            <button {class} {onclick} title={entry.label.clone()}>{ content }<span class="unseen">{ format!(", on {name}") }</span></button>
+        },
         None => html! { <span {class}>{ content }</span> },
     }
 }
 
-/// The key to the symbols, or the explanation of the entry that was clicked.
-pub fn legend(ui: &Ui, player: &Player) -> Html {
+pub fn legend() -> Html {
     html! {
         <div class="symbols">
-            <p id="explanation" role="status">{ ui.model.inspected.and_then(|(member, index)| explanation(player, member, index)) }</p>
             <p aria-hidden="true" class="choices">
+                <span>{ "⇢ on its way" }</span>
+                <span><span class="warning">{ "×" }</span>{ " lost" }</span>
                 <span><span class="timer"><span style="width: 60%" /></span>{ "election timeout" }</span>
                 <span><span class="log-entry committed" />{ "known to be committed" }</span>
                 <span><span class="log-entry" />{ "written only" }</span>
@@ -167,35 +169,40 @@ pub fn legend(ui: &Ui, player: &Player) -> Html {
 }
 
 /// Who has an entry, and why it is committed or not.
-fn explanation(player: &Player, member: MemberId, index: u64) -> Option<String> {
+pub fn explanation(player: &Player, member: MemberId, index: u64) -> Option<String> {
     let (trace, own) = (player.trace(), player.trace().members.get(member)?.state_after(player.step));
     let entry = own.entry(index)?;
     let has = |other: &MemberId| player.state(*other).entry(index).is_some_and(|it| it.term == entry.term);
     let holders: Vec<MemberId> = (0..trace.members.len()).filter(has).collect();
-    let leader = holders
-        .iter()
-        .map(|it| player.state(*it))
-        .filter(|state| state.leads())
-        .max_by_key(|state| state.term);
-    let why = match leader {
-        _ if index <= own.commit => "It is committed, so every future leader will have it.".to_owned(),
-        _ if holders.iter().any(|it| index <= player.state(*it).commit) => format!("It is committed, but {} hasn't heard that yet.", trace.names(&[member])),
-        _ if holders.len() * 2 <= own.voters => "It isn't committed, because that is not a majority.".to_owned(),
-        None => "That is a majority, but there is no leader with this entry to commit it.".to_owned(),
-        Some(leader) if leader.term > entry.term => {
-            format!("That is a majority, but it's committed only when an entry of the leader's term, {}, has one too.", leader.term)
+    let states = || holders.iter().map(|it| player.state(*it));
+    let copies = states().filter(|state| state.saved >= index && state.role != Role::Learner).count();
+    let disks = format!("It's on the disks of {copies} of {} voters", own.voters);
+    let is_unknown = (0..trace.members.len()).any(|it| player.state(it).process == Process::Unknown);
+    let why = match states().filter(|state| state.leads()).max_by_key(|state| state.term) {
+        _ if index <= own.commit => "It's committed, so every future leader must have it.".to_owned(),
+        _ if states().any(|state| index <= state.commit) => {
+            format!("It's committed, but {} hasn't heard that yet.", trace.names(&[member]))
         }
-        Some(_) => "That is a majority. The leader commits it when enough servers have reported that it's on their disks.".to_owned(),
+        _ if is_unknown => "No recording shows it as committed yet.".to_owned(),
+        _ if copies * 2 <= own.voters => format!("{disks}. That is no majority, so it isn't committed."),
+        None => format!("{disks}, but no leader has it, so it isn't committed yet."),
+        Some(leader) if leader.term > entry.term => {
+            format!(
+                "{disks}, but it's committed only when an entry of the leader's term, {}, is on a majority too.",
+                leader.term
+            )
+        }
+        Some(_) => format!("{disks}. The leader commits it once it has heard that."),
     };
     let kind = match (label(entry), entry.is_duplicate) {
         ("empty", _) => " A leader starts its term with an empty entry.",
         (_, true) => " It repeats an earlier request, so it changes nothing.",
         _ => "",
     };
-    let (label, term, names) = (label(entry), entry.term, trace.names(&holders));
     Some(format!(
-        "Entry {index} ({label}, term {term}) is on {names}: {} of {}. {why}{kind}",
-        holders.len(),
-        own.voters
+        "Entry {index} ({}, term {}) was written by {}. {why}{kind}",
+        label(entry),
+        entry.term,
+        trace.names(&holders)
     ))
 }

@@ -78,7 +78,7 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
             { editor(ui, run) }
             <details>
                 <summary>{ "Keyboard" }</summary>
-                <p class="quiet">{ "Click the diagram first." }</p>
+                <p class="quiet">{ "These work while the diagram has the focus." }</p>
                 <dl class="shortcuts">{ for keys::HELP.map(|(keys, effect)| html! { <><dt>{ keys }</dt><dd>{ effect }</dd></> }) }</dl>
             </details>
         </>
@@ -87,24 +87,24 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
         if ui.model.lesson.is_some() || ui.model.hand_in.is_some() {
             <details id="tools" class="tools"><summary>{ "Change what happens" }</summary>{ tools }</details>
         } else {
-            <section id="tools" class="tools" aria-label="Tools">{ tools }<p class="choices share">{ lesson::hand_in(ui) }</p></section>
+            <section id="tools" class="tools" aria-label="Tools">{ tools }<p class="choices links">{ lesson::hand_in(ui) }</p></section>
         }
     }
 }
 
 fn actions(ui: &Ui, player: &Player) -> Html {
     let (trace, selected) = (player.trace(), &ui.model.selected);
-    let button = |label: &str, action: &str| {
+    let button = |key: &str, label: &str, action: &str| {
         let (id, action) = (action.to_owned(), action.to_owned());
-        html! { <button data-action={id} onclick={ui.on(move |model, _| model.act(&action))}>{ label }</button> }
+        html! { <button {key} data-action={id} onclick={ui.on(move |model, _| model.act(&action))}>{ label }</button> }
     };
     let tools = offered(player, selected);
-    let buttons = |is_fault| {
-        tools
-            .iter()
-            .filter(move |tool| tool.is_fault == is_fault)
-            .map(|tool| button(&tool.label, &tool.action))
+    // A button keeps its key when it changes from Crash to Restart, and with it the focus.
+    let tool_button = |tool: &Tool| {
+        let is_only = tools.iter().filter(|other| other.key == tool.key).count() == 1;
+        button(if is_only { tool.key } else { &tool.label }, &tool.label, &tool.action)
     };
+    let buttons = |is_fault| tools.iter().filter(move |tool| tool.is_fault == is_fault).map(tool_button);
     let flying = player
         .sent()
         .iter()
@@ -135,11 +135,11 @@ fn actions(ui: &Ui, player: &Player) -> Html {
             if !links.is_empty() {
                 <h3 id="lose">{ "Lose a message on its way" }</h3>
                 <div class="choices" role="group" aria-labelledby="lose">
-                    { for links.iter().map(|[from, to]| button(&format!("{from} to {to}"), &format!("lose {from} to {to}"))) }
+                    { for links.iter().map(|[from, to]| button(&format!("{from}{to}"), &format!("{from} to {to}"), &format!("lose {from} to {to}"))) }
                 </div>
             }
             if !player.branch().history.is_empty() {
-                <p><button id="undo" class="link" onclick={ui.on(|model, _| model.navigate(Player::undo))}>{ "Undo the last action" }</button></p>
+                <p><button id="undo" class="link" onclick={ui.on(|model, _| { model.navigate(Player::undo); model.has_acted = true; })}>{ "Undo the last action" }</button></p>
             }
         </>
     }
@@ -169,7 +169,8 @@ fn rules(ui: &Ui, run: &Run) -> Html {
         });
         html! { <label><input type="checkbox" {name} checked={is_on(run.scene(), name, default)} {onchange} />{ format!("{label} ({name})") }</label> }
     };
-    let broken = run.scene().rule();
+    let (broken, has_stale_read) =
+        (run.scene().rule(), run.scene().lines().iter().any(|line| line.ends_with(" stale")));
     html! {
         <>
             <h2><label for="rule">{ "Break a rule" }</label></h2>
@@ -183,7 +184,7 @@ fn rules(ui: &Ui, run: &Run) -> Html {
                     { format!("The checker finds a violation of {} at {}. ", verdict.property.name, millis(run.trace().steps.last().map_or(0, |it| it.at))) }
                     <button class="link" onclick={ui.on(|model, _| model.navigate(|player| player.go(usize::MAX)))}>{ "Go there" }</button>
                 } else {
-                    <span class="quiet">{ "The checkers have found nothing wrong in this run." }</span>
+                    <span class="quiet">{ "The checkers have found nothing wrong in this run." }{ has_stale_read.then_some(" They ignore stale reads, which may return old values.") }</span>
                 }
             </p>
             <details id="switches"><summary>{ "Switches" }</summary><div class="ticks">{ for SWITCHES.map(switch) }</div></details>

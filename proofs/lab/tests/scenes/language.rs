@@ -4,7 +4,7 @@ use lab::Scene;
 #[test]
 fn a_write_is_told_step_by_step() {
     let told = "\
-0 A leads 3 servers in term 2. All of them agree that x is 0.
+0 A leads 3 servers in term 2. They store two values, x and n, and both are 0.
 100 B is asked by a client to write x=1. It passes x=1 to the leader, A.
 120 A receives x=1 from B. It writes x=1 to its log and sends it to the others.
 140 B and C write x=1 to their logs.
@@ -27,6 +27,7 @@ fn every_action_and_setting_has_its_effect() {
         "100.write.x=1.at.A/101.crash.A/101.expect.no.log.holds.x=1/101.expect.the.write.is.unknown",
         "100.cut.A.from.B/1000.expect.A.leads/1000.expect.B.follows.nobody/1000.expect.C.follows.A",
         "100.write.y=5.at.A.for.500/300.read.y.at.B/500.expect.the.read.returns.5/900.read.y.at.B/1100.expect.the.read.returns.nothing",
+        "100.write.x=1.at.A.for.500/200.add.1.to.x.at.A/1000.read.x.at.A/1100.expect.the.read.returns.nothing",
         "on.notifications/100.crash.A/300.expect.one.of.B.C.D.E.leads",
         "100.crash.A/300.expect.nobody.leads",
         "on.autopilot/on.notifications/100.crash.E/4100.crash.D/8100.crash.C/9000.write.x=1.at.A/9100.expect.x.is.1",
@@ -36,6 +37,22 @@ fn every_action_and_setting_has_its_effect() {
         "log.A.2.2/log.B.3/0.expect.nobody.leads/0.expect.B.holds.term.3/0.expect.C.is.in.term.3",
     ] {
         check(&Scene::text_of_link(scene));
+    }
+}
+
+#[test]
+fn a_step_gives_the_right_reason() {
+    for (scene, told) in [
+        ("100.slow.disk.A.5000/200.write.x=1.at.A/end.4000", "A steps down, because its disk has stalled."),
+        ("100.cut.A", "A steps down, because it has not heard from a majority."),
+        (
+            "off.check-quorum/100.cut.A/1500.heal/1500.write.x=1.at.A",
+            "the entries from A, whose term is over.",
+        ),
+        ("100.write.x=1.at.A/101.crash.A", "A loses what had not reached its disk yet."),
+    ] {
+        let story = story(&check(&Scene::text_of_link(scene)));
+        assert!(story.contains(told), "{story}");
     }
 }
 

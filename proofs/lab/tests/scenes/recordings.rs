@@ -19,8 +19,10 @@ fn files(seed: u64) -> Vec<Vec<u8>> {
 
 #[test]
 fn recordings_with_different_clocks_share_a_timeline() {
+    let has_inputs = |loaded: &Result<_, _>| !matches!(loaded, Err(Error::Read(ReadError::NoStart)));
     for seed in 1..=8 {
-        let recordings: Vec<Recording> = files(seed).iter().filter_map(|bytes| load(bytes).ok()).collect();
+        let recordings: Vec<Recording> =
+            files(seed).iter().map(|bytes| load(bytes)).filter(has_inputs).map(Result::unwrap).collect();
         let trace = merge(&recordings);
         assert!(trace.steps.is_sorted_by_key(|step| step.at));
         // Cause comes before effect: whoever is followed in a term has led it.

@@ -45,11 +45,11 @@ async fn each_lesson_is_handed_in_with_the_fingerprint_of_the_native_run() {
         let native = Run::of(lesson.scene.parse().unwrap()).fingerprint();
         assert!(link.contains(&format!("run.{native}")), "{native} is not in {link}");
         tab.goto(&link).await;
-        shows(&tab, "#result", "The run matches").await;
+        shows(&tab, "#result", "The link is intact").await;
         shows(&tab, "#lesson", "which is right").await;
     }
     tab.goto(&link.replace("110.write", "111.write")).await;
-    shows(&tab, "#result", "The run doesn't match").await;
+    shows(&tab, "#result", "doesn't match").await;
     shows(&tab, "#lesson", "The student has changed the scene").await;
     tab.goto(&link.replace(::lab::core(), "00000000").replace("110.write", "111.write")).await;
     shows(&tab, "#result", "another version").await;

@@ -30,7 +30,7 @@ pub enum Error {
 pub struct Loader {
     reader: Reader,
     replay: Option<(Replay, Observer, Recording)>,
-    /// An input is replayed once a later record shows that the node survived it. A panic would end the lab's page.
+    /// An input is replayed once the next one shows that the node survived it. A panic would end the lab's page.
     last: Option<(Time, Input)>,
     /// Messages that leave when their write is durable.
     held: BTreeMap<PersistSequence, Vec<Outgoing>>,
@@ -82,13 +82,16 @@ impl Loader {
             self.replay = Some((Replay::new(start)?, observer, recording));
         }
         while let Some(record) = self.reader.record()? {
-            self.last.take().into_iter().for_each(|(at, input)| self.replay_input(at, input));
-            let Some((replay, _, recording)) = &mut self.replay else { break };
-            match record {
-                Record::Input { before, at, input } => {
-                    self.last = replay.compare(before).map(|()| Some((at, input)))?
+            match (record, &mut self.replay) {
+                (Record::End { why, .. }, Some((.., recording))) => recording.end = Some(why),
+                (Record::End { .. }, None) => {}
+                (Record::Input { before, at, input }, _) => {
+                    self.last
+                        .replace((at, input))
+                        .into_iter()
+                        .for_each(|(at, input)| self.replay_input(at, input));
+                    self.replay.iter().try_for_each(|(replay, ..)| replay.compare(before))?;
                 }
-                Record::End { why, .. } => recording.end = Some(why),
             }
         }
         Ok(())
