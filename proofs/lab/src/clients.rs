@@ -1,4 +1,4 @@
-//! The scene's clients, and the check that some order of events explains what they were told.
+//! The scene's clients, and the check that some order of events explains their answers.
 
 use base::time::Duration;
 use linearizability::{Answer, Condition, Request, Unproven, check_within};

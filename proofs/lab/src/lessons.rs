@@ -8,11 +8,11 @@ pub struct Lesson {
     /// Shown before the scene plays.
     pub introduction: &'static str,
     pub scene: &'static str,
-    /// What has happened by the pause.
+    /// Sums up the scene at the pause.
     pub situation: &'static str,
     pub question: &'static str,
     pub answers: &'static [Answer],
-    /// What happens after the pause, and why.
+    /// Explains the rest of the scene.
     pub explanation: &'static str,
     pub takeaway: &'static str,
 }

@@ -31,6 +31,7 @@ pub struct Engine<E> {
 }
 
 /// A scheduled event.
+#[allow(clippy::large_enum_variant, reason = "the large variant is the common one")]
 pub enum Due<E> {
     /// For one incarnation of a member. It is dropped if the process has ended.
     Process {
@@ -119,7 +120,7 @@ impl<E> Engine<E> {
             .map_err(|error| Violation::NoStart { node, message: error.to_string() })
     }
 
-    /// Ends a process. Returns its member, whose disk must be told what survives, or `None` if it was not running.
+    /// Ends a process. Returns its member, whose disk the caller must crash too, or `None` if it was not running.
     pub fn kill(&mut self, node: NodeId) -> Option<(&mut Member, &mut Rng)> {
         let member = self.members.get_mut(&node)?;
         member.process.take()?;

@@ -1,5 +1,6 @@
 //! Short descriptions of log entries, messages and client requests.
 
+use crate::observer::ENTRIES_MAX;
 use node::api::{Consistency, ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{CacheOperation, Call, Command, KeyChange, KeyOperation, Stamped};
 use node::wire::peer::{Ask, PeerMessage, Proposal};
@@ -95,10 +96,11 @@ pub(crate) fn entries<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Strin
         None => format!("entry {} ({})", entry.index, entry.label),
     };
     let entries: Vec<&Entry> = entries.into_iter().collect();
-    if entries.len() > 3 {
-        format!("{} entries", entries.len())
-    } else {
-        crate::list(entries.into_iter().map(name))
+    match entries.len() {
+        0..=3 => crate::list(entries.into_iter().map(name)),
+        // There may be more than are kept.
+        ENTRIES_MAX.. => "many entries".to_owned(),
+        some => format!("{some} entries"),
     }
 }
 
@@ -209,7 +211,7 @@ impl ClientRequest {
         }
     }
 
-    /// What the client is told.
+    /// Describes the answer.
     pub fn answer(&self, result: &Result<Reply, RequestError>) -> String {
         let code = result.as_ref().err().map(|error| error.code);
         let why = match (code, result) {

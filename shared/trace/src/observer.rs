@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// How much of the end of a log is kept.
-const ENTRIES_MAX: usize = 32;
+pub(crate) const ENTRIES_MAX: usize = 32;
 
 /// A leader steps down if a write takes this long.
 const STALL: Duration = Duration::from_secs(3);

@@ -12,7 +12,7 @@ use std::rc::Rc;
 pub struct Tracer {
     trace: Trace,
     ids: BTreeMap<NodeId, MemberId>,
-    /// What members have done since the last fault, and since they last made progress. Doing it again is routine.
+    /// Each member's sentences since the last fault or its last progress. Repeating one is routine.
     done: BTreeSet<(MemberId, String)>,
     /// The sentence of the last step, which further members may share.
     last: Option<Sentence>,

@@ -24,7 +24,7 @@ const PACES: [(Option<u64>, &str); 5] = [
 pub fn millis(at: Micros) -> String {
     let digits = (at / 1_000).to_string();
     let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
-    format!("{} ms", groups.join(","))
+    format!("{}\u{a0}ms", groups.join(","))
 }
 
 pub fn page(ui: &Ui, player: &Player) -> Html {

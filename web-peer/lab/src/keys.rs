@@ -32,7 +32,7 @@ fn handler(ui: &Ui, handle: fn(&mut Model, &KeyboardEvent) -> Option<()>) -> Cal
     })
 }
 
-/// What presenters' remotes send. It works wherever the focus is, and at a lesson's question it shows the solution.
+/// The keys of a presenter's remote. They work wherever the focus is, and at a lesson's question on a projector they show the solution.
 pub fn remote(ui: &Ui) -> Callback<KeyboardEvent> {
     let is_show = ui.layout == crate::Layout::Show;
     let step = |model: &mut Model, event: &KeyboardEvent| {

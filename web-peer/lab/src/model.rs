@@ -24,7 +24,7 @@ pub struct Model {
     /// The text in the editor, if it is not that of the current run.
     pub draft: Option<String>,
     pub error: Option<String>,
-    /// What is being loaded.
+    /// The progress of opening recordings.
     pub loading: Option<String>,
     pub shows_text: bool,
     pub is_exporting: bool,

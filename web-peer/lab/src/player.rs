@@ -158,7 +158,7 @@ impl Player {
         match (self.is_at_end() && !self.can_grow(), self.barrier) {
             (true, Some(_)) => Some("The scene pauses here for your prediction.".to_owned()),
             (true, None) => Some(format!("The run ends at {now}.")),
-            (false, _) => (self.now >= self.sentence().at + 1_000)
+            (false, _) => (self.now >= self.sentence().at + 10_000)
                 .then(|| format!("Nothing new has happened since. It's now {now}.")),
         }
     }

@@ -73,7 +73,7 @@ pub fn current(ui: &Ui, player: &Player) -> Html {
         });
         let is_selected = ui.model.can_act() && ui.model.selected.contains(&member);
         html! {
-            <tr class={classes!((state.process != Process::Running).then_some("stopped"), player.sentence().members.contains(&member).then_some("acts"))}>
+            <tr class={classes!((state.process == Process::Crashed).then_some("stopped"), player.sentence().members.contains(&member).then_some("acts"))}>
                 <th scope="row">
                     if ui.model.can_act() {
                         <button class="name" aria-pressed={is_selected.to_string()} onclick={ui.on(move |model, _| model.selected = [member].into())}>{ name }</button>
@@ -168,7 +168,7 @@ pub fn legend() -> Html {
     }
 }
 
-/// Who has an entry, and why it is committed or not.
+/// Says which members have an entry, and why it is committed or not.
 pub fn explanation(player: &Player, member: MemberId, index: u64) -> Option<String> {
     let (trace, own) = (player.trace(), player.trace().members.get(member)?.state_after(player.step));
     let entry = own.entry(index)?;

@@ -2,7 +2,7 @@
 
 use node::recording::ReadError;
 use simulator::{Options, run};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use trace::Process;
 use trace::recordings::{Error, Loader, Recording, merge};
 
@@ -25,16 +25,22 @@ fn recordings_with_different_clocks_share_a_timeline() {
             files(seed).iter().map(|bytes| load(bytes)).filter(has_inputs).map(Result::unwrap).collect();
         let trace = merge(&recordings);
         assert!(trace.steps.is_sorted_by_key(|step| step.at));
-        // Cause comes before effect: whoever is followed in a term has led it.
-        let mut leaders = BTreeSet::new();
-        for (number, step) in trace.steps.iter().enumerate() {
-            for (member, state) in trace.members.iter().map(|member| member.state_after(number)).enumerate() {
-                leaders.extend(state.leads().then_some((member, state.term)));
-                let is_known = |leader| leaders.contains(&(leader, state.term));
-                assert!(state.leader.is_none_or(is_known), "seed {seed}, step {number}: {}", step.text);
+        // Cause comes before effect: no member follows a leader before it has won.
+        let (mut leads, mut followed) = (BTreeMap::new(), BTreeMap::new());
+        for step in 0..trace.steps.len() {
+            for state in trace.members.iter().map(|member| member.state_after(step)) {
+                let first = if state.leads() { &mut leads } else { &mut followed };
+                state
+                    .leader
+                    .into_iter()
+                    .for_each(|leader| _ = first.entry((leader, state.term)).or_insert(step));
             }
         }
-        assert!(!leaders.is_empty());
+        let pairs: Vec<_> = leads.iter().filter_map(|(term, won)| Some((won, followed.get(term)?))).collect();
+        assert!(
+            !pairs.is_empty() && pairs.iter().all(|(won, followed)| won < followed),
+            "seed {seed}: {pairs:?}"
+        );
     }
 }
 
