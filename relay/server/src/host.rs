@@ -93,6 +93,8 @@ pub struct RunningRelay {
     pub link: String,
     /// The links for this machine's other addresses.
     pub other_links: Vec<String>,
+    /// The teacher's link to the lab of the room, with `--chaos`.
+    pub lab_link: Option<String>,
     pub secret_file: Option<PathBuf>,
     pub nodes: Vec<NodeHandle>,
     pub has_tls: bool,
@@ -149,13 +151,12 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let RelayFiles { directory, identity, certificates, records, secrets, nodes } = files;
     let Secrets { current: secret, file: secret_file, .. } = secrets;
     let RelayOptions { listen, join, room, public_url, config, .. } = options;
-    let (token, scheme) = (mesh.token.clone(), mesh.scheme);
-    let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes())));
+    let (token, scheme, has_tls) = (mesh.token.clone(), mesh.scheme, certificates.is_some());
+    let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes()).capturing(room.clone())));
     let gate = Gate::new(token.clone(), mesh::id_of(&identity));
     let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins);
     let mesh = Mesh::new(mesh, hub.clone());
 
-    let has_tls = certificates.is_some();
     let (place, http) = match &public_url {
         Some(url) => (Origin::Known(url.as_str().to_owned()), url.as_str().to_owned()),
         None => (Origin::Here { scheme, listen: addr }, origin(scheme, addr)),
@@ -168,8 +169,9 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
 
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
-    let mut links = entrance.links(secret.map(Pass::Secret).as_ref());
-    let (link, other_links) = (links.remove(0), links);
+    let mut other_links = entrance.links(secret.map(Pass::Secret).as_ref());
+    let link = other_links.remove(0);
+    let lab_link = chaos.as_ref().map(|_| crate::http::lab::teachers_link(&link, token.as_ref()));
     let state = AppState {
         nodes: nodes.clone(),
         observer: Some(observer.on_demand.clone()),
@@ -192,6 +194,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         addr,
         link,
         other_links,
+        lab_link,
         secret_file,
         nodes,
         has_tls,

@@ -6,6 +6,7 @@ use node::state_machine::{CacheOperation, Call, Command, KeyChange, KeyOperation
 use node::wire::peer::{Ask, PeerMessage, Proposal};
 use node::wire::session::Frame;
 use raft::{AppendOutcome, Index, Message, Payload, Refusal};
+use serde::{Deserialize, Serialize};
 
 /// Longer keys and values are truncated.
 const SHOWN_CHARS: usize = 12;
@@ -33,6 +34,10 @@ impl Entry {
         let request = |call: Option<Call>| call.map(|call| (call.session, call.sequence));
         let is_duplicate = call.is_some() && earlier.iter().any(|other| request(other.call) == request(call));
         Entry { index: entry.index.get(), term: entry.term.get(), label, is_duplicate, call }
+    }
+
+    pub(crate) fn labelled(index: u64, term: u64, label: &str) -> Entry {
+        Entry { index, term, label: label.to_owned(), is_duplicate: false, call: None }
     }
 
     /// Whether it changes a key.
@@ -105,7 +110,7 @@ pub(crate) fn entries<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Strin
 }
 
 /// A message that concerns Raft or a client.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Content {
     PreVote,
     PreVoteResponse {
@@ -135,25 +140,7 @@ impl Content {
     /// Returns `None` for gossip, blocks and tasks.
     pub fn of(frame: &Frame) -> Option<Content> {
         Some(match PeerMessage::from_frame(frame).ok()? {
-            PeerMessage::Raft(message) => match message {
-                Message::PreVote { .. } => Content::PreVote,
-                Message::PreVoteResponse { refusal, .. } => Content::PreVoteResponse { refusal },
-                Message::Vote { .. } => Content::Vote,
-                Message::VoteResponse { granted, .. } => Content::VoteResponse { granted },
-                Message::Append { entries, .. } => {
-                    Content::Append(entries.first().map(|entry| Entry::of(entry, &[]).label), entries.len())
-                }
-                Message::AppendResponse { outcome: AppendOutcome::Accepted { .. }, .. } => Content::Accepted,
-                Message::AppendResponse {
-                    outcome: AppendOutcome::Rejected { previous: Index::ZERO, .. },
-                    ..
-                } => Content::StaleTerm,
-                Message::AppendResponse { .. } => Content::Rejected,
-                Message::Heartbeat { .. } => Content::Heartbeat,
-                Message::HeartbeatResponse { .. } => Content::HeartbeatResponse,
-                Message::Snapshot { .. } | Message::SnapshotResponse { .. } => Content::Snapshot,
-                Message::TimeoutNow { .. } => Content::TimeoutNow,
-            },
+            PeerMessage::Raft(message) => Content::of_raft(&message),
             PeerMessage::Proposal(Proposal::Ask(asks)) => Content::Forward(match &asks.first()?.1 {
                 Ask::Apply(applied) => command(applied).0,
                 Ask::ReadIndex => "a read".to_owned(),
@@ -161,6 +148,28 @@ impl Content {
             PeerMessage::Proposal(Proposal::Answer(_)) => Content::Outcome,
             _ => return None,
         })
+    }
+
+    pub(crate) fn of_raft(message: &Message) -> Content {
+        match *message {
+            Message::PreVote { .. } => Content::PreVote,
+            Message::PreVoteResponse { refusal, .. } => Content::PreVoteResponse { refusal },
+            Message::Vote { .. } => Content::Vote,
+            Message::VoteResponse { granted, .. } => Content::VoteResponse { granted },
+            Message::Append { ref entries, .. } => {
+                Content::Append(entries.first().map(|entry| Entry::of(entry, &[]).label), entries.len())
+            }
+            Message::AppendResponse { outcome: AppendOutcome::Accepted { .. }, .. } => Content::Accepted,
+            Message::AppendResponse {
+                outcome: AppendOutcome::Rejected { previous: Index::ZERO, .. },
+                ..
+            } => Content::StaleTerm,
+            Message::AppendResponse { .. } => Content::Rejected,
+            Message::Heartbeat { .. } => Content::Heartbeat,
+            Message::HeartbeatResponse { .. } => Content::HeartbeatResponse,
+            Message::Snapshot { .. } | Message::SnapshotResponse { .. } => Content::Snapshot,
+            Message::TimeoutNow { .. } => Content::TimeoutNow,
+        }
     }
 
     /// The text on its arrow.

@@ -6,6 +6,7 @@
 mod content;
 mod observer;
 pub mod recordings;
+pub mod room;
 mod sentences;
 mod tracer;
 

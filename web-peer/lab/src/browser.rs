@@ -9,6 +9,7 @@ use web_sys::{
 
 /// How long the object URL of a download stays valid.
 const DOWNLOAD_MILLIS: u32 = 60_000;
+const TOKEN_DIGITS: usize = 64;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Layout {
@@ -44,27 +45,53 @@ pub fn linked_moment() -> Option<u64> {
     Some((parameter("at")?.parse::<f64>().ok()? * 1e3).round() as u64)
 }
 
-/// The part of the address after `#`. Chat programs and mail clients may have percent-encoded it.
-pub fn fragment() -> String {
+/// The part of the address after `#`: a room's token, and the rest. Chat programs may have percent-encoded it.
+fn token_and_fragment() -> (Option<String>, String) {
     let hash = window().location().hash().unwrap_or_default();
     let hash = hash.trim_start_matches('#');
-    js_sys::decode_uri_component(hash).map_or_else(|_| hash.to_owned(), String::from)
+    let hash = js_sys::decode_uri_component(hash).map_or_else(|_| hash.to_owned(), String::from);
+    let (first, rest) = hash.split_once('/').unwrap_or((&hash, ""));
+    let is_token = first.len() == TOKEN_DIGITS && first.bytes().all(|digit| digit.is_ascii_hexdigit());
+    if is_token { (Some(first.to_owned()), rest.to_owned()) } else { (None, hash) }
+}
+
+pub fn token() -> Option<String> {
+    token_and_fragment().0
+}
+
+pub fn fragment() -> String {
+    token_and_fragment().1
+}
+
+/// A link within this page, which keeps the token.
+pub fn href(link: &str) -> String {
+    hash(token().as_deref(), link)
+}
+
+fn hash(token: Option<&str>, link: &str) -> String {
+    token.map_or_else(|| format!("#{link}"), |token| format!("#{token}/{link}"))
 }
 
 /// Changes the address without a new entry in the history.
 pub fn set_fragment(link: &str) {
     if let Some(history) = window().history().ok().filter(|_| fragment() != link) {
-        let _address_stays = history.replace_state_with_url(&JsValue::NULL, "", Some(&format!("#{link}")));
+        let _address_stays = history.replace_state_with_url(&JsValue::NULL, "", Some(&href(link)));
     }
 }
 
-/// The full address of a scene. `query` is empty, or starts with `?`.
-pub fn address(query: &str, link: &str) -> String {
+/// The address of a scene, for anyone. It names no room.
+pub fn address(link: &str) -> String {
+    format!("{}/lab#{link}", window().location().origin().unwrap_or_default())
+}
+
+/// The address of this page with another query, token and fragment. `query` is empty, or starts with `?`.
+pub fn address_in_room(query: &str, token: Option<&str>, link: &str) -> String {
     let location = window().location();
     format!(
-        "{}{}{query}#{link}",
+        "{}{}{query}{}",
         location.origin().unwrap_or_default(),
-        location.pathname().unwrap_or_default()
+        location.pathname().unwrap_or_default(),
+        hash(token, link)
     )
 }
 

@@ -3,7 +3,7 @@
 use crate::browser::{self, Layout};
 use crate::copyable::CopyButton;
 use crate::player::Player;
-use crate::{Ui, diagram, export, glossary, keys, lesson, qr, table, tools};
+use crate::{Ui, diagram, export, glossary, keys, lesson, qr, room, table, tools};
 use trace::{Micros, Weight};
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -30,7 +30,7 @@ pub fn millis(at: Micros) -> String {
 pub fn page(ui: &Ui, player: &Player) -> Html {
     let (model, link) = (ui.model, ui.model.link().unwrap_or_default());
     let has_tools = model.can_act() && ui.layout == Layout::Full;
-    let has_panel = has_tools || model.lesson.is_some() || ui.layout == Layout::Show;
+    let has_panel = has_tools || model.lesson.is_some() || model.room.is_some() || ui.layout == Layout::Show;
     let is_asking = player.barrier.is_some() && player.is_at_end();
     let is_panel_first = model.hand_in.is_some() || (model.lesson.is_some() && !is_asking);
     let layout = match ui.layout {
@@ -42,13 +42,15 @@ pub fn page(ui: &Ui, player: &Player) -> Html {
         if has_panel {
             <div class="sidebar">
                 { lesson::panel(ui, player) }
+                { room::predictions(ui) }
+                { room::panel(ui) }
                 if has_tools {
                     { tools::panel(ui, player) }
                 }
-                if ui.layout == Layout::Show {
-                    { qr::qr_code(&browser::address("", &link)) }
-                } else {
+                if ui.layout != Layout::Show {
                     { glossary::panel() }
+                } else if model.room.is_none() {
+                    { qr::qr_code(&room::student_address(model, &link).unwrap_or_else(|| browser::address(&link))) }
                 }
             </div>
         }
@@ -76,7 +78,7 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
     html! {
         <div class="bar">
             if ui.layout == Layout::Full {
-                <a href="#">{ "‹ Lessons" }</a>
+                <a href={browser::href("")}>{ "‹ Lessons" }</a>
             }
             <h1 id="title" tabindex="-1">
                 { model.lesson.as_ref().map(|progress| format!("{}. ", progress.number)) }{ model.title.clone() }
@@ -87,12 +89,14 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
                         { "Read as text" }
                     </button>
                     if ui.layout == Layout::Embed {
-                        <a href={browser::address("", link)} target="_blank">{ "Open in the lab" }</a>
+                        <a href={browser::address(link)} target="_blank">{ "Open in the lab" }</a>
                     } else {
                         <button id="save" onclick={ui.on(|model, _| model.is_exporting = true)}>{ "Save SVG" }</button>
                         if is_scene {
-                            <CopyButton text={browser::address("", link)} what="this scene" label="Copy link" />
-                            <a href={browser::address("?show", link)} target="_blank">{ "Projector" }</a>
+                            <CopyButton text={browser::address(link)} what="this scene" label="Copy link" />
+                        }
+                        if is_scene || model.room.is_some() {
+                            <a href={browser::address_in_room("?show", browser::token().as_deref(), link)} target="_blank">{ "Projector" }</a>
                         }
                     }
                 </div>
@@ -102,7 +106,12 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
 }
 
 fn stage(ui: &Ui, player: &Player) -> Html {
-    let step = player.sentence();
+    let (step, is_live) = (player.sentence(), ui.model.room.is_some_and(|view| view != room::View::Replay));
+    let time = match (is_live, player.told) {
+        (true, 0) => "Live".to_owned(),
+        (true, _) => format!("{} s ago", (player.now - step.at) / 1_000_000),
+        (false, _) => millis(step.at),
+    };
     let verdict = player
         .branch()
         .run()
@@ -131,15 +140,15 @@ fn stage(ui: &Ui, player: &Player) -> Html {
             <div class="dock">
                 <p id="explanation" role="status">{ ui.model.inspected.and_then(|(member, index)| table::explanation(player, member, index)) }</p>
                 <div class={classes!("sentence", verdict.map(|_| "violation"))}>
-                    <p id="sentence"><span class="time">{ millis(step.at) }</span>{ " " }{ step.text.clone() }</p>
+                    <p id="sentence"><span class="time">{ time }</span>{ " " }{ step.text.clone() }</p>
                     if let Some(verdict) = verdict {
                         <p id="verdict">{ "This violates " }<b>{ verdict.property.name }</b>{ ". " }{ verdict.property.meaning }</p>
                     } else {
-                        <p class="quiet">{ player.remark() }</p>
+                        <p class="quiet">{ player.remark().filter(|_| !is_live) }</p>
                     }
                 </div>
                 <p class="unseen" role="status">{ player.announcement.clone() }</p>
-                if ui.layout != Layout::Show {
+                if ui.layout != Layout::Show && !is_live {
                     { transport(ui, player) }
                 }
             </div>
@@ -236,7 +245,7 @@ fn as_text(ui: &Ui, player: &Player) -> Html {
     let news: Vec<_> = steps.filter(|(_, step)| step.weight > Weight::Routine).collect();
     let current = news.partition_point(|(number, _)| *number < player.told);
     let shown = &news[current.saturating_sub(TEXT_LINES_MAX)..news.len().min(current + TEXT_LINES_MAX)];
-    let link = ui.model.link().unwrap_or_default();
+    let link = browser::href(&ui.model.link().unwrap_or_default());
     html! {
         <section class="story" aria-labelledby="story">
             <h2 id="story">{ "The run as text" }</h2>
@@ -246,7 +255,7 @@ fn as_text(ui: &Ui, player: &Player) -> Html {
             <ol>
                 { for shown.iter().map(|&(number, step)| html! {
                     <li aria-current={(number == player.told).then_some("step")} class={step.caption.as_ref().map(|_| "milestone")}>
-                        <a href={format!("?at={}#{link}", step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
+                        <a href={format!("?at={}{link}", step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
                             event.prevent_default();
                             model.navigate(|player| player.go(number));
                         })}>{ millis(step.at) }</a>

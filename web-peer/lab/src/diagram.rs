@@ -57,7 +57,7 @@ fn usual_delay(trace: &Trace) -> Micros {
         trace.messages.iter().map(|message| message.due_at - message.sent_at).filter(|delay| *delay > 0);
     let mut delays: Vec<Micros> = delays.take(100).collect();
     delays.sort_unstable();
-    delays.get(delays.len() / 2).copied().unwrap_or(0).clamp(2_000, 20_000)
+    delays.get(delays.len() / 2).copied().unwrap_or(10_000).clamp(2_000, 20_000)
 }
 
 /// With `ui`, a click on a message that is on its way loses it.

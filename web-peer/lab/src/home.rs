@@ -32,20 +32,23 @@ pub fn page(ui: &Ui) -> Html {
                 { "Raft keeps several servers in agreement while some of them fail. Here, wordraft's real consensus code runs in your \
                    tab, on a clock that you can stop and turn back." }
             </p>
+            if crate::relay::room().is_some() {
+                <p><a class="button primary" href={crate::browser::href(crate::room::LINK)}>{ "Show the class's cluster" }</a></p>
+            }
             <h2>{ "Six lessons, half an hour" }</h2>
             <ol class="lessons">
                 { for LESSONS.iter().zip(1..).map(|(lesson, number)| html! {
-                    <li><a href={format!("#lesson.{number}")}><b>{ number }</b>{ " " }{ lesson.title }</a></li>
+                    <li><a href={crate::browser::href(&format!("lesson.{number}"))}><b>{ number }</b>{ " " }{ lesson.title }</a></li>
                 }) }
             </ol>
             <h2>{ "Free play" }</h2>
             <p>{ "Crash servers, cut the network, write and read. Go back at any time, and try something else." }</p>
-            <p><a class="button primary" href="#servers.5">{ "Start with five servers" }</a></p>
+            <p><a class="button primary" href={crate::browser::href("servers.5")}>{ "Start with five servers" }</a></p>
             <h2>{ "Break a rule" }</h2>
             <p>{ "Each scene puts one bug into the servers, and plays until a checker finds the damage." }</p>
             <ul class="bugs">
                 { for RULES.iter().map(|rule| html! {
-                    <li><a href={format!("#{}", scene_of(&rule.broken_scene()).link())}>{ rule.bug }</a></li>
+                    <li><a href={crate::browser::href(&scene_of(&rule.broken_scene()).link())}>{ rule.bug }</a></li>
                 }) }
             </ul>
             <h2>{ "Recordings" }</h2>

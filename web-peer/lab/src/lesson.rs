@@ -1,10 +1,10 @@
 //! The panel of a lesson: its introduction, its question and the solution; or the check of a run that was handed in.
 
-use crate::Ui;
 use crate::browser::{self, Layout};
 use crate::copyable::CopyButton;
 use crate::model::{Progress, scene_of};
 use crate::player::Player;
+use crate::{Ui, relay, room};
 use lab::Scene;
 use lab::lessons::LESSONS;
 use yew::prelude::*;
@@ -49,8 +49,12 @@ fn introduction(ui: &Ui, player: &Player, progress: &Progress) -> Html {
 
 fn question(ui: &Ui, progress: &Progress) -> Html {
     let lesson = progress.lesson();
-    let submit = ui.on(|model, event: SubmitEvent| {
+    let (scope, number, choice) = (ui.scope.clone(), progress.number, progress.choice);
+    let submit = ui.on(move |model, event: SubmitEvent| {
         event.prevent_default();
+        if let Some(choice) = choice.filter(|_| relay::room().is_some()) {
+            room::predict(&scope, number, choice + 1);
+        }
         model.answer();
     });
     html! {
@@ -105,9 +109,9 @@ fn solution(ui: &Ui, player: &Player, progress: &Progress) -> Html {
             <p class="takeaway"><small>{ "Remember " }</small>{ lesson.takeaway }</p>
             <p class="choices links">
                 if progress.number < LESSONS.len() {
-                    <a class="button primary" href={format!("#lesson.{}", progress.number + 1)}>{ "Next lesson" }</a>
+                    <a class="button primary" href={browser::href(&format!("lesson.{}", progress.number + 1))}>{ "Next lesson" }</a>
                 } else {
-                    <a class="button primary" href="#">{ "Back to the lab" }</a>
+                    <a class="button primary" href={browser::href("")}>{ "Back to the lab" }</a>
                 }
                 if ui.layout != Layout::Show {
                     { hand_in(ui) }
@@ -121,8 +125,8 @@ pub fn hand_in(ui: &Ui) -> Html {
     let Some(link) = ui.model.hand_in_link() else { return Html::default() };
     html! {
         <>
-            <CopyButton text={browser::address("", &link)} what="your run" label="Copy link to hand in" />
-            <a id="hand-in" href={browser::address("", &link)} target="_blank">{ "Preview" }</a>
+            <CopyButton text={browser::address(&link)} what="your run" label="Copy link to hand in" />
+            <a id="hand-in" href={browser::address(&link)} target="_blank">{ "Preview" }</a>
         </>
     }
 }

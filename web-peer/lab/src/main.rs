@@ -1,4 +1,4 @@
-//! The lab's page: a player for scenes and recordings. It runs no member, and sends nothing anywhere.
+//! The lab's page: a player for scenes and recordings. It runs no member. On the page of a room, it also shows that room.
 //!
 //! [`model::Model`] holds the runs and the position in them. The other modules draw it, and change it with [`Ui::on`].
 
@@ -12,6 +12,8 @@ mod keys;
 mod lesson;
 mod model;
 mod player;
+mod relay;
+mod room;
 mod table;
 mod tools;
 
@@ -24,6 +26,8 @@ mod qr;
 use browser::Layout;
 use gloo_timers::callback::Timeout;
 use model::Model;
+use std::cell::RefCell;
+use std::rc::Rc;
 use wasm_bindgen::prelude::*;
 use yew::html::Scope;
 use yew::prelude::*;
@@ -41,6 +45,8 @@ struct App {
     layout: Layout,
     /// The next step of the playback.
     timer: Option<Timeout>,
+    /// The query that the room's relay is polled with.
+    wanted: Rc<RefCell<Option<String>>>,
     _on_navigation: Closure<dyn Fn()>,
 }
 
@@ -77,15 +83,26 @@ impl Component for App {
                 player.trace().step_at(if micros % 1_000 == 0 { micros.saturating_add(999) } else { micros });
             player.seek(micros.max(player.trace().steps[step].at));
         }
-        App { model, layout: browser::layout(), timer: None, _on_navigation: on_navigation }
+        let wanted = Rc::new(RefCell::new(model.wanted()));
+        if relay::room().is_some() {
+            room::poll(context.link().clone(), wanted.clone());
+        }
+        App { model, layout: browser::layout(), timer: None, wanted, _on_navigation: on_navigation }
     }
 
     fn update(&mut self, context: &Context<App>, change: Change) -> bool {
+        let position =
+            |model: &Model| model.player.as_ref().map(|it| (it.current, it.step, it.now, it.delay()));
+        let before = position(&self.model);
         change(&mut self.model);
-        let scope = context.link().clone();
-        let advance: Change = Box::new(Model::advance);
-        let delay = self.model.player.as_ref().and_then(player::Player::delay);
-        self.timer = delay.map(|delay| Timeout::new(delay, move || scope.send_message(advance)));
+        // Answers from the relay must not postpone the playback.
+        if position(&self.model) != before {
+            let scope = context.link().clone();
+            let advance: Change = Box::new(Model::advance);
+            let delay = self.model.player.as_ref().and_then(player::Player::delay);
+            self.timer = delay.map(|delay| Timeout::new(delay, move || scope.send_message(advance)));
+        }
+        self.wanted.replace(self.model.wanted());
         // A link with a mistake stays in the address until it is corrected.
         self.model
             .link()
@@ -103,7 +120,7 @@ impl Component for App {
                     <header class="top">
                         <p class="brand">{ "word" }<span>{ "raft" }</span></p>
                         <nav aria-label="Lab" class="choices">
-                            <a href="#">{ "Lab" }</a>
+                            <a href={browser::href("")}>{ "Lab" }</a>
                             <a href="/manual/lab" target="_blank">{ "Manual" }</a>
                         </nav>
                     </header>

@@ -1,9 +1,11 @@
 //! The state of the page, and how a link opens.
 
 use crate::player::{Branch, Player, Source};
+use crate::{relay, room};
 use lab::lessons::{LESSONS, Lesson};
 use lab::{Run, Scene};
 use std::collections::BTreeSet;
+use trace::room::Report;
 use trace::{MemberId, Trace};
 
 /// Stands for open recordings in the address. They have no link, because they never leave the device.
@@ -17,6 +19,11 @@ pub struct Model {
     pub lesson: Option<Progress>,
     /// The scene of a link that hands in a run.
     pub hand_in: Option<Scene>,
+    /// Set while the class's own cluster is shown.
+    pub room: Option<room::View>,
+    /// The relay's latest report, and why there is no newer one.
+    pub report: Option<Report>,
+    pub trouble: Option<String>,
     /// The members that the tools act on.
     pub selected: BTreeSet<MemberId>,
     /// The entry that is explained: its index in a member's log.
@@ -65,7 +72,18 @@ impl Model {
     }
 
     pub fn open(fragment: &str) -> Model {
-        if fragment.is_empty() || fragment == RECORDINGS {
+        if fragment == room::LINK && relay::room().is_some() {
+            let empty = Source::Recordings(trace::room::trace(&Report::default(), false));
+            let (player, report) =
+                (Some(Player::of(Branch::new("The room", empty))), Some(Report::default()));
+            return Model {
+                player,
+                report,
+                room: Some(room::View::Live),
+                ..Model::titled("The class's cluster")
+            };
+        }
+        if ["", RECORDINGS, room::LINK].contains(&fragment) {
             return Model::titled("Lab");
         }
         let scene = match Scene::of_link(fragment) {
@@ -115,6 +133,7 @@ impl Model {
             (Some(progress), _) if !branch.is_own => format!("lesson.{}", progress.number),
             (_, Some(run)) if run.scene().lines().is_empty() => "servers.5".to_owned(),
             (_, Some(run)) => run.scene().link(),
+            (_, None) if self.room.is_some() => room::LINK.to_owned(),
             (_, None) => RECORDINGS.to_owned(),
         })
     }

@@ -17,7 +17,9 @@ pub fn columns(trace: &Trace, step: usize) -> Range<u64> {
             .map(move |member| member.state_after(step))
             .filter(|it| it.process != Process::Unknown)
     };
-    let start = known(0).map(State::last_index).min().unwrap_or(1).max(1);
+    // In a room, the first entry that the relay saw may come after the start.
+    let oldest = known(step).filter_map(|state| state.log.first()).map(|entry| entry.index).min();
+    let start = known(0).map(State::last_index).min().unwrap_or(0).max(oldest.unwrap_or(1));
     let first =
         start.max((known(step).map(State::last_index).max().unwrap_or(0) + 1).saturating_sub(COLUMNS));
     first..first + COLUMNS

@@ -3,9 +3,11 @@
 //! Only frames between members are affected. A member behind a cut link still appears connected, so the others have to
 //! detect the failure themselves, as in a real network.
 
+use super::capture::Capture;
 use base::ids::{NodeId, RoomName};
 use base::rng::{Rng, Seed};
-use parking_lot::Mutex;
+use node::wire::session::Frame;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -75,7 +77,12 @@ pub enum FaultError {
 
 /// The active faults, by room.
 #[derive(Debug)]
-pub struct Chaos(Mutex<Faults>);
+pub struct Chaos {
+    faults: Mutex<Faults>,
+    /// The room that the lab shows.
+    captured: Option<RoomName>,
+    capture: Mutex<Capture>,
+}
 
 #[derive(Debug)]
 struct Faults {
@@ -85,12 +92,31 @@ struct Faults {
 
 impl Chaos {
     pub fn new(seed: Seed) -> Chaos {
-        Chaos(Mutex::new(Faults { rooms: BTreeMap::new(), rng: Rng::new(seed) }))
+        let faults = Mutex::new(Faults { rooms: BTreeMap::new(), rng: Rng::new(seed) });
+        Chaos { faults, captured: None, capture: Mutex::default() }
+    }
+
+    /// Keeps this room's last minute for the lab.
+    pub fn capturing(self, room: RoomName) -> Chaos {
+        Chaos { captured: Some(room), ..self }
+    }
+
+    pub fn capture(&self) -> MutexGuard<'_, Capture> {
+        self.capture.lock()
+    }
+
+    /// The fate of a frame under all faults, including the lab's.
+    pub(super) fn pass(&self, room: &RoomName, from: NodeId, to: NodeId, frame: &Frame) -> Fate {
+        let fate = self.fate(room, from, to);
+        if self.captured.as_ref() == Some(room) { self.capture().pass([from, to], frame, fate) } else { fate }
     }
 
     /// Replaces the room's faults. An empty list heals all links.
     pub fn set(&self, room: &RoomName, faults: Vec<Fault>) {
-        let rooms = &mut self.0.lock().rooms;
+        if faults.is_empty() && self.captured.as_ref() == Some(room) {
+            self.capture().heal();
+        }
+        let rooms = &mut self.faults.lock().rooms;
         if faults.is_empty() {
             rooms.remove(room);
         } else {
@@ -106,11 +132,11 @@ impl Chaos {
     }
 
     pub fn of(&self, room: &RoomName) -> Vec<Fault> {
-        self.0.lock().rooms.get(room).cloned().unwrap_or_default()
+        self.faults.lock().rooms.get(room).cloned().unwrap_or_default()
     }
 
     pub fn fate(&self, room: &RoomName, from: NodeId, to: NodeId) -> Fate {
-        let Faults { rooms, rng } = &mut *self.0.lock();
+        let Faults { rooms, rng } = &mut *self.faults.lock();
         let mut delay = Duration::ZERO;
         for fault in rooms.get(room).into_iter().flatten() {
             match fault {

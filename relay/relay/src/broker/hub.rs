@@ -311,7 +311,7 @@ impl Attachment {
         };
         tracing::trace!(target: LOG, room = %self.room, from = %self.node, %to, ?class, bytes = frame.bytes(), "frame");
         let chaos = self.hub.chaos.as_ref();
-        match chaos.map_or(Fate::Delivered, |chaos| chaos.fate(&self.room, self.node, to)) {
+        match chaos.map_or(Fate::Delivered, |chaos| chaos.pass(&self.room, self.node, to, &frame)) {
             Fate::Delivered => self.hub.broker().route(self.connection, to, class, frame),
             Fate::Late(delay) => self.route_late(delay, to, class, frame),
             Fate::Lost => {}

@@ -1,5 +1,6 @@
 //! Drives the [`Broker`] in a real relay: authentication, queues, timers and the records on disk.
 
+pub mod capture;
 pub mod faults;
 mod handshake;
 pub mod hub;

@@ -181,7 +181,7 @@ async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult
 }
 
 /// The first running node of this process, or else the observer.
-async fn node(state: &AppState) -> Option<NodeHandle> {
+pub(super) async fn node(state: &AppState) -> Option<NodeHandle> {
     let hosted = state.nodes.iter().find(|node| !node.has_ended()).cloned();
     match (hosted, &state.observer) {
         (None, Some(observer)) => observer.node().await,
@@ -198,7 +198,7 @@ async fn node_of_other(other_rooms: &OtherRooms, room: &RoomName) -> ApiResult<N
     }
 }
 
-fn no_member(room: &RoomName) -> ApiError {
+pub(super) fn no_member(room: &RoomName) -> ApiError {
     no_node(format!("no member is in room \"{room}\" to answer"))
         .hint("open its link in a browser, or start `wordraft node --relay LINK`")
 }
@@ -236,7 +236,7 @@ pub fn check_secret(token: &RoomToken, headers: &HeaderMap) -> ApiResult<()> {
 }
 
 /// The credential in the `Authorization` header.
-fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
+pub(super) fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
     let Some(given) = headers.get(header::AUTHORIZATION) else {
         return Err(ApiError::new(StatusCode::UNAUTHORIZED, "secret_needed", "the room requires its secret")
             .hint(WHOLE_LINK)
@@ -283,7 +283,7 @@ fn check_permission(
     }
 }
 
-fn not_permitted(message: &str) -> ApiError {
+pub(super) fn not_permitted(message: &str) -> ApiError {
     ApiError::new(StatusCode::FORBIDDEN, "not_permitted", message).hint("ask a person who manages the room")
 }
 

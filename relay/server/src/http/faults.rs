@@ -21,7 +21,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 use utoipa::ToSchema;
 
-const LOG: &str = "relay::http::faults";
+pub(super) const LOG: &str = "relay::http::faults";
 
 const NO_CHAOS: &str = "`no_chaos`: only a relay with `--chaos` has faults; `wrong_secret`, `only_watches` or `expired`; `wrong_origin`";
 
@@ -108,7 +108,7 @@ async fn report(node: Option<NodeHandle>, author: Option<Author>, faults: u32) {
     }
 }
 
-fn chaos(state: &Shared) -> ApiResult<&Arc<Chaos>> {
+pub(super) fn chaos(state: &Shared) -> ApiResult<&Arc<Chaos>> {
     state.chaos.as_ref().ok_or_else(|| {
         ApiError::new(StatusCode::FORBIDDEN, "no_chaos", "this relay does not allow faults")
             .hint("start the relay with --chaos, and ask the relay itself")

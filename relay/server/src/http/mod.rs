@@ -25,6 +25,7 @@ mod idempotency;
 mod jobs;
 pub(crate) mod keep_alive;
 mod kv;
+pub(crate) mod lab;
 mod manual;
 mod metrics;
 pub mod origin;
@@ -131,6 +132,9 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(events::of_page))
         .of_room(Contribute, routes!(cluster::links))
         .of_room(Manage, routes!(faults::show, faults::set))
+        .of_room(Manage, routes!(lab::show))
+        .of_room(Manage, routes!(lab::add_fault))
+        .of_room(Manage, routes!(lab::add_prediction))
         .of_room(Manage, routes!(cluster::transfer))
         .of_room(Manage, routes!(cluster::remove))
         .of_room(Manage, routes!(cluster::pardon))

@@ -37,6 +37,7 @@ pub async fn serve(request: Request) -> Response {
     let of_docs = of_docs.or_else(|| manual::file(&path));
     let (is_page, name) = match path.as_str() {
         "lab" | "lab/" => (true, LAB),
+        path if path.strip_suffix("/lab").is_some_and(is_room_link) => (true, LAB),
         path if path.is_empty() || is_room_link(path) => (true, INDEX),
         path => (false, path),
     };
@@ -58,7 +59,7 @@ pub async fn serve(request: Request) -> Response {
         return file;
     }
     match found {
-        Some(file) => file_response(name, file, request.headers()).await,
+        Some(file) => file_response(name, file, request.headers(), path.starts_with("r/")).await,
         None => (no_cache(), [(header::REFRESH, NOT_BUILT_REFRESH_SECONDS)], NOT_BUILT).into_response(),
     }
 }
@@ -67,7 +68,7 @@ fn is_room_link(path: &str) -> bool {
     path.strip_prefix("r/").is_some_and(|rest| split_view(rest).0.parse::<base::ids::RoomName>().is_ok())
 }
 
-async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response {
+async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: bool) -> Response {
     let brotli = packed::is_taken(request, "br").then(|| super::files::file(&format!("{name}.br"))).flatten();
     let is_packed = packed::is_taken(request, "gzip");
     let form = match brotli {
@@ -83,8 +84,8 @@ async fn file_response(name: &str, file: File, request: &HeaderMap) -> Response 
     }
     // A 304 needs the policy too, because its headers replace the cached ones.
     match name {
-        INDEX => headers.extend(policy_of(&file.data)),
-        LAB => headers.extend(header_of(lab_policy(&inline_scripts(&file.data)))),
+        LAB if !is_of_room => headers.extend(header_of(lab_policy(&inline_scripts(&file.data)))),
+        INDEX | LAB => headers.extend(policy_of(&file.data)),
         _ => {}
     }
     if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes() == tag.as_bytes()) {
@@ -164,7 +165,7 @@ fn header_of(policy: String) -> HeaderMap {
         .collect()
 }
 
-/// Any page may show the lab in a frame, since it has no access to a room and connects to no other host.
+/// Any page may show `/lab` in a frame, since it has no access to a room and connects to no other host.
 fn lab_policy(inline_scripts: &[String]) -> String {
     format!(
         "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' {}; connect-src 'self'; style-src 'self' 'unsafe-inline'; \

@@ -65,7 +65,7 @@ pub struct Arguments {
     machine: MachineName,
     #[command(flatten)]
     level: LevelMax,
-    /// Allow managers of the room to inject network faults between members
+    /// Allow managers of the room to inject network faults between members, and show the room in the lab
     #[arg(long)]
     chaos: bool,
 }
@@ -209,7 +209,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
         let nodes: Vec<String> = running.nodes.iter().map(|node| node.id().to_string()).collect();
         output.json(&serde_json::json!({
             "link": running.link, "other_links": running.other_links, "listen": running.addr, "nodes": nodes,
-            "memcached": running.memcached
+            "memcached": running.memcached, "lab_link": running.lab_link
         }))?;
         output.flush()?;
     }
@@ -221,6 +221,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
         LogFormat::Text if std::io::stderr().is_terminal() => {
             print_message!("open {}", running.link);
             running.other_links.iter().for_each(|link| print_message!("or   {link}"));
+            running.lab_link.iter().for_each(|link| print_message!("lab  {link}"));
             // A phone cannot reach a loopback address.
             let code = if running.addr.ip().is_loopback() { None } else { invite::qr_code(&running.link) };
             output::prompt(&code.unwrap_or_default());

@@ -179,3 +179,102 @@ async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
     println!("the lab with gzip: {} of 1000 kB", bytes / 1000);
     assert!((100_000..=1_000_000).contains(&bytes), "{bytes}");
 }
+
+/// Opens the room with a secret, and returns its tabs and the teacher's link.
+async fn class(relay: &mut TestRelay, browser: &Browser, size: usize) -> (Vec<Tab>, String) {
+    let links = relay
+        .process()
+        .logged("its links", |line| serde_json::from_str::<serde_json::Value>(line).ok())
+        .await;
+    let mut tabs = Vec::new();
+    for _ in 0..size {
+        let tab = browser.open(links["link"].as_str().unwrap()).await;
+        tab.joined().await;
+        tabs.push(tab);
+    }
+    (tabs, links["lab_link"].as_str().unwrap().to_owned())
+}
+
+#[tokio::test]
+async fn a_class_cuts_off_its_leader_and_plays_the_election_again() {
+    let directory = tempfile::tempdir().unwrap();
+    let secret = directory.path().join("secret");
+    fs::write(&secret, "correct horse battery staple").unwrap();
+    let mut relay =
+        TestRelay::start_with(0, &["--chaos", "--json", "--secret-file", secret.to_str().unwrap()]).await;
+    let browser = Browser::start().await;
+    let (members, link) = class(&mut relay, &browser, 8).await;
+    let teacher = browser.open(&link).await;
+    let voters =
+        "[...document.querySelectorAll('.faults small')].filter((it) => it.textContent == 'votes').length";
+    teacher
+        .until(&format!("{voters} == 7 && document.querySelectorAll('#logs tbody tr').length == 8"), PATIENCE)
+        .await;
+    let students_link = teacher.element("#student-link").await.prop("href").await.unwrap().unwrap();
+    let student = browser.open(&students_link).await;
+    let leaders = "[...document.querySelectorAll('#logs .name')].map((it) => it.textContent).filter((it) => it.startsWith('★ '))";
+    let name = async |tab: &Tab, other: &str| {
+        let found = format!("(window.leaders = {leaders}).length == 1 && leaders[0] != '★ {other}'");
+        tab.until(&found, PATIENCE).await;
+        tab.run("return leaders[0].slice(2)").await.as_str().unwrap().to_owned()
+    };
+    let old = name(&teacher, "").await;
+    teacher.click(&format!("[aria-label='Cut off: {old}']")).await;
+
+    let new = name(&student, &old).await;
+    shows(&student, "#logs", "cut off").await;
+    assert_eq!(student.run("return document.querySelector('.faults')").await, json!(null));
+    teacher.screenshot("lab-room").await;
+    student.click("#again").await;
+    student.element("#live").await;
+    student.click("#as-text").await;
+    for told in [
+        format!("{old} is cut off from all others."),
+        format!(" for {new} in term "),
+        format!("{new} wins term "),
+    ] {
+        shows(&student, ".story", &told).await;
+    }
+    let story = student.text(".story").await;
+    let won = story.lines().rfind(|line| line.contains(&format!("{new} wins term"))).unwrap();
+    assert!(won.matches(", ").count() >= 2 && !won.contains(&old), "at least four of seven voted: {won}");
+    student.has_no_barriers("lab-room-again").await;
+
+    predicts_and_nothing_more(&relay, &student, &students_link).await;
+
+    // The fault ends by itself.
+    teacher.until(&format!("document.querySelector(\"[aria-label='Cut off: {old}']\")"), PATIENCE).await;
+    shows(&teacher, "#logs", &format!("{old}follows")).await;
+    teacher.has_no_barriers("lab-room").await;
+    drop(members);
+}
+
+/// The students' token stores a prediction, opens no other route, and shows no keys.
+async fn predicts_and_nothing_more(relay: &TestRelay, student: &Tab, link: &str) {
+    let token = link.split(['#', '/']).nth_back(1).unwrap();
+    for (method, path) in [
+        (reqwest::Method::POST, "lab/faults"),
+        (reqwest::Method::GET, "kv"),
+        (reqwest::Method::GET, "cluster"),
+    ] {
+        assert_eq!(
+            relay.room().request(method, path).bearer_auth(token).send().await.unwrap().status(),
+            403,
+            "{path}"
+        );
+    }
+    student.goto(&link.replace("/room", "/lesson.2")).await;
+    student.click("#skip").await;
+    student.click("[name=answer][value='3']").await;
+    student.click("#predict").await;
+    shows(&student, "#predictions", "1 Both A and one of the others").await;
+    let report = relay
+        .room()
+        .request(reqwest::Method::GET, "lab?replay=true")
+        .bearer_auth(token)
+        .send()
+        .await
+        .unwrap();
+    let report = String::from_utf8_lossy(&report.bytes().await.unwrap()).into_owned();
+    assert!(report.contains("key") && !report.contains("lab/2/"));
+}

@@ -1,0 +1,244 @@
+//! Routes for the lab's view of the live room, on a relay started with `--chaos`.
+//!
+//! Besides the permission to manage, they accept two tokens that open nothing else: [`LabToken`].
+
+use super::Shared;
+use super::access::{self, Permit};
+use super::body::Buffered;
+use super::description::Binary;
+use super::error::{ApiError, ApiResult};
+use super::faults::chaos;
+use super::query::{NoParameters, Query};
+use axum::body::Bytes;
+use axum::extract::rejection::BytesRejection;
+use axum::extract::{FromRequestParts, State};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
+use axum::response::IntoResponse;
+use base::ids::NodeId;
+use base::limits;
+use node::api::{Consistency, KeyQuery, RoleView};
+use node::state_machine::Condition;
+use node::wire::identity::RoomToken;
+use node::wire::invitation::Credential;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::time::Duration;
+use trace::room::{Report, RoomMember};
+use utoipa::{IntoParams, ToSchema};
+
+const REFUSED: &str = "`no_chaos`: only a relay with `--chaos` has a lab for its room; `wrong_secret`, `not_permitted`, `only_watches` or \
+                       `expired`; `wrong_origin`";
+
+/// More rows would not fit a screen. Voters come first.
+const MEMBERS_MAX: usize = 12;
+const FAULT_SECONDS_MAX: u8 = 60;
+const ANSWERS_MAX: u8 = 9;
+
+/// Longer than a class.
+const PREDICTION_TTL: Duration = Duration::from_secs(4 * 60 * 60);
+
+/// The permissions in the lab. Their tokens are derived from the room's, and reveal nothing about it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum LabToken {
+    /// Watches, and predicts.
+    Student,
+    /// Also injects faults.
+    Teacher,
+}
+
+impl LabToken {
+    pub fn of(self, room_token: &RoomToken) -> RoomToken {
+        let role = if self == LabToken::Student { "student" } else { "teacher" };
+        RoomToken::member(&format!("lab/{role}/{}", room_token.to_text()))
+    }
+}
+
+/// The link that shows the live room, made from the room's own.
+pub fn teachers_link(link: &str, room_token: Option<&RoomToken>) -> String {
+    let token = room_token.map(|token| format!("{}/", LabToken::Teacher.of(token).to_text()));
+    format!("{}/lab#{}room", link.split('#').next().unwrap_or_default(), token.unwrap_or_default())
+}
+
+impl FromRequestParts<Shared> for LabToken {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<LabToken> {
+        if access::path_text(parts, state, "room").await? != state.room.as_str() {
+            return Err(ApiError::not_found(format!("the lab shows only the room \"{}\"", state.room)));
+        }
+        if let (Some(token), Ok(Credential::Member(shown))) = (&state.token, access::shown(&parts.headers))
+            && let Some(found) =
+                [LabToken::Student, LabToken::Teacher].into_iter().find(|it| it.of(token).admits(&shown))
+        {
+            return Ok(found);
+        }
+        Permit::from_request_parts(parts, state).await.map(|_| LabToken::Teacher)
+    }
+}
+
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct ShowParameters {
+    /// Include all heartbeats of the last minute, instead of the last second's
+    #[param(default = false)]
+    #[serde(default)]
+    replay: bool,
+    /// Count the predictions for this lesson, instead of listing messages
+    #[param(maximum = 255)]
+    lesson: Option<u8>,
+}
+
+/// Show the room to the lab's page
+///
+/// The last minute of Raft's messages, without keys or values. The format is internal to the page, and may change. The lab's
+/// tokens are accepted too.
+#[utoipa::path(
+    get, path = "/lab", tag = "cluster", operation_id = "show_lab",
+    params(ShowParameters),
+    responses((status = 200, body = Binary, content_type = "application/octet-stream"), (status = 403, description = REFUSED)),
+)]
+pub async fn show(
+    token: LabToken,
+    Query(ShowParameters { replay, lesson }): Query<ShowParameters>,
+    State(state): State<Shared>,
+) -> ApiResult<impl IntoResponse> {
+    let chaos = chaos(&state)?;
+    let student_token = state.token.as_ref().map(|token| LabToken::Student.of(token).to_text());
+    let mut report = Report { may_break: token == LabToken::Teacher, student_token, ..Report::default() };
+    match (access::node(&state).await, lesson) {
+        (None, _) => {}
+        (Some(node), Some(lesson)) => {
+            let query = KeyQuery {
+                prefix: prefix(lesson),
+                after: None,
+                limit: limits::KEYS_PAGE_MAX as u32,
+                values: true,
+            };
+            let keys = node.keys(query, Consistency::Stale).await?.keys;
+            let count = |answer: u8| {
+                keys.iter().filter(|key| key.value.as_deref() == Some(&[b'0' + answer])).count() as u32
+            };
+            report.predictions = (1..=ANSWERS_MAX).map(count).collect();
+        }
+        (Some(node), None) => {
+            let view = node.cluster().await?;
+            // The relay's observer is no part of the class.
+            let members =
+                view.members.into_iter().filter(|it| !state.nodes.is_empty() || it.node != view.node);
+            let votes = |role| matches!(role, RoleView::Leader | RoleView::Candidate | RoleView::Follower);
+            report.members = members
+                .map(|it| RoomMember { node: it.node, name: it.name, votes: votes(it.role) })
+                .collect();
+        }
+    }
+    let capture = chaos.capture();
+    (report.now, report.faults) = (capture.now(), capture.faults());
+    // A member that has lost its vote through a fault stays in view.
+    let is_shown_first =
+        |member: &RoomMember| member.votes || report.faults.iter().any(|fault| fault.node == member.node);
+    report.members.sort_by_key(|member| !is_shown_first(member));
+    report.members.truncate(MEMBERS_MAX);
+    report.members.sort_by(|one, other| one.name.cmp(&other.name));
+    report.packets =
+        capture.packets(&report.members.iter().map(|member| member.node).collect::<Vec<_>>(), replay);
+    drop(capture);
+    Ok(([(header::CONTENT_TYPE, "application/octet-stream")], report.encode()))
+}
+
+/// A fault of all of one member's links.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TimedFault {
+    /// The member's id.
+    node: NodeId,
+    /// How long the fault lasts. 0 only ends the member's current fault.
+    #[schema(maximum = 60)]
+    seconds: u8,
+    /// The delay of each message. Without it, they are all lost.
+    #[schema(maximum = 65_535)]
+    delay_millis: Option<u16>,
+}
+
+/// Cut off or slow down a member for a while
+///
+/// Replaces that member's earlier fault from this route, and no other. The teacher's token of the lab is accepted too.
+#[utoipa::path(
+    post, path = "/lab/faults", tag = "cluster", operation_id = "add_timed_fault",
+    request_body = TimedFault,
+    responses((status = 204), (status = 403, description = REFUSED), (status = 413, description = "`too_large`")),
+)]
+pub async fn add_fault(
+    token: LabToken,
+    _: NoParameters,
+    State(state): State<Shared>,
+    Buffered(body): Buffered<Bytes, BytesRejection>,
+) -> ApiResult<StatusCode> {
+    let chaos = chaos(&state)?;
+    if token != LabToken::Teacher {
+        return Err(access::not_permitted("this link is for students: it cannot inject faults"));
+    }
+    let TimedFault { node, seconds, delay_millis } = json(body, r#"send {"node":"NODE","seconds":10}"#)?;
+    if seconds > FAULT_SECONDS_MAX {
+        return Err(ApiError::bad_request(format!("a fault lasts at most {FAULT_SECONDS_MAX} seconds")));
+    }
+    tracing::info!(target: super::faults::LOG, %node, seconds, delay_millis, "timed fault set");
+    let delay = delay_millis.map(|millis| Duration::from_millis(millis.into()));
+    chaos.capture().set_fault(node, delay, Duration::from_secs(seconds.into()));
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// A student's answer to the question of a lesson.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Prediction {
+    /// The number of the lesson.
+    #[schema(minimum = 1, maximum = 9)]
+    lesson: u8,
+    /// A random number that identifies the student's browser.
+    #[schema(maximum = 65_535)]
+    student: u16,
+    /// The number of the answer.
+    #[schema(minimum = 1, maximum = 9)]
+    answer: u8,
+}
+
+/// Store a student's prediction
+///
+/// It is kept for four hours as the key `lab/LESSON/STUDENT`. Only a student's first prediction counts. The lab's tokens are
+/// accepted too.
+#[utoipa::path(
+    post, path = "/lab/predictions", tag = "cluster", operation_id = "add_prediction",
+    request_body = Prediction,
+    responses((status = 204), (status = 403, description = REFUSED), (status = 413, description = "`too_large`")),
+)]
+pub async fn add_prediction(
+    _: LabToken,
+    _: NoParameters,
+    State(state): State<Shared>,
+    Buffered(body): Buffered<Bytes, BytesRejection>,
+) -> ApiResult<StatusCode> {
+    chaos(&state)?;
+    let Prediction { lesson, student, answer } =
+        json(body, r#"send {"lesson":1,"student":4711,"answer":2}"#)?;
+    if ![lesson, answer].iter().all(|number| (1..=ANSWERS_MAX).contains(number)) {
+        return Err(ApiError::bad_request(format!(
+            "lessons and answers have numbers from 1 to {ANSWERS_MAX}"
+        )));
+    }
+    let node = access::node(&state).await.ok_or_else(|| access::no_member(&state.room))?;
+    let key = format!("{}{student}", prefix(lesson)).parse().expect("it is short, and not empty");
+    let _first_counts =
+        node.put_key(key, Condition::Absent, answer.to_string().into(), Some(PREDICTION_TTL)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn prefix(lesson: u8) -> String {
+    format!("lab/{lesson}/")
+}
+
+fn json<T: DeserializeOwned>(body: Result<Bytes, BytesRejection>, hint: &str) -> ApiResult<T> {
+    let body =
+        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
+    serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))
+}

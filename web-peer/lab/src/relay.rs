@@ -1,0 +1,62 @@
+//! Requests to the relay, on the lab's page of a room: `/r/ROOM/lab#TOKEN/…`.
+
+use crate::browser;
+use trace::room::Report;
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{Headers, RequestInit, Response};
+
+const UNREACHABLE: &str = "The relay doesn't answer. Trying again …";
+
+/// The room's name, if the page is that of a room.
+pub fn room() -> Option<String> {
+    let path = browser::window().location().pathname().ok()?;
+    Some(path.strip_prefix("/r/")?.split('/').next()?.to_owned())
+}
+
+pub async fn report(query: &str) -> Result<Report, String> {
+    let response = fetch(&format!("lab{query}"), None).await?;
+    let bytes = async { JsFuture::from(response.array_buffer()?).await }.await.map_err(|_| UNREACHABLE)?;
+    Report::decode(&js_sys::Uint8Array::new(&bytes).to_vec())
+        .ok_or_else(|| "The relay has another version than this page. Reload the page.".to_owned())
+}
+
+pub async fn post(path: &str, json: &str) -> Result<(), String> {
+    fetch(path, Some(json)).await.map(drop)
+}
+
+async fn fetch(path: &str, json: Option<&str>) -> Result<Response, String> {
+    let send = async {
+        let (headers, request) = (Headers::new()?, RequestInit::new());
+        if let Some(token) = browser::token() {
+            headers.set("authorization", &format!("Bearer {token}"))?;
+        }
+        if let Some(json) = json {
+            headers.set("content-type", "application/json")?;
+            request.set_method("POST");
+            request.set_body(&json.into());
+        }
+        request.set_headers(&headers);
+        let url = format!("/api/v1/rooms/{}/{path}", room().unwrap_or_default());
+        JsFuture::from(browser::window().fetch_with_str_and_init(&url, &request))
+            .await?
+            .dyn_into::<Response>()
+    };
+    let response = send.await.map_err(|_| UNREACHABLE)?;
+    if response.ok() {
+        return Ok(response);
+    }
+    let body =
+        async { js_sys::Reflect::get(&JsFuture::from(response.json()?).await?, &"error".into()) }.await;
+    let field = |name: &str| js_sys::Reflect::get(body.as_ref().ok()?, &name.into()).ok()?.as_string();
+    Err(match (field("code").as_deref(), field("message")) {
+        (Some("secret_needed" | "wrong_secret"), _) => {
+            "This link is incomplete or out of date. Ask your teacher for a new one.".to_owned()
+        }
+        (_, Some(message)) => format!(
+            "The relay refuses: {message}. {}",
+            field("hint").map(|hint| format!("Hint: {hint}.")).unwrap_or_default()
+        ),
+        (_, None) => UNREACHABLE.to_owned(),
+    })
+}

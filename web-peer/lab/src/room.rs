@@ -1,0 +1,187 @@
+//! The class's own cluster: its live view, its last minute, and the predictions that it counts.
+
+use crate::model::Model;
+use crate::player::{Branch, Player, Source};
+use crate::{App, Change, Ui, browser, qr, relay};
+use gloo_timers::future::TimeoutFuture;
+use std::cell::RefCell;
+use std::rc::Rc;
+use trace::Weight;
+use trace::room::{Report, RoomMember};
+use wasm_bindgen_futures::spawn_local;
+use yew::html::Scope;
+use yew::prelude::*;
+
+/// The part of the address that shows the room.
+pub const LINK: &str = "room";
+
+const POLL_MILLIS: u32 = 500;
+const FAULT_SECONDS: u32 = 15;
+const SLOW_MILLIS: u32 = 400;
+
+/// Local storage: the number under which this browser's predictions count.
+const STUDENT_KEY: &str = "wordraft student";
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum View {
+    Live,
+    /// The last minute has been asked for.
+    Loading,
+    Replay,
+}
+
+/// Requests whatever `wanted` names, for as long as the page is open.
+pub fn poll(scope: Scope<App>, wanted: Rc<RefCell<Option<String>>>) {
+    spawn_local(async move {
+        loop {
+            let query = wanted.borrow().clone();
+            if let Some(query) = query {
+                let report = relay::report(&query).await;
+                scope
+                    .send_message(Box::new(move |model: &mut Model| model.receive(&query, report)) as Change);
+            }
+            TimeoutFuture::new(POLL_MILLIS).await;
+        }
+    });
+}
+
+impl Model {
+    /// The query of the report that the page needs now.
+    pub fn wanted(&self) -> Option<String> {
+        match (self.room, &self.lesson) {
+            (Some(View::Live), _) => Some(String::new()),
+            (Some(View::Loading), _) => Some("?replay=true".to_owned()),
+            (None, Some(progress)) => Some(format!("?lesson={}", progress.number)),
+            _ => None,
+        }
+    }
+
+    fn receive(&mut self, query: &str, report: Result<Report, String>) {
+        if self.wanted().as_deref() != Some(query) {
+            return;
+        }
+        let report = match report {
+            Ok(report) => report,
+            Err(trouble) => return self.trouble = Some(trouble),
+        };
+        if let Some(view) = self.room {
+            let trace = trace::room::trace(&report, view == View::Loading);
+            let mut player = Player::of(Branch::new("The room", Source::Recordings(trace)));
+            if view == View::Loading {
+                // It starts at the latest fault, or else at the latest election.
+                let steps = &player.trace().steps;
+                let last = |is_it: fn(&str) -> bool| {
+                    steps.iter().rposition(|step| step.caption.as_deref().is_some_and(is_it))
+                };
+                let election = last(|caption| caption.ends_with(" leads"))
+                    .and_then(|won| player.trace().previous(won, Weight::Milestone));
+                player.go(last(|caption| matches!(caption, "cut" | "slow")).or(election).unwrap_or(0));
+                (player.is_playing, self.room, self.focus) = (true, Some(View::Replay), Some("stage"));
+            } else {
+                player.seek(u64::MAX);
+                // The latest milestone says more than the step that happens to be last.
+                player.told = player.trace().previous(player.step + 1, Weight::Milestone).unwrap_or(0);
+                player.announcement = player.sentence().text.clone();
+            }
+            self.player = Some(player);
+        }
+        (self.report, self.trouble) = (Some(report), None);
+    }
+}
+
+fn post(scope: &Scope<App>, path: &'static str, json: String) {
+    let scope = scope.clone();
+    spawn_local(async move {
+        let error = relay::post(path, &json).await.err();
+        scope.send_message(Box::new(|model: &mut Model| model.error = error) as Change);
+    });
+}
+
+/// Stores the student's answer in the room's cluster.
+pub fn predict(scope: &Scope<App>, lesson: usize, answer: usize) {
+    let storage = browser::window().local_storage().ok().flatten();
+    let known = storage.as_ref().and_then(|storage| storage.get_item(STUDENT_KEY).ok()??.parse::<u16>().ok());
+    let student = known.unwrap_or_else(|| (js_sys::Math::random() * 65_536.0) as u16);
+    storage.into_iter().for_each(|storage| drop(storage.set_item(STUDENT_KEY, &student.to_string())));
+    post(scope, "lab/predictions", format!(r#"{{"lesson":{lesson},"student":{student},"answer":{answer}}}"#));
+}
+
+/// How the class has answered. Before the solution, only how many have.
+pub fn predictions(ui: &Ui) -> Html {
+    let Some(progress) = &ui.model.lesson else { return Html::default() };
+    let Some(report) = &ui.model.report else {
+        return html! { <p class="warning">{ ui.model.trouble.clone() }</p> };
+    };
+    let total: u32 = report.predictions.iter().sum();
+    html! {
+        <section id="predictions" aria-label="The class's predictions">
+            <p>{ "Predictions in the class's cluster: " }<b>{ total }</b></p>
+            <p role="alert" class="warning">{ ui.model.trouble.clone().or(ui.model.error.clone()) }</p>
+            if progress.is_answered && total > 0 {
+                <ul>
+                    { for progress.lesson().answers.iter().zip(&report.predictions).map(|(answer, count)| html! {
+                        <li><b>{ count }</b>{ " " }<span>{ answer.text }{ answer.alternative.is_none().then_some(" (right)") }</span></li>
+                    }) }
+                </ul>
+            }
+        </section>
+    }
+}
+
+/// The address that students scan. It never has the teacher's token.
+pub fn student_address(model: &Model, link: &str) -> Option<String> {
+    let token = model.report.as_ref()?.student_token.as_deref();
+    Some(browser::address_in_room("", token, link))
+}
+
+pub fn panel(ui: &Ui) -> Html {
+    let (Some(view), Some(report)) = (ui.model.room, &ui.model.report) else { return Html::default() };
+    html! {
+        <section id="room" class="tools" aria-label="The room">
+            if view == View::Replay {
+                <p>{ "This is the last minute, as the relay saw it." }</p>
+                <p><button id="live" class="primary" onclick={ui.on(|model, _| model.room = Some(View::Live))}>{ "Back to the live view" }</button></p>
+            } else {
+                if report.members.is_empty() {
+                    <p>{ "No member is in the room yet. Everyone who opens the room's link becomes one." }</p>
+                } else {
+                    <p>{ "These are the class's own devices, as the relay sees them." }</p>
+                }
+                <p><button id="again" class="primary" onclick={ui.on(|model, _| model.room = Some(View::Loading))}>{ "Play that again" }</button></p>
+                if report.may_break && !report.members.is_empty() {
+                    <h2>{ format!("Break something for {FAULT_SECONDS} seconds") }</h2>
+                    <ul class="faults">{ for report.members.iter().map(|member| faults(ui, report, member)) }</ul>
+                }
+            }
+            <p role="alert" id="error" class="warning">{ ui.model.trouble.clone().or(ui.model.error.clone()) }</p>
+            if let Some(address) = student_address(ui.model, LINK).filter(|_| report.may_break) {
+                <p><a id="student-link" href={address.clone()} target="_blank">{ "The students' link" }</a>{ " shows this view and the lessons." }</p>
+                { qr::qr_code(&address) }
+            }
+        </section>
+    }
+}
+
+fn faults(ui: &Ui, report: &Report, member: &RoomMember) -> Html {
+    let button = |label: &'static str, settings: String| {
+        let (scope, json) = (ui.scope.clone(), format!(r#"{{"node":"{}",{settings}}}"#, member.node));
+        html! {
+            <button aria-label={format!("{label}: {}", member.name)} onclick={move |_| post(&scope, "lab/faults", json.clone())}>{ label }</button>
+        }
+    };
+    let active = report.faults.iter().find(|fault| fault.node == member.node && fault.until > report.now);
+    let lasts = format!(r#""seconds":{FAULT_SECONDS}"#);
+    html! {
+        <li key={member.node.to_string()} data-node={member.node.to_string()}>
+            <span>{ member.name.clone() }<small>{ if member.votes { "votes" } else { "doesn't vote" } }</small></span>
+            { match active {
+                Some(_) => button("Heal", r#""seconds":0"#.to_owned()),
+                None => button("Cut off", lasts.clone()),
+            } }
+            { match active {
+                Some(fault) => html! { <span class="warning">{ format!("{} s left", (fault.until - report.now).div_ceil(1_000_000)) }</span> },
+                None => button("Slow", format!(r#"{lasts},"delay_millis":{SLOW_MILLIS}"#)),
+            } }
+        </li>
+    }
+}
