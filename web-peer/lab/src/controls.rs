@@ -75,6 +75,7 @@ pub fn page(ui: &Ui, player: &Player) -> Html {
 
 fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
     let (model, is_scene) = (ui.model, player.branch().run().is_some());
+    let projector = browser::address_in_room("?show", room::student_token(model), link);
     html! {
         <div class="bar">
             if ui.layout == Layout::Full {
@@ -96,7 +97,7 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
                             <CopyButton text={browser::address(link)} what="this scene" label="Copy link" />
                         }
                         if is_scene || model.room.is_some() {
-                            <a href={browser::address_in_room("?show", browser::token().as_deref(), link)} target="_blank">{ "Projector" }</a>
+                            <a href={projector} target="_blank">{ "Projector" }</a>
                         }
                     }
                 </div>
@@ -245,7 +246,7 @@ fn as_text(ui: &Ui, player: &Player) -> Html {
     let news: Vec<_> = steps.filter(|(_, step)| step.weight > Weight::Routine).collect();
     let current = news.partition_point(|(number, _)| *number < player.told);
     let shown = &news[current.saturating_sub(TEXT_LINES_MAX)..news.len().min(current + TEXT_LINES_MAX)];
-    let link = browser::href(&ui.model.link().unwrap_or_default());
+    let link = ui.model.link().unwrap_or_default();
     html! {
         <section class="story" aria-labelledby="story">
             <h2 id="story">{ "The run as text" }</h2>
@@ -255,7 +256,7 @@ fn as_text(ui: &Ui, player: &Player) -> Html {
             <ol>
                 { for shown.iter().map(|&(number, step)| html! {
                     <li aria-current={(number == player.told).then_some("step")} class={step.caption.as_ref().map(|_| "milestone")}>
-                        <a href={format!("?at={}{link}", step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
+                        <a href={format!("/lab?at={}#{link}", step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
                             event.prevent_default();
                             model.navigate(|player| player.go(number));
                         })}>{ millis(step.at) }</a>

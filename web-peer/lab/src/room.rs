@@ -2,7 +2,8 @@
 
 use crate::model::Model;
 use crate::player::{Branch, Player, Source};
-use crate::{App, Change, Ui, browser, qr, relay};
+use crate::{App, Change, Layout, Ui, browser, qr, relay};
+use base::limits::VOTERS_MAX;
 use gloo_timers::future::TimeoutFuture;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -128,14 +129,19 @@ pub fn predictions(ui: &Ui) -> Html {
     }
 }
 
-/// The address that students scan. It never has the teacher's token.
+/// Links that others see have this token, and never the teacher's.
+pub fn student_token(model: &Model) -> Option<&str> {
+    model.report.as_ref()?.student_token.as_deref()
+}
+
 pub fn student_address(model: &Model, link: &str) -> Option<String> {
-    let token = model.report.as_ref()?.student_token.as_deref();
-    Some(browser::address_in_room("", token, link))
+    model.report.as_ref().map(|_| browser::address_in_room("", student_token(model), link))
 }
 
 pub fn panel(ui: &Ui) -> Html {
     let (Some(view), Some(report)) = (ui.model.room, &ui.model.report) else { return Html::default() };
+    let (voters, scope) = (report.members.iter().filter(|member| member.votes).count(), ui.scope.clone());
+    let vote = move |_| post(&scope, "lab/voters", String::new());
     html! {
         <section id="room" class="tools" aria-label="The room">
             if view == View::Replay {
@@ -149,12 +155,18 @@ pub fn panel(ui: &Ui) -> Html {
                 }
                 <p><button id="again" class="primary" onclick={ui.on(|model, _| model.room = Some(View::Loading))}>{ "Play that again" }</button></p>
                 if report.may_break && !report.members.is_empty() {
+                    if voters + 1 < report.members.len().min(VOTERS_MAX + 1) {
+                        <p>
+                            { format!("{voters} of {} members vote. New members usually have to wait. ", report.members.len()) }
+                            <button id="vote" onclick={vote}>{ "Let the class vote" }</button>
+                        </p>
+                    }
                     <h2>{ format!("Break something for {FAULT_SECONDS} seconds") }</h2>
                     <ul class="faults">{ for report.members.iter().map(|member| faults(ui, report, member)) }</ul>
                 }
             }
             <p role="alert" id="error" class="warning">{ ui.model.trouble.clone().or(ui.model.error.clone()) }</p>
-            if let Some(address) = student_address(ui.model, LINK).filter(|_| report.may_break) {
+            if let Some(address) = student_address(ui.model, LINK).filter(|_| report.may_break || ui.layout == Layout::Show) {
                 <p><a id="student-link" href={address.clone()} target="_blank">{ "The students' link" }</a>{ " shows this view and the lessons." }</p>
                 { qr::qr_code(&address) }
             }

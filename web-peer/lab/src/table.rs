@@ -38,7 +38,7 @@ pub fn role(trace: &Trace, state: &State) -> String {
         Process::Running => format!("{role}, term {}", state.term),
         Process::Frozen => format!("frozen; {role}, term {}", state.term),
         Process::Crashed => format!("down, term {}", state.term),
-        Process::Unknown => "not recorded".to_owned(),
+        Process::Unknown => "state unknown".to_owned(),
     }
 }
 

@@ -2,29 +2,33 @@
 
 use super::faults::Fate;
 use base::ids::NodeId;
-use node::wire::session::Frame;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 use trace::Micros;
-use trace::room::{Packet, TimedFault, WINDOW};
+use trace::room::{Packet, RoomMember, TimedFault, WINDOW};
 
-/// A minute of a room with 50 idle members.
+/// For heartbeats, that is a minute of a room with 50 members.
 const PACKETS_MAX: usize = 100_000;
 const FAULTS_MAX: usize = 256;
 
-/// The live view needs only enough heartbeats to tell who leads.
+/// The live view is polled by a whole class. It needs only the latest messages, and enough heartbeats to tell who leads.
+const LIVE_PACKETS: usize = 2_000;
 const LIVE_HEARTBEATS: Micros = 1_000_000;
 
 #[derive(Debug)]
 pub struct Capture {
     started: Instant,
-    packets: VecDeque<Packet>,
+    heartbeats: VecDeque<Packet>,
+    others: VecDeque<Packet>,
     faults: VecDeque<TimedFault>,
+    /// The members that have been shown, and when they were last in the cluster.
+    members: BTreeMap<NodeId, (String, Micros)>,
 }
 
 impl Default for Capture {
     fn default() -> Capture {
-        Capture { started: Instant::now(), packets: VecDeque::new(), faults: VecDeque::new() }
+        let (heartbeats, others, faults, members) = Default::default();
+        Capture { started: Instant::now(), heartbeats, others, faults, members }
     }
 }
 
@@ -54,7 +58,7 @@ impl Capture {
     }
 
     /// Applies the timed faults to a frame that other faults have given this fate, and records the result.
-    pub fn pass(&mut self, link: [NodeId; 2], frame: &Frame, fate: Fate) -> Fate {
+    pub fn pass(&mut self, link: [NodeId; 2], packet: Option<Packet>, fate: Fate) -> Fate {
         let now = self.now();
         let delay = match fate {
             Fate::Delivered => Some(0),
@@ -63,11 +67,15 @@ impl Capture {
         };
         let mut active = self.faults.iter().filter(|fault| fault.until > now && link.contains(&fault.node));
         let delay = delay.and_then(|delay| active.try_fold(delay, |sum, fault| Some(sum + fault.delay?)));
-        self.packets.extend(Packet::of(now, link, delay, frame));
-        while self.packets.len() > PACKETS_MAX
-            || self.packets.front().is_some_and(|packet| packet.at + WINDOW < now)
-        {
-            self.packets.pop_front();
+        if let Some(mut packet) = packet {
+            (packet.at, packet.delay) = (now, delay);
+            let packets = if packet.is_heartbeat() { &mut self.heartbeats } else { &mut self.others };
+            packets.push_back(packet);
+            while packets.len() > PACKETS_MAX
+                || packets.front().is_some_and(|packet| packet.at + WINDOW < now)
+            {
+                packets.pop_front();
+            }
         }
         match delay {
             Some(0) => Fate::Delivered,
@@ -80,17 +88,34 @@ impl Capture {
         self.faults.iter().filter(|fault| fault.until + WINDOW > self.now()).cloned().collect()
     }
 
-    /// The messages among these members.
-    pub fn packets(&self, members: &[NodeId], with_all_heartbeats: bool) -> Vec<Packet> {
+    /// Notes the present members, and returns those that have left within the window: a replay still needs them.
+    pub fn departed(&mut self, present: &[RoomMember]) -> Vec<RoomMember> {
         let now = self.now();
-        let age_max = |packet: &Packet| {
-            if packet.is_heartbeat() && !with_all_heartbeats { LIVE_HEARTBEATS } else { WINDOW }
-        };
-        let recent = self.packets.iter().filter(|packet| packet.at + age_max(packet) >= now);
-        recent
-            .filter(|packet| members.contains(&packet.from) && members.contains(&packet.to))
-            .cloned()
-            .collect()
+        self.members
+            .retain(|node, (_, seen)| *seen + WINDOW > now && present.iter().all(|it| it.node != *node));
+        let departed = self.members.iter().map(|(node, (name, _))| RoomMember {
+            node: *node,
+            name: name.clone(),
+            votes: false,
+        });
+        let departed = departed.collect();
+        self.members.extend(present.iter().map(|member| (member.node, (member.name.clone(), now))));
+        departed
+    }
+
+    /// The messages among these members, in order.
+    pub fn packets(&self, members: &[NodeId], is_replay: bool) -> Vec<Packet> {
+        let (now, most) = (self.now(), if is_replay { PACKETS_MAX } else { LIVE_PACKETS });
+        let heartbeats = (&self.heartbeats, if is_replay { WINDOW } else { LIVE_HEARTBEATS });
+        let mut found = Vec::new();
+        for (packets, age_max) in [(&self.others, WINDOW), heartbeats] {
+            let recent = packets.range(
+                packets.partition_point(|it| it.at + age_max < now).max(packets.len().saturating_sub(most))..,
+            );
+            found.extend(recent.filter(|it| members.contains(&it.from) && members.contains(&it.to)).cloned());
+        }
+        found.sort_by_key(|packet| packet.at);
+        found
     }
 }
 
@@ -103,7 +128,7 @@ mod tests {
         let [a, b, c] = [1, 2, 3].map(|number| NodeId::from_bytes([number; 10]));
         let (mut capture, second) = (Capture::default(), Duration::from_secs(1));
         let fates = |capture: &mut Capture| {
-            [[a, b], [b, a], [b, c]].map(|link| capture.pass(link, &Frame::default(), Fate::Delivered))
+            [[a, b], [b, a], [b, c]].map(|link| capture.pass(link, None, Fate::Delivered))
         };
         capture.set_fault(a, None, 30 * second);
         assert_eq!(fates(&mut capture), [Fate::Lost, Fate::Lost, Fate::Delivered]);

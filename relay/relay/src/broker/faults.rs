@@ -11,6 +11,7 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use trace::room::Packet;
 use utoipa::ToSchema;
 
 /// The most faults that can be active in one room.
@@ -108,7 +109,12 @@ impl Chaos {
     /// The fate of a frame under all faults, including the lab's.
     pub(super) fn pass(&self, room: &RoomName, from: NodeId, to: NodeId, frame: &Frame) -> Fate {
         let fate = self.fate(room, from, to);
-        if self.captured.as_ref() == Some(room) { self.capture().pass([from, to], frame, fate) } else { fate }
+        if self.captured.as_ref() != Some(room) {
+            return fate;
+        }
+        // Decodes the frame before it takes the lock.
+        let packet = Packet::of([from, to], frame);
+        self.capture().pass([from, to], packet, fate)
     }
 
     /// Replaces the room's faults. An empty list heals all links.

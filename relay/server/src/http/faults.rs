@@ -37,6 +37,8 @@ pub struct FaultList {
 }
 
 /// List the active faults
+///
+/// The lab's faults, which end by themselves, are not included.
 #[utoipa::path(
     get, path = "/cluster/faults", tag = "cluster", operation_id = "show_faults",
     responses((status = 200, body = FaultList), (status = 403, description = NO_CHAOS)),

@@ -9,6 +9,7 @@ use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::faults::chaos;
 use super::query::{NoParameters, Query};
+use crate::driver::NodeHandle;
 use axum::body::Bytes;
 use axum::extract::rejection::BytesRejection;
 use axum::extract::{FromRequestParts, State};
@@ -17,10 +18,12 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use base::ids::NodeId;
 use base::limits;
-use node::api::{Consistency, KeyQuery, RoleView};
-use node::state_machine::Condition;
+use node::api::{Consistency, KeyQuery, KeyView, MemberView, RoleView};
+use node::state_machine::{Condition, MemberPolicy};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::Credential;
+use node::wire::session::Eligibility;
+use relay::broker::capture::Capture;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::time::Duration;
@@ -43,11 +46,16 @@ const PREDICTION_TTL: Duration = Duration::from_secs(4 * 60 * 60);
 pub enum LabToken {
     /// Watches, and predicts.
     Student,
-    /// Also injects faults.
+    /// Also injects faults, and lets the class vote.
     Teacher,
 }
 
 impl LabToken {
+    fn check_teacher(self) -> ApiResult<()> {
+        let refusal = || access::not_permitted("this link is for students: it only watches and predicts");
+        (self == LabToken::Teacher).then_some(()).ok_or_else(refusal)
+    }
+
     pub fn of(self, room_token: &RoomToken) -> RoomToken {
         let role = if self == LabToken::Student { "student" } else { "teacher" };
         RoomToken::member(&format!("lab/{role}/{}", room_token.to_text()))
@@ -109,41 +117,74 @@ pub async fn show(
     match (access::node(&state).await, lesson) {
         (None, _) => {}
         (Some(node), Some(lesson)) => {
-            let query = KeyQuery {
-                prefix: prefix(lesson),
-                after: None,
-                limit: limits::KEYS_PAGE_MAX as u32,
-                values: true,
-            };
-            let keys = node.keys(query, Consistency::Stale).await?.keys;
+            let keys = predictions(&node, lesson).await?;
             let count = |answer: u8| {
                 keys.iter().filter(|key| key.value.as_deref() == Some(&[b'0' + answer])).count() as u32
             };
             report.predictions = (1..=ANSWERS_MAX).map(count).collect();
         }
         (Some(node), None) => {
-            let view = node.cluster().await?;
-            // The relay's observer is no part of the class.
-            let members =
-                view.members.into_iter().filter(|it| !state.nodes.is_empty() || it.node != view.node);
-            let votes = |role| matches!(role, RoleView::Leader | RoleView::Candidate | RoleView::Follower);
-            report.members = members
-                .map(|it| RoomMember { node: it.node, name: it.name, votes: votes(it.role) })
-                .collect();
+            let members = class(&state, &node).await?.into_iter();
+            report.members =
+                members.map(|it| RoomMember { votes: votes(&it), node: it.node, name: it.name }).collect();
+            add_capture(&mut report, &mut chaos.capture(), replay);
         }
     }
-    let capture = chaos.capture();
+    Ok(([(header::CONTENT_TYPE, "application/octet-stream")], report.encode()))
+}
+
+/// The members, without the relay's observer.
+async fn class(state: &Shared, node: &NodeHandle) -> ApiResult<Vec<MemberView>> {
+    let mut view = node.cluster().await?;
+    view.members.retain(|member| !state.nodes.is_empty() || member.node != node.id());
+    Ok(view.members)
+}
+
+fn votes(member: &MemberView) -> bool {
+    matches!(member.role, RoleView::Leader | RoleView::Candidate | RoleView::Follower)
+}
+
+fn add_capture(report: &mut Report, capture: &mut Capture, is_replay: bool) {
     (report.now, report.faults) = (capture.now(), capture.faults());
+    let departed = capture.departed(&report.members);
     // A member that has lost its vote through a fault stays in view.
-    let is_shown_first =
-        |member: &RoomMember| member.votes || report.faults.iter().any(|fault| fault.node == member.node);
-    report.members.sort_by_key(|member| !is_shown_first(member));
+    report
+        .members
+        .sort_by_key(|member| !member.votes && report.faults.iter().all(|fault| fault.node != member.node));
     report.members.truncate(MEMBERS_MAX);
+    report.members.extend(departed.into_iter().filter(|_| is_replay).take(MEMBERS_MAX));
     report.members.sort_by(|one, other| one.name.cmp(&other.name));
     report.packets =
-        capture.packets(&report.members.iter().map(|member| member.node).collect::<Vec<_>>(), replay);
-    drop(capture);
-    Ok(([(header::CONTENT_TYPE, "application/octet-stream")], report.encode()))
+        capture.packets(&report.members.iter().map(|member| member.node).collect::<Vec<_>>(), is_replay);
+}
+
+/// Let the class vote
+///
+/// Chooses up to seven connected members as voters, which ends their trial period. The teacher's token of the lab is accepted too.
+#[utoipa::path(
+    post, path = "/lab/voters", tag = "cluster", operation_id = "choose_voters",
+    responses((status = 204), (status = 403, description = REFUSED)),
+)]
+pub async fn choose_voters(
+    token: LabToken,
+    _: NoParameters,
+    State(state): State<Shared>,
+) -> ApiResult<StatusCode> {
+    chaos(&state)?;
+    token.check_teacher()?;
+    let node = access::node(&state).await.ok_or_else(|| access::no_member(&state.room))?;
+    let mut members = class(&state, &node).await?;
+    // A manager's decision stands, and invited members never vote.
+    members.retain(|it| {
+        it.online
+            && it.policy.is_none_or(|it| it == MemberPolicy::Voter)
+            && it.eligibility != Some(Eligibility::Never)
+    });
+    members.sort_by_key(|member| !votes(member));
+    for member in members.iter().take(limits::VOTERS_MAX).filter(|member| member.policy.is_none()) {
+        node.set_policy(member.node, Some(MemberPolicy::Voter)).await?;
+    }
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// A fault of all of one member's links.
@@ -175,9 +216,7 @@ pub async fn add_fault(
     Buffered(body): Buffered<Bytes, BytesRejection>,
 ) -> ApiResult<StatusCode> {
     let chaos = chaos(&state)?;
-    if token != LabToken::Teacher {
-        return Err(access::not_permitted("this link is for students: it cannot inject faults"));
-    }
+    token.check_teacher()?;
     let TimedFault { node, seconds, delay_millis } = json(body, r#"send {"node":"NODE","seconds":10}"#)?;
     if seconds > FAULT_SECONDS_MAX {
         return Err(ApiError::bad_request(format!("a fault lasts at most {FAULT_SECONDS_MAX} seconds")));
@@ -210,7 +249,12 @@ pub struct Prediction {
 #[utoipa::path(
     post, path = "/lab/predictions", tag = "cluster", operation_id = "add_prediction",
     request_body = Prediction,
-    responses((status = 204), (status = 403, description = REFUSED), (status = 413, description = "`too_large`")),
+    responses(
+        (status = 204),
+        (status = 403, description = REFUSED),
+        (status = 409, description = "`conflict`: the lesson has 1,000 predictions"),
+        (status = 413, description = "`too_large`"),
+    ),
 )]
 pub async fn add_prediction(
     _: LabToken,
@@ -227,10 +271,22 @@ pub async fn add_prediction(
         )));
     }
     let node = access::node(&state).await.ok_or_else(|| access::no_member(&state.room))?;
+    if predictions(&node, lesson).await?.len() == limits::KEYS_PAGE_MAX {
+        let message = format!("a lesson takes at most {} predictions", limits::KEYS_PAGE_MAX);
+        return Err(
+            ApiError::new(StatusCode::CONFLICT, "conflict", message).hint("they expire after four hours")
+        );
+    }
     let key = format!("{}{student}", prefix(lesson)).parse().expect("it is short, and not empty");
     let _first_counts =
         node.put_key(key, Condition::Absent, answer.to_string().into(), Some(PREDICTION_TTL)).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+async fn predictions(node: &NodeHandle, lesson: u8) -> ApiResult<Vec<KeyView>> {
+    let query =
+        KeyQuery { prefix: prefix(lesson), after: None, limit: limits::KEYS_PAGE_MAX as u32, values: true };
+    Ok(node.keys(query, Consistency::Stale).await?.keys)
 }
 
 fn prefix(lesson: u8) -> String {

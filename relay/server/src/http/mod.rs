@@ -133,6 +133,7 @@ fn described(state: &AppState) -> Described {
         .of_room(Contribute, routes!(cluster::links))
         .of_room(Manage, routes!(faults::show, faults::set))
         .of_room(Manage, routes!(lab::show))
+        .of_room(Manage, routes!(lab::choose_voters))
         .of_room(Manage, routes!(lab::add_fault))
         .of_room(Manage, routes!(lab::add_prediction))
         .of_room(Manage, routes!(cluster::transfer))

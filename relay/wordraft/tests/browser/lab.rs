@@ -205,6 +205,8 @@ async fn a_class_cuts_off_its_leader_and_plays_the_election_again() {
     let browser = Browser::start().await;
     let (members, link) = class(&mut relay, &browser, 8).await;
     let teacher = browser.open(&link).await;
+    shows(&teacher, "#room", "of 8 members vote").await;
+    teacher.click("#vote").await;
     let voters =
         "[...document.querySelectorAll('.faults small')].filter((it) => it.textContent == 'votes').length";
     teacher
@@ -267,7 +269,7 @@ async fn predicts_and_nothing_more(relay: &TestRelay, student: &Tab, link: &str)
     student.click("#skip").await;
     student.click("[name=answer][value='3']").await;
     student.click("#predict").await;
-    shows(&student, "#predictions", "1 Both A and one of the others").await;
+    shows(student, "#predictions", "1 Both A and one of the others").await;
     let report = relay
         .room()
         .request(reqwest::Method::GET, "lab?replay=true")

@@ -22,6 +22,26 @@ enum Event<'a> {
     FaultEnds(&'a TimedFault),
 }
 
+/// A kind of request, with its response. A slow member can have several kinds to answer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Exchange {
+    PreVote,
+    Vote,
+    Append,
+    Heartbeat,
+}
+
+impl Exchange {
+    fn of(content: &Content) -> Exchange {
+        match content {
+            Content::PreVote | Content::PreVoteResponse { .. } => Exchange::PreVote,
+            Content::Vote | Content::VoteResponse { .. } => Exchange::Vote,
+            Content::Append(..) | Content::Accepted | Content::Rejected => Exchange::Append,
+            _ => Exchange::Heartbeat,
+        }
+    }
+}
+
 struct Inferred {
     node: NodeId,
     role: Role,
@@ -29,8 +49,8 @@ struct Inferred {
     commit: u64,
     disk: Disk,
     matched: BTreeMap<NodeId, u64>,
-    /// The latest request from each peer: its packet, and its message in the trace.
-    requests: BTreeMap<NodeId, (usize, usize)>,
+    /// The latest request of each kind from each peer: its packet, and its message in the trace.
+    requests: BTreeMap<(NodeId, Exchange), (usize, usize)>,
     /// The first packet of its latest broadcast.
     broadcast: Option<usize>,
     sent_at: Micros,
@@ -61,7 +81,7 @@ pub fn trace(report: &Report, has_heartbeats: bool) -> Trace {
     let mut inference = Inference::new(report, events.first().map_or(report.now, |(at, _)| *at));
     for (at, event) in events {
         if has_heartbeats {
-            inference.notice_silence(at);
+            inference.notice_silence(at, true);
         }
         match event {
             Event::Sent(number) => inference.sent(number),
@@ -71,7 +91,9 @@ pub fn trace(report: &Report, has_heartbeats: bool) -> Trace {
             }
         };
     }
-    inference.notice_silence(report.now);
+    // Without all heartbeats, it is not known when a leader that has been replaced fell silent.
+    let leaders = inference.members.iter().filter(|member| member.role == Role::Leader).count();
+    inference.notice_silence(report.now, has_heartbeats || leaders == 1);
     inference.tracer.into_trace()
 }
 
@@ -155,7 +177,8 @@ impl<'a> Inference<'a> {
     }
 
     fn responds(&mut self, member: MemberId, peer: MemberId, packet: &Packet) {
-        let Some((request, message)) = self.members[member].requests.get(&packet.to).copied() else { return };
+        let request = self.members[member].requests.get(&(packet.to, Exchange::of(&packet.content)));
+        let Some(&(request, message)) = request else { return };
         let (request, leaders_log) = (&self.report.packets[request], self.members[peer].disk.log.clone());
         let state = &mut self.members[member];
         let follows =
@@ -181,7 +204,7 @@ impl<'a> Inference<'a> {
         let state = &mut self.members[member];
         match packet.content {
             Content::PreVote | Content::Vote | Content::Append(..) | Content::Heartbeat => {
-                state.requests.insert(packet.from, (number, message));
+                state.requests.insert((packet.from, Exchange::of(&packet.content)), (number, message));
                 return Some(());
             }
             Content::Accepted if self.report.members.iter().any(|it| it.node == packet.from && it.votes) => {
@@ -246,7 +269,7 @@ impl<'a> Inference<'a> {
         }
     }
 
-    fn notice_silence(&mut self, now: Micros) {
+    fn notice_silence(&mut self, now: Micros, is_news: bool) {
         for member in 0..self.members.len() {
             let state = &mut self.members[member];
             if state.role == Role::Leader && now > state.sent_at + SILENCE {
@@ -257,7 +280,9 @@ impl<'a> Inference<'a> {
                     "{} no longer sends heartbeats, so it has stepped down or stopped.",
                     self.name(member)
                 );
-                self.tracer.note(at, &[member], "no heartbeats", text);
+                if is_news {
+                    self.tracer.note(at, &[member], "no heartbeats", text);
+                }
                 self.observe(at + self.start, member, None, None, true);
             }
         }

@@ -88,8 +88,8 @@ impl Report {
 }
 
 impl Packet {
-    /// Returns `None` for other frames.
-    pub fn of(at: Micros, [from, to]: [NodeId; 2], delay: Option<Micros>, frame: &Frame) -> Option<Packet> {
+    /// Returns `None` for other frames. The caller sets the time and the delay.
+    pub fn of([from, to]: [NodeId; 2], frame: &Frame) -> Option<Packet> {
         let PeerMessage::Raft(message) = PeerMessage::from_frame(frame).ok()? else { return None };
         let summary = |entry| {
             let entry = Entry::of(entry, &[]);
@@ -113,7 +113,7 @@ impl Packet {
             }
             content => content,
         };
-        Some(Packet { at, from, to, delay, term: message.term().get(), content, index, entries })
+        Some(Packet { at: 0, from, to, delay: None, term: message.term().get(), content, index, entries })
     }
 
     pub fn is_heartbeat(&self) -> bool {

@@ -37,7 +37,8 @@ fn an_election_is_inferred_from_its_messages() {
     let cut = TimedFault { node: node(0), delay: None, since: 100_000, until: 15_000_000 };
     let packet = |(millis, link, message): (u64, [usize; 2], Message)| {
         let (at, frame) = (millis * 1_000, PeerMessage::Raft(message).to_frame(Default::default()));
-        Packet::of(at, link.map(node), (at < cut.since || !link.contains(&0)).then_some(0), &frame).unwrap()
+        let delay = (at < cut.since || !link.contains(&0)).then_some(0);
+        Packet { at, delay, ..Packet::of(link.map(node), &frame).unwrap() }
     };
     let members =
         (0..3).map(|it| RoomMember { node: node(it), name: NAMES[it].to_owned(), votes: true }).collect();
