@@ -26,7 +26,7 @@ impl Entry {
     pub(crate) fn of(entry: &raft::Entry, earlier: &[Entry]) -> Entry {
         let (label, call) = match &entry.payload {
             Payload::Noop => (format!("term {}", entry.term), None),
-            Payload::Membership(_) => ("members".to_owned(), None),
+            Payload::Membership(_) => ("voters".to_owned(), None),
             Payload::Command(bytes) => {
                 Stamped::decode(bytes).map_or(("?".to_owned(), None), |stamped| command(&stamped.command))
             }

@@ -119,7 +119,7 @@ fn stage(ui: &Ui, player: &Player) -> Html {
         .and_then(|run| run.verdict())
         .filter(|_| player.step + 1 == player.trace().steps.len());
     html! {
-        <section id="stage" tabindex="0" aria-label="The cluster. Arrow keys step, and Space plays." onkeydown={keys::stage(ui)}>
+        <section id="stage" class={player.branch().run().is_none().then_some("real")} tabindex="0" aria-label="The cluster. Arrow keys step, and Space plays." onkeydown={keys::stage(ui)}>
             if ui.layout != Layout::Full {
                 <p role="alert" class="warning">{ ui.model.error.clone() }</p>
             }

@@ -35,7 +35,7 @@ impl Frame {
     fn point(&self, message: &Message, at: Micros) -> (f64, f64) {
         let flight = message.due_at - message.sent_at;
         let share = match flight {
-            0 if message.lost_at.is_some() => 0.5,
+            0 if message.lost_at.is_some() => 0.8,
             0 => 1.0,
             _ => (at - message.sent_at) as f64 / flight as f64,
         };

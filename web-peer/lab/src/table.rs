@@ -95,7 +95,7 @@ pub fn current(ui: &Ui, player: &Player) -> Html {
     };
     html! {
         <table id="logs" aria-label="Servers and their logs">
-            <thead><tr><th scope="col">{ "Server" }</th><th class="lane" aria-hidden="true">{ "Messages; time runs to the right" }</th>{ head(&columns) }</tr></thead>
+            <thead><tr><th scope="col">{ if player.branch().run().is_some() { "Server" } else { "Member" } }</th><th class="lane" aria-hidden="true">{ "Messages; time runs to the right" }</th>{ head(&columns) }</tr></thead>
             <tbody>{ for (0..trace.members.len()).map(row) }</tbody>
         </table>
     }

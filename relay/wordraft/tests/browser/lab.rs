@@ -223,8 +223,8 @@ async fn a_class_cuts_off_its_leader_and_plays_the_election_again() {
     let old = name(&teacher, "").await;
     teacher.click(&format!("[aria-label='Cut off: {old}']")).await;
 
-    let new = name(&student, &old).await;
     shows(&student, "#logs", "cut off").await;
+    let new = name(&student, &old).await;
     assert_eq!(student.run("return document.querySelector('.faults')").await, json!(null));
     teacher.screenshot("lab-room").await;
     student.click("#again").await;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// Equal requests within this time are one broadcast.
 const BROADCAST: Micros = 20_000;
 
-/// A leader that sends nothing for this long, five heartbeats, has stepped down or died.
+/// A leader that sends nothing for this long, five heartbeats, is no longer shown as one.
 const SILENCE: Micros = 300_000;
 
 enum Event<'a> {
@@ -276,10 +276,7 @@ impl<'a> Inference<'a> {
                 (state.role, state.leader) = (Role::Follower, None);
                 let last = self.tracer.trace().steps.last().map_or(0, |step| step.at);
                 let at = (state.sent_at + SILENCE - self.start).max(last);
-                let text = format!(
-                    "{} no longer sends heartbeats, so it has stepped down or stopped.",
-                    self.name(member)
-                );
+                let text = format!("{} has stopped sending heartbeats.", self.name(member));
                 if is_news {
                     self.tracer.note(at, &[member], "no heartbeats", text);
                 }

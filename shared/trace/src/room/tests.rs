@@ -51,7 +51,7 @@ fn an_election_is_inferred_from_its_messages() {
         news.map(|step| format!("{} {}", step.at / 1_000, step.text)).collect::<Vec<_>>(),
         [
             "100 Ann is cut off from all others.",
-            "500 Ann no longer sends heartbeats, so it has stepped down or stopped.",
+            "500 Ann has stopped sending heartbeats.",
             "600 Bob hears from no leader, so it asks who would support it in an election (a pre-vote).",
             "602 Cy would vote for Bob.",
             "602 Bob has the support of Cy: 2 of 3, counting itself.",
