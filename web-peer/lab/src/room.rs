@@ -148,7 +148,9 @@ pub fn panel(ui: &Ui) -> Html {
                 <p>{ "This is the last minute, as the relay saw it." }</p>
                 <p><button id="live" class="primary" onclick={ui.on(|model, _| model.room = Some(View::Live))}>{ "Back to the live view" }</button></p>
             } else {
-                if report.members.is_empty() {
+                if ui.model.trouble.is_some() {
+                    <p>{ "The room can't be shown at the moment." }</p>
+                } else if report.members.is_empty() {
                     <p>{ "No member is in the room yet. Everyone who opens the room's link becomes one." }</p>
                 } else {
                     <p>{ "These are the class's own devices, as the relay sees them." }</p>
