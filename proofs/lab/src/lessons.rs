@@ -351,32 +351,44 @@ const STALE_READ: Lesson = Lesson {
     takeaway: "Reads need a majority too.",
 };
 
+/// The scene up to its question, followed by `$rest`.
+macro_rules! figure_8 {
+    ($rest:literal) => {
+        concat!(
+            "off batching
+            100 cut A B
+            110 write x=2 at A
+            200 crash A B
+            200 heal
+            375 timeout E
+            when E leads: cut E
+            480 crash D E
+            480 heal
+            500 restart A B
+            510 timeout A
+            560 timeout A
+            when A knows that C has x=2: pause
+            ",
+            $rest
+        )
+    };
+}
+
 const FIGURE_8: Lesson = Lesson {
     title: "Three of five",
     introduction: "Each entry belongs to the term of the leader that wrote it, and a new leader \
         starts with an empty entry of its own term. A server votes only for a candidate whose last entry is at least as recent as \
         its own: terms are compared first.",
-    scene: "off batching
-        100 cut A B
-        110 write x=2 at A
-        200 crash A B
-        200 heal
-        375 timeout E
-        when E leads: cut E
-        480 crash D E
-        480 heal
-        500 restart A B
-        510 timeout A
-        560 timeout A
-        when A knows that C has x=2: pause
-        when A knows that C has x=2: expect B holds x=2
-        when A knows that C has x=2: expect not x=2 is committed
-        when A knows that C has x=2: crash A B
-        900 restart D E
-        910 timeout E
-        1900 expect E leads
-        1900 expect not C holds x=2
-        end 1900",
+    scene: figure_8!(
+        "when A knows that C has x=2: expect B holds x=2
+            when A knows that C has x=2: expect not x=2 is committed
+            when A knows that C has x=2: crash A B
+            900 restart D E
+            910 timeout E
+            1900 expect E leads
+            1900 expect not C holds x=2
+            end 1900"
+    ),
     situation: "In term 2, A wrote x=2 to two logs. In term 3, E led briefly, and wrote an entry that only it has. Now A leads again, \
         in term 4, and has just learned that C has x=2 as well.",
     question: "x=2 is on three of five disks, and the leader knows. Is it committed?",
@@ -385,47 +397,25 @@ const FIGURE_8: Lesson = Lesson {
             "Yes, because it's on a majority",
             "Here A commits by your rule. Then A and B crash, and E wins the election, because its last entry is from a later term \
                 than x=2. E doesn't have the committed entry, and the checker reports an error.",
-            "off batching
-            break commit-prior-term
-            100 cut A B
-            110 write x=2 at A
-            200 crash A B
-            200 heal
-            375 timeout E
-            when E leads: cut E
-            480 crash D E
-            480 heal
-            500 restart A B
-            510 timeout A
-            560 timeout A
-            when A knows that C has x=2: pause
+            figure_8!(
+                "break commit-prior-term
             when A knows that C has x=2: expect x=2 is committed
             when A knows that C has x=2: crash A B
             900 restart D E
             910 timeout E
-            1900 expect leader completeness is violated",
+            1900 expect leader completeness is violated"
+            ),
         ),
         right("Not until an entry of A's current term is on a majority too"),
         wrong(
             "Not until all five have it",
             "Raft never waits for all servers. Here A doesn't crash: its entry of term 4 reaches C, and that commits x=2 while D and \
                 E are still down.",
-            "off batching
-            100 cut A B
-            110 write x=2 at A
-            200 crash A B
-            200 heal
-            375 timeout E
-            when E leads: cut E
-            480 crash D E
-            480 heal
-            500 restart A B
-            510 timeout A
-            560 timeout A
-            when A knows that C has x=2: pause
-            900 expect x=2 is committed
+            figure_8!(
+                "900 expect x=2 is committed
             900 expect not D holds x=2
-            end 900",
+            end 900"
+            ),
         ),
     ],
     explanation: "A and B crash. E's last entry is from term 3, which beats C's from term 2, so E is elected and C has to remove x=2. \

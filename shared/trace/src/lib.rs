@@ -102,7 +102,6 @@ pub struct State {
     pub role: Role,
     pub term: u64,
     pub leader: Option<MemberId>,
-    pub vote: Option<MemberId>,
     /// The supporters of a pre-candidate, candidate or leader, including itself.
     pub votes: Vec<MemberId>,
     /// The number of voters.

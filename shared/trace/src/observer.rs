@@ -29,7 +29,6 @@ pub struct Observer {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Disk {
     pub term: u64,
-    pub vote: Option<NodeId>,
     pub log: Rc<[Entry]>,
 }
 
@@ -62,8 +61,7 @@ pub struct Observation {
 
 impl Disk {
     pub fn of(stored: &raft::Stored) -> Disk {
-        let mut disk =
-            Disk { term: stored.hard_state.term.get(), vote: stored.hard_state.vote, log: Rc::default() };
+        let mut disk = Disk { term: stored.hard_state.term.get(), log: Rc::default() };
         disk.append(&stored.entries);
         disk
     }
@@ -112,13 +110,13 @@ impl Observer {
             .flat_map(|persist| persist.operations.iter().map(|it| (persist.sequence, it)));
         for (sequence, operation) in writes {
             match operation {
-                PersistOp::Raft(StorageOp::HardState(state)) => self.disk.vote = state.vote,
                 PersistOp::Raft(StorageOp::Append(entries)) => {
                     self.writing.extend(entries.first().map(|entry| (sequence, entry.index.get())));
                     self.disk.append(entries);
                 }
                 PersistOp::Raft(StorageOp::Snapshot(_)) => self.disk.log = Rc::default(),
-                PersistOp::Raft(StorageOp::CompactTo { .. }) | PersistOp::Cluster(_) => {}
+                PersistOp::Raft(StorageOp::HardState(_) | StorageOp::CompactTo { .. })
+                | PersistOp::Cluster(_) => {}
             }
         }
         let raft = node.raft().status();

@@ -35,7 +35,6 @@ impl Tracer {
                 role: Role::Follower,
                 term: 0,
                 leader: None,
-                vote: None,
                 votes: Vec::new(),
                 voters: 0,
                 timeout: None,
@@ -80,12 +79,10 @@ impl Tracer {
 
     /// Replaces a member's state with what its disk holds, as part of the last step.
     pub fn reset(&mut self, member: MemberId, process: Process, stored: &raft::Stored) {
-        let Disk { term, vote, log } = Disk::of(stored);
-        let (vote, role) = (vote.map(|node| self.id(node)), Role::Follower);
+        let (Disk { term, log }, role) = (Disk::of(stored), Role::Follower);
         self.amend(member, |state| {
             let (leader, votes, timeout, matched) = Default::default();
-            *state =
-                State { process, role, term, leader, vote, votes, timeout, log, matched, ..state.clone() };
+            *state = State { process, role, term, leader, votes, timeout, log, matched, ..state.clone() };
             (state.commit, state.saved) = (state.commit.min(state.last_index()), state.last_index());
         });
     }
@@ -127,7 +124,7 @@ impl Tracer {
         (message.due_at, message.lost_at) = (at, None);
     }
 
-    /// Sets a member's state without a step of its own.
+    /// Sets a member's state without adding a step.
     pub fn introduce(&mut self, at: Micros, member: MemberId, observation: &Observation) {
         let after = self.state_after(at, member, observation);
         self.amend(member, |state| *state = after);
@@ -199,7 +196,6 @@ impl Tracer {
             role: seen.role,
             term: seen.disk.term,
             leader: seen.leader.map(|node| self.id(node)),
-            vote: seen.disk.vote.map(|node| self.id(node)),
             votes,
             voters: seen.voters,
             timeout: timeout

@@ -25,6 +25,7 @@ pub struct Branch {
     pub history: Vec<Scene>,
 }
 
+#[derive(Default)]
 pub struct Player {
     pub branches: Vec<Branch>,
     pub current: usize,
@@ -70,18 +71,7 @@ impl Branch {
 
 impl Player {
     pub fn of(branch: Branch) -> Player {
-        let (step, told, now, barrier, is_playing, slowdown, announcement) = Default::default();
-        Player {
-            branches: vec![branch],
-            current: 0,
-            step,
-            told,
-            now,
-            barrier,
-            is_playing,
-            slowdown,
-            announcement,
-        }
+        Player { branches: vec![branch], ..Player::default() }
     }
 
     pub fn branch(&self) -> &Branch {
@@ -139,16 +129,19 @@ impl Player {
     }
 
     pub fn seek(&mut self, at: Micros) {
-        self.now = at.min(self.end());
-        self.step = self.trace().step_at(self.now).min(self.last_step());
-        self.told = self.trace().previous(self.step + 1, Weight::News).unwrap_or(0);
-        self.announce();
+        let now = at.min(self.end());
+        self.settle(self.trace().step_at(now).min(self.last_step()), now);
     }
 
-    /// Moves to a step. If that is routine, the sentence is that of the last one that was not.
+    /// Like [`Player::go`], but the sentence is that of the last step that was not routine.
     pub fn rest_at(&mut self, step: usize) {
-        self.go(step);
-        self.told = self.trace().previous(self.step + 1, Weight::News).unwrap_or(0);
+        let step = step.min(self.last_step());
+        self.settle(step, self.trace().steps[step].at);
+    }
+
+    fn settle(&mut self, step: usize, now: Micros) {
+        (self.step, self.now) = (step, now);
+        self.told = self.trace().previous(step + 1, Weight::News).unwrap_or(0);
         self.announce();
     }
 

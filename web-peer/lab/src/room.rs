@@ -31,7 +31,7 @@ pub enum View {
     Replay,
 }
 
-/// Requests whatever `wanted` names, for as long as the page is open.
+/// Requests the report that `wanted` names, for as long as the page is open.
 pub fn poll(scope: Scope<App>, wanted: Rc<RefCell<Option<String>>>) {
     spawn_local(async move {
         loop {
@@ -186,7 +186,7 @@ fn faults(ui: &Ui, report: &Report, member: &RoomMember) -> Html {
     let active = report.faults.iter().find(|fault| fault.node == member.node && fault.until > report.now);
     let lasts = format!(r#""seconds":{FAULT_SECONDS}"#);
     html! {
-        <li key={member.node.to_string()} data-node={member.node.to_string()}>
+        <li key={member.node.to_string()}>
             <span>{ member.name.clone() }<small>{ if member.votes { "votes" } else { "doesn't vote" } }</small></span>
             { match active {
                 Some(_) => button("Heal", r#""seconds":0"#.to_owned()),

@@ -4,10 +4,12 @@ use super::error::{ApiError, ApiResult};
 use super::keep_alive::Reading;
 use crate::memory::Reservation;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
+use axum::extract::rejection::BytesRejection;
 use axum::extract::{ConnectInfo, FromRequest, Request};
 use axum::http::{HeaderValue, StatusCode, header};
 use base::limits;
 use futures_util::{Stream, StreamExt as _};
+use serde::de::DeserializeOwned;
 use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -51,6 +53,13 @@ impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Buffered<T, T::Reject
         }
         Ok(Buffered(T::from_request(Request::from_parts(parts, Body::from(bytes)), state).await))
     }
+}
+
+/// Parses a buffered body. `hint` shows a valid one.
+pub fn json<T: DeserializeOwned>(body: Result<Bytes, BytesRejection>, hint: &str) -> ApiResult<T> {
+    let body =
+        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
+    serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))
 }
 
 /// A body over the extractors' limit, made of static bytes.

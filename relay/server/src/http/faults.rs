@@ -2,7 +2,7 @@
 
 use super::Shared;
 use super::access::Permit;
-use super::body::Buffered;
+use super::body::{Buffered, json};
 use super::client::Client;
 use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
@@ -72,10 +72,7 @@ pub async fn set(
 ) -> ApiResult<Json<FaultList>> {
     let hint = r#"send {"faults":[{"fault":"cut","from":"NODE","to":"NODE"}]}, or an empty list to heal"#;
     let chaos = chaos(&state)?;
-    let body =
-        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
-    let list: FaultList =
-        serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
+    let list: FaultList = json(body, hint)?;
     Chaos::check(&list.faults).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
     let node = state.nodes.iter().find(|node| room == state.room && !node.has_ended()).cloned();
     let client = Client::read(&headers, node.as_ref().map_or(NodeId::from_bytes([0; 10]), NodeHandle::id))?;

@@ -4,7 +4,7 @@
 
 use super::Shared;
 use super::access::{self, Permit};
-use super::body::Buffered;
+use super::body::{Buffered, json};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::faults::chaos;
@@ -25,7 +25,6 @@ use node::wire::invitation::Credential;
 use node::wire::session::Eligibility;
 use relay::broker::capture::Capture;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use std::time::Duration;
 use trace::room::{Report, RoomMember};
 use utoipa::{IntoParams, ToSchema};
@@ -291,10 +290,4 @@ async fn predictions(node: &NodeHandle, lesson: u8) -> ApiResult<Vec<KeyView>> {
 
 fn prefix(lesson: u8) -> String {
     format!("lab/{lesson}/")
-}
-
-fn json<T: DeserializeOwned>(body: Result<Bytes, BytesRejection>, hint: &str) -> ApiResult<T> {
-    let body =
-        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
-    serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))
 }
