@@ -12,6 +12,7 @@ pub mod rules;
 mod run;
 mod scene;
 mod setup;
+pub mod simulated;
 mod verdict;
 mod words;
 mod world;

@@ -1,98 +1,112 @@
-//! The rules that a scene can break, each with a scene in which a checker notices. They are the simulator's sabotages.
+//! The rules that can be broken. They are the simulator's sabotages, each with a run in which a checker notices.
 
-use node::NodeConfig;
-use raft::Mutation;
+use crate::words::Parsed;
+use simulator::Sabotage;
 
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Rule {
     pub name: &'static str,
     /// What the members do instead.
     pub bug: &'static str,
-    /// The scene, without the line that breaks the rule. With the rule intact, nothing is violated.
-    pub scene: &'static str,
     /// The property that is then violated.
     pub violates: &'static str,
-    switch: Switch,
-}
-
-#[derive(Debug, PartialEq)]
-enum Switch {
-    Raft(Mutation),
-    Node(node::Mutation),
+    /// A scene, without the line that breaks the rule. With the rule intact, nothing is violated. `None` if the rule concerns what only
+    /// the simulator has, such as texts, tabs or several relays.
+    pub scene: Option<&'static str>,
+    /// The search for a violation in the simulator starts at this seed. It saves time if the seed has one.
+    pub seed: u64,
 }
 
 impl Rule {
-    pub fn apply(&self, config: &mut NodeConfig) {
-        match self.switch {
-            Switch::Raft(mutation) => config.raft.mutation = Some(mutation),
-            Switch::Node(mutation) => config.mutation = Some(mutation),
-        }
+    pub(crate) fn named(name: &str) -> Parsed<&'static Rule> {
+        let unknown = || format!("the rules are {}", trace::list(RULES.iter().map(|rule| rule.name)));
+        RULES.iter().find(|rule| rule.name == name).ok_or_else(unknown)
+    }
+
+    pub(crate) fn sabotage(&self) -> Sabotage {
+        Sabotage::named(self.name).expect("a test compares the names")
     }
 
     /// The scene with the rule broken.
-    pub fn broken_scene(&self) -> String {
-        format!("break {}\n{}", self.name, self.scene)
+    pub fn broken_scene(&self) -> Option<String> {
+        self.scene.map(|scene| format!("break {}\n{scene}", self.name))
     }
 }
 
-pub static RULES: [Rule; 11] = [
+const fn simulated(name: &'static str, bug: &'static str, violates: &'static str, seed: u64) -> Rule {
+    Rule { name, bug, violates, scene: None, seed }
+}
+
+pub static RULES: [Rule; 29] = [
     Rule {
         name: "vote-not-persisted",
         bug: "Vote before the vote is on disk",
-        scene: "100 crash A
+        violates: "durability",
+        scene: Some(
+            "100 crash A
             100 slow disk B 500
             375 timeout E
             when E leads: crash B
             600 restart B",
-        violates: "durability",
-        switch: Switch::Raft(Mutation::VoteNotPersisted),
+        ),
+        seed: 16,
     },
     Rule {
         name: "vote-for-any-log",
         bug: "Vote for a candidate whose log is behind",
-        scene: "100 cut D E
+        violates: "leader completeness",
+        scene: Some(
+            "100 cut D E
             150 write x=1 at A
             300 crash A B C
             350 heal
             700 restart C
             710 timeout E",
-        violates: "leader completeness",
-        switch: Switch::Raft(Mutation::VoteForAnyLog),
+        ),
+        seed: 2,
     },
     Rule {
         name: "half-is-majority",
         bug: "Win an election with half of the votes",
-        scene: "servers 4
-            100 cut A B",
         violates: "election safety",
-        switch: Switch::Raft(Mutation::HalfIsMajority),
+        scene: Some(
+            "servers 4
+            100 cut A B",
+        ),
+        seed: 30,
     },
     Rule {
         name: "append-not-persisted",
         bug: "Acknowledge entries before they are on disk",
-        scene: "100 slow disk B 500
+        violates: "durability",
+        scene: Some(
+            "100 slow disk B 500
             150 write x=1 at A
             300 crash B
             400 restart B",
-        violates: "durability",
-        switch: Switch::Raft(Mutation::AppendNotPersisted),
+        ),
+        seed: 1,
     },
     Rule {
         name: "leader-counts-unwritten",
         bug: "Count the leader's copy before it is on disk",
-        scene: "100 cut D E
+        violates: "leader completeness",
+        scene: Some(
+            "100 cut D E
             100 slow disk A 500
             150 write x=1 at A
             300 crash A B C
             350 heal
             400 restart A",
-        violates: "leader completeness",
-        switch: Switch::Raft(Mutation::LeaderCountsUnwritten),
+        ),
+        seed: 1,
     },
     Rule {
         name: "commit-prior-term",
         bug: "Commit an earlier term's entry by counting its copies",
-        scene: "off batching
+        violates: "leader completeness",
+        scene: Some(
+            "off batching
             log A 2
             log B 2
             log E 3
@@ -101,59 +115,102 @@ pub static RULES: [Rule; 11] = [
             when A knows that C has term 2: crash A B
             500 restart D E
             510 timeout E",
-        violates: "leader completeness",
-        switch: Switch::Raft(Mutation::CommitPriorTerm),
+        ),
+        seed: 27,
     },
     Rule {
         name: "keep-conflicting-tail",
         bug: "Keep entries that conflict with the leader's",
-        scene: "clients wait 500
+        violates: "state machine safety",
+        scene: Some(
+            "clients wait 500
             100 cut A B
             150 write x=7 at A
             1500 heal",
-        violates: "state machine safety",
-        switch: Switch::Raft(Mutation::KeepConflictingTail),
+        ),
+        seed: 4,
     },
     Rule {
         name: "read-without-round",
         bug: "Answer a read without asking a majority",
-        scene: "off check-quorum
+        violates: "linearizability",
+        scene: Some(
+            "off check-quorum
             100 cut A
             1200 write x=2 at B
             1500 read x at A",
-        violates: "linearizability",
-        switch: Switch::Raft(Mutation::ReadWithoutRound),
+        ),
+        seed: 1,
     },
     Rule {
         name: "read-before-own-commit",
         bug: "Answer a read before committing in the new term",
-        scene: "100 write x=1 at A
+        violates: "linearizability",
+        scene: Some(
+            "100 write x=1 at A
             when the write has succeeded: crash A C D E
             200 restart C D E
             210 timeout B
             when B leads: slow disk C 300
             when B leads: slow disk D 300
             when B leads: read x at B",
-        violates: "linearizability",
-        switch: Switch::Raft(Mutation::ReadBeforeOwnCommit),
+        ),
+        seed: 1,
     },
     Rule {
         name: "retry-applied-twice",
         bug: "Treat a retry as a new request",
-        scene: "on notifications
+        violates: "linearizability",
+        scene: Some(
+            "on notifications
             100 add 1 to n at B
             when A has committed n+1: crash A",
-        violates: "linearizability",
-        switch: Switch::Node(node::Mutation::RetryIsAnotherCall),
+        ),
+        seed: 2,
     },
     Rule {
         name: "own-clock-expires-keys",
         bug: "Let each server expire keys by its own clock",
-        scene: "clock B ahead 3600 s
+        violates: "linearizability",
+        scene: Some(
+            "clock B ahead 3600 s
             100 write x=1 at A for 60000
             300 read x at B
             500 read x at A",
-        violates: "linearizability",
-        switch: Switch::Node(node::Mutation::OwnClockExpiresKeys),
+        ),
+        seed: 14,
     },
+    simulated("no-reassignment", "Never assign a lost member's tasks again", "liveness", 8),
+    simulated(
+        "first-opinion-is-believed",
+        "Accept the first result of a task that must be verified",
+        "correctness",
+        19,
+    ),
+    simulated("reads-not-verified", "Trust what a disk returns", "correctness", 32),
+    simulated("no-scrub", "Never check the blocks that nobody reads", "liveness", 14),
+    simulated("ahead-of-level", "Write commands that older members cannot read", "normal operation", 11),
+    simulated("memory-votes", "Let a tab without a disk vote", "voter eligibility", 9),
+    simulated("memory-keeps", "Count a block in memory as a stored copy", "liveness", 9),
+    simulated("guests-vote", "Let invited members vote", "liveness", 24),
+    simulated("index-not-replaced", "Keep using the block index after a failed sync", "durability", 17),
+    simulated("index-name-not-synced", "Rename the block index without syncing its folder", "durability", 13),
+    simulated("rows-before-bytes", "Index a block before its bytes are on disk", "durability", 21),
+    simulated("not-written-again", "Trust the page cache after a failed sync", "durability", 37),
+    simulated("stores-unreserved", "Store data before the room is reserved", "room ownership", 1),
+    simulated(
+        "founds-unasked",
+        "Let a relay give a room away without asking the others",
+        "room ownership",
+        38,
+    ),
+    simulated(
+        "confirms-unrecorded",
+        "Reserve a room before most relays have recorded it",
+        "room ownership",
+        16,
+    ),
+    simulated("older-seat-wins", "Prefer a member's older connection", "connection order", 9),
+    simulated("links-speak-for-all", "Let a relay send in any member's name", "authenticity", 6),
+    simulated("votes-in-one-process", "Give one machine a majority of the votes", "liveness", 21),
 ];

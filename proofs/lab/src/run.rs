@@ -130,12 +130,9 @@ impl Run {
 
     /// Ends the run, and checks the remaining expectations against its last state.
     fn stop(&mut self, violation: &Violation) {
-        let verdict = Verdict::of(violation, &self.world);
-        self.world.note(
-            &verdict.members,
-            "violation",
-            format!("The checker stops the run. {}", verdict.text),
-        );
+        let at = self.world.micros();
+        let verdict =
+            Verdict::announce(violation, &mut self.world.tracer, at, |client| Some(client as usize));
         self.millis = self.world.micros().div_ceil(1_000);
         self.verdict = Some(verdict);
         for cue in

@@ -3,7 +3,7 @@
 use crate::actions::Action;
 use crate::condition::Condition;
 use crate::lessons::LESSONS;
-use crate::rules::{RULES, Rule};
+use crate::rules::Rule;
 use crate::words::{self, Parsed, number};
 use base::limits;
 use std::fmt;
@@ -229,8 +229,13 @@ impl Scene {
             }
             ["break", _] if settings.rule.is_some() => return Err("break only one rule at a time".to_owned()),
             ["break", name] => {
-                let unknown = || format!("the rules are {}", trace::list(RULES.iter().map(|rule| rule.name)));
-                settings.rule = Some(RULES.iter().find(|rule| rule.name == name).ok_or_else(unknown)?);
+                let rule = Rule::named(name)?;
+                if rule.scene.is_none() {
+                    return Err(format!(
+                        "a scene cannot show {name}; choose it under “Break a rule” on the lab's first page"
+                    ));
+                }
+                settings.rule = Some(rule);
             }
             ["clock", member, "ahead", seconds, "s"] => {
                 settings.clocks.push((words::member(member, settings.servers)?, number(seconds, 1, 86_400)?));

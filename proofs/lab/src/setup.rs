@@ -39,7 +39,7 @@ fn config(settings: &Settings) -> NodeConfig {
         config.autopilot.voters_floor = settings.servers;
         (config.autopilot.dead_voter_after, config.autopilot.dead_learner_after) = (NEVER, NEVER);
     }
-    settings.rule.into_iter().for_each(|rule| rule.apply(&mut config));
+    settings.rule.into_iter().for_each(|rule| rule.sabotage().apply(&mut config));
     config
 }
 

@@ -1,10 +1,10 @@
 //! The checkers' findings, in plain words.
 
-use crate::words::{Parsed, name};
-use crate::world::World;
+use crate::words::Parsed;
+use base::ids::NodeId;
 use linearizability::{Answer, Operation, Request};
 use simulation::checker::Violation;
-use trace::MemberId;
+use trace::{MemberId, Micros, Tracer};
 
 /// A guarantee that the checkers watch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ const STATE: Property = Property {
 };
 const DURABILITY: Property = Property {
     name: "durability",
-    meaning: "A server's votes and acknowledged entries must survive its crash.",
+    meaning: "A server's votes, and all that it has acknowledged, must survive its crash.",
 };
 const LINEARIZABILITY: Property = Property {
     name: "linearizability",
@@ -32,7 +32,45 @@ const LINEARIZABILITY: Property = Property {
 const OPERATION: Property =
     Property { name: "normal operation", meaning: "A server must start from its disk, and keep running." };
 
+// Only the simulator's runs can violate these.
+const CORRECTNESS: Property =
+    Property { name: "correctness", meaning: "Texts must come back unchanged, and counts must be exact." };
+const LIVENESS: Property = Property {
+    name: "liveness",
+    meaning: "Once the faults end, the cluster must elect a leader, finish its jobs, and be ready for the next failure.",
+};
+const VOTERS: Property = Property {
+    name: "voter eligibility",
+    meaning: "A member without a disk can vanish with its votes, so it must not vote next to one with a disk.",
+};
+const ROOM: Property =
+    Property { name: "room ownership", meaning: "Only one cluster may ever acknowledge writes in a room." };
+const CONNECTIONS: Property = Property {
+    name: "connection order",
+    meaning: "A member's latest connection must replace its earlier ones, or messages would go nowhere.",
+};
+const SENDERS: Property =
+    Property { name: "authenticity", meaning: "A message must come from the member that it names." };
+
 impl Property {
+    fn of(violation: &Violation) -> Property {
+        use Violation::*;
+        match violation {
+            TwoLeaders { .. } | TwoVotes { .. } => ELECTION,
+            IncompleteLeader { .. } => LEADER,
+            OtherEntry { .. } | OtherState { .. } | CommitWentBack { .. } => STATE,
+            ForgottenVote { .. } | ForgottenEntries { .. } | Lost { .. } => DURABILITY,
+            NotLinearizable(_) | Keys(_) => LINEARIZABILITY,
+            Fatal { .. } | NoStart { .. } => OPERATION,
+            Workload(_) => CORRECTNESS,
+            NoRecovery(_) | Livelock { .. } => LIVENESS,
+            MemoryVotes { .. } => VOTERS,
+            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } => ROOM,
+            TwoSeats { .. } => CONNECTIONS,
+            Forged { .. } => SENDERS,
+        }
+    }
+
     pub(crate) fn named(name: &str) -> Parsed<Property> {
         let all = [ELECTION, LEADER, STATE, DURABILITY, LINEARIZABILITY, OPERATION];
         let unknown = || format!("the properties are {}", trace::list(all.map(|property| property.name)));
@@ -44,86 +82,115 @@ impl Property {
 pub struct Verdict {
     pub property: Property,
     pub text: String,
-    pub(crate) members: Vec<MemberId>,
 }
 
 impl Verdict {
-    pub(crate) fn of(violation: &Violation, world: &World) -> Verdict {
-        let who = |node: &_| name(world.member(*node));
-        // The label that an entry has where it is committed, apart from on the accused member.
-        let committed = |index: &raft::Index, accused: &_| {
-            let others = (0..world.nodes.len()).filter(|member| *member != world.member(*accused));
-            let mut states =
-                others.map(|member| world.state(member)).filter(|state| state.commit >= index.get());
-            let label =
-                states.find_map(|state| state.entry(index.get())).map(|entry| format!(" ({})", entry.label));
-            format!("entry {index}{}", label.unwrap_or_default())
-        };
-        let (property, nodes, text) = match violation {
-            Violation::TwoLeaders { term, first, second } => (
-                ELECTION,
-                vec![*first, *second],
-                format!("{} and {} have both won term {term}.", who(first), who(second)),
-            ),
-            Violation::TwoVotes { node, term, first, second } => (
-                ELECTION,
-                vec![*node],
-                format!(
-                    "{} has voted for both {} and {} in term {term}.",
-                    who(node),
-                    who(first),
-                    who(second)
-                ),
-            ),
-            Violation::ForgottenVote { node, term, candidate } => {
-                let text = format!(
-                    "{} has forgotten its vote for {}, and could vote again in term {term}.",
-                    who(node),
-                    who(candidate)
-                );
-                (DURABILITY, vec![*node], text)
-            }
-            Violation::IncompleteLeader { node, term, index } => {
-                let text = format!(
-                    "{} leads term {term} without {}, which was committed.",
-                    who(node),
-                    committed(index, node)
-                );
-                (LEADER, vec![*node], text)
-            }
-            Violation::OtherEntry { node, index } => (
-                STATE,
-                vec![*node],
-                format!("{} has committed something else in place of {}.", who(node), committed(index, node)),
-            ),
-            Violation::OtherState { index } => {
-                (STATE, vec![], format!("The servers have different data after entry {index}."))
-            }
-            Violation::ForgottenEntries { node, index, .. } => (
-                DURABILITY,
-                vec![*node],
-                format!("{} had acknowledged entry {index}, but its disk does not have it.", who(node)),
-            ),
-            Violation::NotLinearizable(violation) => {
-                let text =
-                    format!("No order of the requests explains why {}.", told(&violation.contradiction));
-                (LINEARIZABILITY, vec![world.nodes[violation.contradiction.client as usize]], text)
-            }
-            other => {
-                let named = |text: String, node: &_| text.replace(&format!("{node:?}"), &who(node));
-                (OPERATION, vec![], world.nodes.iter().fold(format!("{other}."), named))
-            }
-        };
-        Verdict { property, text, members: nodes.into_iter().map(|node| world.member(node)).collect() }
+    /// Describes a violation, and makes it the last step of the trace. `server_of` finds the member that a client uses.
+    pub(crate) fn announce(
+        violation: &Violation,
+        tracer: &mut Tracer,
+        at: Micros,
+        server_of: fn(u32) -> Option<MemberId>,
+    ) -> Verdict {
+        let text = explain(violation, tracer, server_of);
+        let members: Vec<MemberId> = tracer
+            .nodes()
+            .filter(|(node, _)| text.contains(&format!("{node:?}")))
+            .map(|(_, member)| member)
+            .collect();
+        let text = tracer.nodes().fold(text, |text, (node, member)| {
+            let name = &tracer.trace().members[member].name;
+            text.replace(&node.to_string(), name).replace(&format!("{node:?}"), name)
+        });
+        tracer.note(at, &members, "violation", format!("The checker stops the run. {text}"));
+        Verdict { property: Property::of(violation), text }
     }
 }
 
-fn told(Operation { client, key, request, answered, .. }: &Operation) -> String {
-    let what = match (request, answered.map(|(_, answer)| answer)) {
+/// The text names members by their ids.
+fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<MemberId>) -> String {
+    match violation {
+        Violation::TwoLeaders { term, first, second } => {
+            format!("{first} and {second} have both won term {term}.")
+        }
+        Violation::TwoVotes { node, term, first, second } => {
+            format!("{node} has voted for both {first} and {second} in term {term}.")
+        }
+        Violation::ForgottenVote { node, term, candidate } => {
+            format!("{node} has forgotten its vote for {candidate}, and could vote again in term {term}.")
+        }
+        Violation::IncompleteLeader { node, term, index } => format!(
+            "{node} leads term {term} without {}, which was committed.",
+            committed(tracer, *index, *node)
+        ),
+        Violation::OtherEntry { node, index } => {
+            format!("{node} has committed something else in place of {}.", committed(tracer, *index, *node))
+        }
+        Violation::OtherState { index } => {
+            format!("The servers have different data after entry {index}.")
+        }
+        Violation::CommitWentBack { node, before, after } => {
+            format!("{node} has lowered its commit index from {before} to {after}.")
+        }
+        Violation::ForgottenEntries { node, index, .. } => {
+            format!("{node} had acknowledged entry {index}, but its disk does not have it.")
+        }
+        Violation::Lost { node, what } => format!("After a crash, {node} has lost {what}."),
+        Violation::NotLinearizable(violation) => {
+            let server =
+                tracer.nodes().find(|(_, member)| Some(*member) == server_of(violation.contradiction.client));
+            let told =
+                server.map_or("a client was told".to_owned(), |(node, _)| format!("{node} told its client"));
+            format!("No order of the requests explains why {told} that {}.", answer(&violation.contradiction))
+        }
+        Violation::Keys(why) => {
+            format!("The clients' answers contradict each other: {why}.")
+        }
+        Violation::Workload(why) => format!("It finds that {why}."),
+        Violation::NoRecovery(missing) => format!("It has waited in vain for {missing}."),
+        Violation::Livelock { steps } => {
+            format!("The cluster is still busy after {steps} events.")
+        }
+        Violation::MemoryVotes { memory, disk } => {
+            format!("{memory} has no disk, but is a voter next to {disk}, which has one.")
+        }
+        Violation::Unreserved { node } => {
+            format!("{node} has stored data, although its room may still be given to another cluster.")
+        }
+        Violation::Unrecorded { .. } => {
+            "A relay has reserved the room before a majority of the relays had recorded that.".to_owned()
+        }
+        Violation::TwoClusters { .. } => {
+            "A second cluster in the same room has acknowledged a request.".to_owned()
+        }
+        Violation::Forged { from, to } => {
+            format!("{to} has received a message in the name of {from}, which never sent it.")
+        }
+        Violation::TwoSeats { node } => {
+            format!("A relay keeps an old connection of {node}, although it knows of a newer one.")
+        }
+        Violation::Fatal { node, message } => format!("{node} has stopped: {message}."),
+        Violation::NoStart { node, message } => {
+            format!("{node} cannot start from its disk: {message}.")
+        }
+    }
+}
+
+/// Names an entry with the label that it has where it is committed, apart from on the accused member.
+fn committed(tracer: &Tracer, index: raft::Index, accused: NodeId) -> String {
+    let others = tracer
+        .nodes()
+        .filter(|(node, _)| *node != accused)
+        .map(|(_, member)| tracer.trace().members[member].state());
+    let entry = others.filter(|state| state.commit >= index.get()).find_map(|state| state.entry(index.get()));
+    format!("entry {index}{}", entry.map(|entry| format!(" ({})", entry.label)).unwrap_or_default())
+}
+
+fn answer(Operation { key, request, answered, .. }: &Operation) -> String {
+    match (request, answered.map(|(_, answer)| answer)) {
         (_, Some(Answer::Found(Some((value, _))))) => format!("{key} is {value}"),
         (_, Some(Answer::Found(None))) => format!("{key} does not exist"),
         (Request::Increase(by), Some(Answer::Counted(value))) => format!("{key}+{by} gives {value}"),
         _ => format!("its write of {key} succeeded"),
-    };
-    format!("{} told its client that {what}", name(*client as usize))
+    }
 }

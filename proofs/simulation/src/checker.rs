@@ -55,8 +55,10 @@ pub enum Violation {
     Keys(String),
     #[error("keys: {0}")]
     NotLinearizable(Box<linearizability::Violation>),
-    #[error("the cluster did not recover: {0}")]
+    #[error("the cluster did not recover; it still lacks {0}")]
     NoRecovery(String),
+    #[error("the cluster is still busy after {steps} events")]
+    Livelock { steps: u64 },
 }
 
 /// One checker per cluster: a founder that crashes before it notifies the relay can leave an orphaned cluster.

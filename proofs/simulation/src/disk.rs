@@ -41,6 +41,15 @@ pub trait Stores {
     ) -> Result<(Log, Vec<BlockName>), StorageError>;
 }
 
+/// Names a block in a sentence.
+pub fn describe(name: BlockName) -> String {
+    match name {
+        BlockName::Content(hash) => format!("block {hash:?}"),
+        BlockName::Partial(_) => "a partial result".to_owned(),
+        BlockName::Receipt(_) => "a task's receipt".to_owned(),
+    }
+}
+
 /// As the stores keep it: with the hash of what was stored.
 struct Block {
     bytes: Bytes,
@@ -243,7 +252,7 @@ impl Disk {
                 self.durable = log;
                 self.find_blocks(&mut *stores, names);
             }
-            Err(error) => self.lost = Some(format!("a store that opens ({error})")),
+            Err(error) => self.lost = Some(format!("all its data ({error})")),
         }
         self.issued = self.durable.clone();
         self.stores = Some(stores);
@@ -260,7 +269,7 @@ impl Disk {
         // A receipt may have been replaced by one that was not acknowledged.
         let is_lost = |name: &&BlockName| found.get(name).is_none_or(|found| !name.is_of(found.hash));
         if let Some(name) = self.blocks.keys().find(is_lost) {
-            self.lost = Some(format!("{name:?}"));
+            self.lost = Some(describe(*name));
         }
         self.blocks = found;
     }

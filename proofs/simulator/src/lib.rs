@@ -24,6 +24,7 @@ mod workload;
 mod world;
 
 pub use sabotage::Sabotage;
+pub use world::tracing::{Traced, TracedRun};
 pub use world::{Options, Recording, Verdict, run};
 
 /// Seeds that failed once, from `proofs/simulator/seeds.txt`: a seed in each line, and why it is kept.

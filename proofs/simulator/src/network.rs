@@ -21,6 +21,17 @@ impl Weather {
         Weather { loss: 0, duplication: 0, latency: Duration::from_micros(500), straggle: Duration::ZERO };
 }
 
+impl fmt::Display for Weather {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (loss, duplication, latency) =
+            (self.loss / 10, self.duplication / 10, self.latency.as_millis().max(1));
+        write!(
+            f,
+            "The network now loses {loss}% of the messages, duplicates {duplication}%, and takes about {latency} ms"
+        )
+    }
+}
+
 pub struct Network {
     pub weather: Weather,
     /// Blocked links, as (from, to).
@@ -101,9 +112,17 @@ impl Network {
         self.cut.insert((from, to));
     }
 
-    pub fn heal(&mut self) {
+    /// Whether either of the two cannot hear the other.
+    pub fn is_cut(&self, one: NodeId, other: NodeId) -> bool {
+        self.cut.contains(&(one, other)) || self.cut.contains(&(other, one))
+    }
+
+    /// Returns whether anything was wrong.
+    pub fn heal(&mut self) -> bool {
+        let was_impaired = !self.cut.is_empty() || self.weather != Weather::CALM;
         self.cut.clear();
         self.weather = Weather::CALM;
+        was_impaired
     }
 
     /// How long each copy of a frame takes; no copy for a frame that is lost.

@@ -140,7 +140,7 @@ impl Sabotage {
     /// Whether this violation is the expected effect of the broken rule.
     pub fn shows_in(self, violation: &Violation) -> bool {
         match self.rule {
-            Rule::Safety(_) => !matches!(violation, Violation::NoRecovery(_)),
+            Rule::Safety(_) => !matches!(violation, Violation::NoRecovery(_) | Violation::Livelock { .. }),
             Rule::Reads(_) | Rule::Keys(_) => {
                 matches!(violation, Violation::Keys(_) | Violation::NotLinearizable(_))
             }

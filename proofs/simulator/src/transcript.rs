@@ -22,6 +22,10 @@ impl Transcript {
         Transcript { wanted, ..Transcript::default() }
     }
 
+    pub fn is_wanted(&self) -> bool {
+        self.wanted
+    }
+
     /// What the next member will be called.
     pub fn next_name(&self) -> String {
         format!("n{}", self.nodes.len() + 1)
@@ -43,7 +47,7 @@ impl Transcript {
     /// Replaces node ids with names.
     pub fn with_names(&self, text: &str) -> String {
         let name = |text: String, (node, profile): &(NodeId, Profile)| {
-            text.replace(&format!("{node:?}"), &profile.name)
+            text.replace(&node.to_string(), &profile.name).replace(&format!("{node:?}"), &profile.name)
         };
         self.nodes.iter().fold(text.to_owned(), name)
     }

@@ -21,6 +21,7 @@ use simulation::local_clock::ClockBounds;
 use simulation::{Engine, START, Scenario};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::ControlFlow;
 
 mod dispatch;
 mod driver;
@@ -33,6 +34,7 @@ pub(crate) mod mesh;
 mod old_log;
 mod recovery;
 mod relaying;
+pub(crate) mod tracing;
 
 /// How long faults last.
 const TROUBLE: Duration = Duration::from_secs(20);
@@ -201,6 +203,7 @@ pub(crate) struct World {
     undecided: bool,
     told_in_full: bool,
     transcript: Transcript,
+    tracing: Option<tracing::Tracing>,
     /// Members that are frozen.
     sleepers: BTreeMap<NodeId, Sleep>,
     targeted_crash: Option<TargetedCrash>,
@@ -211,6 +214,8 @@ pub(crate) struct World {
     steps: u64,
     faults: u64,
     troubled: bool,
+    /// When recovery was last checked.
+    looked_at: Time,
     /// The member whose disk was lost. A run has one at most.
     lost: Option<NodeId>,
     disk_latency_max: Duration,
@@ -228,6 +233,8 @@ pub(crate) enum Due {
         /// `None` if the sender disconnected while the frame was between two relays.
         frame_id: Option<FrameId>,
         frame: Frame,
+        /// Its index in the trace.
+        message: Option<usize>,
     },
     /// A notification from the relay.
     Notification {
@@ -324,6 +331,7 @@ impl World {
             undecided: false,
             told_in_full: false,
             transcript: Transcript::new(options.transcript),
+            tracing: None,
             sleepers: BTreeMap::new(),
             targeted_crash: None,
             raft_states: BTreeMap::new(),
@@ -332,6 +340,7 @@ impl World {
             steps: 0,
             faults: 0,
             troubled: true,
+            looked_at: START,
             lost: None,
             disk_latency_max,
             rots,
@@ -340,6 +349,12 @@ impl World {
     }
 
     fn live(&mut self) -> Result<(), Violation> {
+        self.begin();
+        while self.step()?.is_continue() {}
+        Ok(())
+    }
+
+    fn begin(&mut self) {
         let servers = 1 + self.engine.rng.below(4);
         let tabs = if servers < 2 { 2 + self.engine.rng.below(2) } else { self.engine.rng.below(3) };
         self.start_relays();
@@ -362,29 +377,31 @@ impl World {
         self.engine.plan(self.engine.now + TROUBLE, Due::TroubleOver);
         let turns = self.keys.begin(self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
-        let end = self.engine.now + TROUBLE + RECOVERY;
-        let mut looked_at = self.engine.now;
-        while let Some(due) = self.engine.advance() {
-            self.happen(due)?;
-            self.steps += 1;
-            if self.steps > STEPS_MAX {
-                return Err(Violation::NoRecovery(format!("{STEPS_MAX} steps, and no end in sight")));
-            }
-            if !self.troubled && self.engine.now.since(looked_at) > Duration::from_millis(500) {
-                looked_at = self.engine.now;
-                match self.what_is_missing()? {
-                    None => {
-                        self.failover = self.fail_over()?;
-                        return self.check_disks().and_then(|()| self.judge());
-                    }
-                    Some(missing) if self.engine.now > end => {
-                        return Err(Violation::NoRecovery(missing));
-                    }
-                    Some(_) => {}
-                }
-            }
+    }
+
+    /// Processes one event. Breaks when the cluster has recovered and passed the final checks.
+    fn step(&mut self) -> Result<ControlFlow<()>, Violation> {
+        let due =
+            self.engine.advance().ok_or_else(|| Violation::NoRecovery("any further event".to_owned()))?;
+        self.happen(due)?;
+        self.steps += 1;
+        if self.steps > STEPS_MAX {
+            return Err(Violation::Livelock { steps: STEPS_MAX });
         }
-        Err(Violation::NoRecovery("nothing is going to happen any more".to_owned()))
+        if self.troubled || self.engine.now.since(self.looked_at) <= Duration::from_millis(500) {
+            return Ok(ControlFlow::Continue(()));
+        }
+        self.looked_at = self.engine.now;
+        match self.what_is_missing()? {
+            None => {
+                self.failover = self.fail_over()?;
+                self.check_disks().and_then(|()| self.judge()).map(ControlFlow::Break)
+            }
+            Some(missing) if self.engine.now > START + TROUBLE + RECOVERY => {
+                Err(Violation::NoRecovery(missing))
+            }
+            Some(_) => Ok(ControlFlow::Continue(())),
+        }
     }
 
     /// Checks that the key-value history is linearizable.
@@ -397,11 +414,6 @@ impl World {
                 Ok(())
             }
         }
-    }
-
-    fn note(&mut self, node: NodeId, text: impl FnOnce() -> String) {
-        let name = self.transcript.name(node);
-        self.transcript.line(self.engine.now, || format!("{name}  {}", text()));
     }
 
     fn recordings(&mut self) -> Vec<Recording> {

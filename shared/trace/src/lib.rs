@@ -92,6 +92,8 @@ pub enum Process {
     Running,
     Frozen,
     Crashed,
+    /// The member has not joined yet, or has left for good.
+    Absent,
     /// No recording covers the member at this time.
     Unknown,
 }
@@ -158,6 +160,15 @@ impl Trace {
     /// The last earlier step of at least this weight.
     pub fn previous(&self, step: usize, weight: Weight) -> Option<usize> {
         (0..step.min(self.steps.len())).rfind(|step| self.steps[*step].weight >= weight)
+    }
+
+    /// The members to show after a step: those that are present, and any that has just left.
+    pub fn present(&self, step: usize) -> Vec<MemberId> {
+        let is_shown = |member: &MemberId| {
+            self.members[*member].state_after(step).process != Process::Absent
+                || self.steps[step].members.contains(member)
+        };
+        (0..self.members.len()).filter(is_shown).collect()
     }
 
     /// Lists names as in a sentence: "A, B and C".

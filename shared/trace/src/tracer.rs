@@ -50,6 +50,20 @@ impl Tracer {
         })
     }
 
+    /// Adds a member that has not joined yet.
+    pub fn add_absent(&mut self, node: NodeId, name: String) {
+        let member = self.add(node, || name);
+        self.trace.members[member].states[0].1.process = Process::Absent;
+    }
+
+    pub fn member(&self, node: NodeId) -> Option<MemberId> {
+        self.ids.get(&node).copied()
+    }
+
+    pub fn nodes(&self) -> impl Iterator<Item = (NodeId, MemberId)> {
+        self.ids.iter().map(|(node, member)| (*node, *member))
+    }
+
     fn id(&mut self, node: NodeId) -> MemberId {
         self.add(node, || node::friendly_name(node))
     }

@@ -2,8 +2,8 @@
 
 use crate::browser::{self, Layout};
 use crate::copyable::CopyButton;
-use crate::player::Player;
-use crate::{Ui, diagram, export, glossary, keys, lesson, qr, room, table, tools};
+use crate::player::{Player, Source};
+use crate::{Ui, diagram, export, glossary, keys, lesson, qr, room, simulator, table, tools};
 use trace::{Micros, Weight};
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -30,7 +30,12 @@ pub fn millis(at: Micros) -> String {
 pub fn page(ui: &Ui, player: &Player) -> Html {
     let (model, link) = (ui.model, ui.model.link().unwrap_or_default());
     let has_tools = model.can_act() && ui.layout == Layout::Full;
-    let has_panel = has_tools || model.lesson.is_some() || model.room.is_some() || ui.layout == Layout::Show;
+    let has_settings = player.branch().simulated().is_some() && ui.layout == Layout::Full;
+    let has_panel = has_tools
+        || has_settings
+        || model.lesson.is_some()
+        || model.room.is_some()
+        || ui.layout == Layout::Show;
     let is_asking = player.barrier.is_some() && player.is_at_end();
     let is_panel_first = model.hand_in.is_some() || (model.lesson.is_some() && !is_asking);
     let layout = match ui.layout {
@@ -46,6 +51,9 @@ pub fn page(ui: &Ui, player: &Player) -> Html {
                 { room::panel(ui) }
                 if has_tools {
                     { tools::panel(ui, player) }
+                }
+                if has_settings {
+                    { simulator::panel(ui, player) }
                 }
                 if ui.layout != Layout::Show {
                     { glossary::panel() }
@@ -74,7 +82,7 @@ pub fn page(ui: &Ui, player: &Player) -> Html {
 }
 
 fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
-    let (model, is_scene) = (ui.model, player.branch().run().is_some());
+    let (model, has_link) = (ui.model, !matches!(player.branch().source, Source::Recordings(_)));
     let projector = browser::address_in_room("?show", room::student_token(model), link);
     html! {
         <div class="bar">
@@ -93,10 +101,10 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
                         <a href={browser::address(link)} target="_blank">{ "Open in the lab" }</a>
                     } else {
                         <button id="save" onclick={ui.on(|model, _| model.is_exporting = true)}>{ "Save SVG" }</button>
-                        if is_scene {
-                            <CopyButton text={browser::address(link)} what="this scene" label="Copy link" />
+                        if has_link {
+                            <CopyButton text={browser::address(link)} what="this run" label="Copy link" />
                         }
-                        if is_scene || model.room.is_some() {
+                        if has_link || model.room.is_some() {
                             <a href={projector} target="_blank">{ "Projector" }</a>
                         }
                     }
@@ -113,11 +121,7 @@ fn stage(ui: &Ui, player: &Player) -> Html {
         (true, _) => format!("{} s ago", (player.now - step.at) / 1_000_000),
         (false, _) => millis(step.at),
     };
-    let verdict = player
-        .branch()
-        .run()
-        .and_then(|run| run.verdict())
-        .filter(|_| player.step + 1 == player.trace().steps.len());
+    let verdict = player.branch().verdict().filter(|_| player.step + 1 == player.trace().steps.len());
     html! {
         <section id="stage" class={player.branch().run().is_none().then_some("real")} tabindex="0" aria-label="The cluster. Arrow keys step, and Space plays." onkeydown={keys::stage(ui)}>
             if ui.layout != Layout::Full {
@@ -133,7 +137,7 @@ fn stage(ui: &Ui, player: &Player) -> Html {
                     }) }
                 </div>
             }
-            <div class="cluster" style={format!("--rows: {}", player.trace().members.len())}>
+            <div class="cluster" style={format!("--rows: {}", player.rows().len())}>
                 { table::current(ui, player) }
                 <svg class="messages" aria-hidden="true">{ diagram::messages(player, Some(ui)) }</svg>
             </div>

@@ -5,6 +5,7 @@
 
 use crate::Ui;
 use crate::player::Player;
+use crate::room::View;
 use trace::{MemberId, Message, Micros, Process, Trace};
 use yew::prelude::*;
 
@@ -19,7 +20,7 @@ const LABEL_GAP: f64 = 14.0;
 struct Frame {
     now: Micros,
     span: Micros,
-    rows: usize,
+    rows: Vec<MemberId>,
 }
 
 impl Frame {
@@ -28,7 +29,7 @@ impl Frame {
     }
 
     fn y(&self, member: MemberId) -> f64 {
-        (member as f64 + 0.5) * 100.0 / self.rows as f64
+        (self.rows.partition_point(|other| *other < member) as f64 + 0.5) * 100.0 / self.rows.len() as f64
     }
 
     /// Where a message is at a time.
@@ -63,11 +64,15 @@ fn usual_delay(trace: &Trace) -> Micros {
 /// With `ui`, a click on a message that is on its way loses it.
 pub fn messages(player: &Player, ui: Option<&Ui>) -> Html {
     let trace = player.trace();
-    let frame = Frame { now: player.now, span: usual_delay(trace) * DELAYS_SHOWN, rows: trace.members.len() };
-    let is_visible =
-        |(_, message): &(usize, &Message)| message.lost_at.unwrap_or(message.due_at) + frame.span > frame.now;
+    let frame = Frame { now: player.now, span: usual_delay(trace) * DELAYS_SHOWN, rows: player.rows() };
+    let is_visible = |(_, message): &(usize, &Message)| {
+        message.lost_at.unwrap_or(message.due_at) + frame.span > frame.now
+            && [message.from, message.to].iter().all(|end| frame.rows.contains(end))
+    };
     let shown: Vec<(usize, &Message)> =
         player.sent().iter().enumerate().rev().take(MESSAGES_MAX).filter(is_visible).collect();
+    // The live view has only the latest messages, and so does not know when a leader was replaced.
+    let is_live = ui.is_some_and(|ui| ui.model.room == Some(View::Live));
     let received = &player.sentence().received;
     let mut labels: Vec<(MemberId, f64, &Message)> = Vec::new();
     for (_, message) in
@@ -84,7 +89,7 @@ pub fn messages(player: &Player, ui: Option<&Ui>) -> Html {
                 <path d="M0 0 8 4 0 8z" fill="currentColor" stroke="none" />
             </marker>
             <g class="present" color="#ffe680" stroke-width="10">{ line((NOW, 0.0), (NOW, 100.0), None) }</g>
-            { for (0..frame.rows).map(|member| lifeline(player, &frame, member)) }
+            { for frame.rows.iter().map(|member| lifeline(player, &frame, *member, is_live)) }
             { for shown.iter().rev().map(|(number, message)| arrow(player, &frame, message, received.contains(number), ui)) }
             <g fill="currentColor" stroke="#fff" stroke-width="3" paint-order="stroke" class="labels">
                 { for labels.into_iter().map(|(row, x, message)| html! {
@@ -98,13 +103,13 @@ pub fn messages(player: &Player, ui: Option<&Ui>) -> Html {
 }
 
 /// Thick while the member leads, and dotted while it does not run.
-fn lifeline(player: &Player, frame: &Frame, member: MemberId) -> Html {
+fn lifeline(player: &Player, frame: &Frame, member: MemberId, is_live: bool) -> Html {
     let (trace, start) = (player.trace(), frame.now.saturating_sub(frame.span));
     let look = |step: usize| {
         let state = trace.members[member].state_after(step);
         (state.leads(), state.process == Process::Running)
     };
-    let first = trace.step_at(start).min(player.step);
+    let first = if is_live { player.step } else { trace.step_at(start).min(player.step) };
     let mut changes = vec![(0.0, look(first))];
     for step in (first + 1..=player.step).filter(|step| look(*step) != look(step - 1)) {
         changes.push((frame.x(trace.steps[step].at), look(step)));

@@ -20,7 +20,7 @@ fn text(x: usize, y: usize, size: usize, content: String) -> Html {
 
 pub fn picture(player: &Player) -> Html {
     let (trace, step) = (player.trace(), player.sentence());
-    let (rows, columns) = (trace.members.len() * ROW, table::columns(trace, player.step));
+    let (rows, columns) = (player.rows().len() * ROW, table::columns(trace, player.step));
     let mut lines = vec![millis(step.at) + ":"];
     for word in step.text.split(' ') {
         match lines.last_mut().filter(|line| line.len() + word.len() < LINE_CHARS) {
@@ -30,8 +30,8 @@ pub fn picture(player: &Player) -> Html {
     }
     let height = TOP + rows + 24 * lines.len() + 24;
     let left = |index: u64| LOGS + (index - columns.start) as usize * ENTRY;
-    let row = |member: usize| {
-        let (state, top) = (player.state(member), TOP + member * ROW);
+    let row = |(row, member): (usize, usize)| {
+        let (state, top) = (player.state(member), TOP + row * ROW);
         let entries = columns.clone().filter_map(|index| state.entry(index)).map(|entry| {
             let (x, is_committed) = (left(entry.index), entry.index <= state.commit);
             html! {
@@ -57,7 +57,7 @@ pub fn picture(player: &Player) -> Html {
             font-family="sans-serif" fill="#17202c">
             <rect width="100%" height="100%" fill="#fff" />
             { for columns.clone().map(|index| text(left(index) + 6, TOP - 4, 12, index.to_string())) }
-            { for (0..trace.members.len()).map(row) }
+            { for player.rows().into_iter().enumerate().map(row) }
             <svg x={MESSAGES.to_string()} y={TOP.to_string()} width={(LOGS - MESSAGES - 16).to_string()} height={rows.to_string()}>
                 { diagram::messages(player, None) }
             </svg>

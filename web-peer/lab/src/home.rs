@@ -3,7 +3,8 @@
 use crate::model::{Model, scene_of};
 use crate::{App, Change, Ui};
 use lab::lessons::LESSONS;
-use lab::rules::RULES;
+use lab::rules::{RULES, Rule};
+use lab::simulated::Settings;
 use trace::recordings::{self, Loader, Recording};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, HtmlInputElement};
@@ -46,10 +47,14 @@ pub fn page(ui: &Ui) -> Html {
             <p><a class="button primary" href={crate::browser::href("servers.5")}>{ "Start with five servers" }</a></p>
             <h2>{ "Break a rule" }</h2>
             <p>{ "Each scene puts one bug into the servers, and plays until a checker finds the damage." }</p>
+            <ul class="bugs">{ for RULES.iter().filter_map(|rule| Some(bug(rule, &scene_of(&rule.broken_scene()?).link()))) }</ul>
+            <h2>{ "Beyond Raft" }</h2>
+            <p>
+                { "These rules protect texts, disks and rooms. Their bugs show up in " }
+                <a href={crate::browser::href(&Settings::default().link())}>{ "the simulator" }</a>{ ", which hits a busy cluster with random faults." }
+            </p>
             <ul class="bugs">
-                { for RULES.iter().map(|rule| html! {
-                    <li><a href={crate::browser::href(&scene_of(&rule.broken_scene()).link())}>{ rule.bug }</a></li>
-                }) }
+                { for RULES.iter().filter(|rule| rule.scene.is_none()).map(|rule| bug(rule, &Settings { rule: Some(rule), ..Settings::default() }.link())) }
             </ul>
             <h2>{ "Recordings" }</h2>
             <p>
@@ -61,6 +66,10 @@ pub fn page(ui: &Ui) -> Html {
             <p role="alert" id="error" class="warning">{ ui.model.error.clone() }</p>
         </main>
     }
+}
+
+fn bug(rule: &Rule, link: &str) -> Html {
+    html! { <li><a href={crate::browser::href(link)}>{ rule.bug }</a></li> }
 }
 
 async fn open(files: Vec<File>, scope: Scope<App>) {

@@ -1,4 +1,4 @@
-//! The lab's page: a player for scenes and recordings. It runs no member. On the page of a room, it also shows that room.
+//! The lab's page: a player for scenes, simulator runs and recordings. It runs no member. On the page of a room, it also shows that room.
 //!
 //! [`model::Model`] holds the runs and the position in them. The other modules draw it, and change it with [`Ui::on`].
 
@@ -14,6 +14,7 @@ mod model;
 mod player;
 mod relay;
 mod room;
+mod simulator;
 mod table;
 mod tools;
 
@@ -77,11 +78,9 @@ impl Component for App {
         let on_navigation = Closure::<dyn Fn()>::new(move || scope.send_message(open()));
         browser::window().set_onhashchange(Some(on_navigation.as_ref().unchecked_ref()));
         let mut model = Model::open(&browser::fragment());
-        if let (Some(player), Some(micros)) = (&mut model.player, browser::linked_moment()) {
-            // Times are shown without their fractions.
-            let step =
-                player.trace().step_at(if micros % 1_000 == 0 { micros.saturating_add(999) } else { micros });
-            player.seek(micros.max(player.trace().steps[step].at));
+        if let Some(micros) = browser::linked_moment() {
+            model.navigate(|player| player.seek_linked(micros));
+            model.task.iter_mut().for_each(|task| task.moment = Some(micros));
         }
         let wanted = Rc::new(RefCell::new(model.wanted()));
         if relay::room().is_some() {
@@ -127,6 +126,8 @@ impl Component for App {
                 }
                 if let Some(player) = &self.model.player {
                     { controls::page(&ui, player) }
+                } else if self.model.title == model::SIMULATOR {
+                    { simulator::waiting(&ui) }
                 } else {
                     { home::page(&ui) }
                 }
@@ -136,6 +137,7 @@ impl Component for App {
 
     fn rendered(&mut self, context: &Context<App>, _: bool) {
         browser::set_title(&self.model.title);
+        self.model.task.iter().for_each(|task| task.start(context.link()));
         // An embedded lab must not take the focus from the page around it.
         if let Some(id) =
             self.model.focus.take().filter(|_| self.layout != Layout::Embed || browser::has_focus())

@@ -1,8 +1,10 @@
 //! The state of the page, and how a link opens.
 
 use crate::player::{Branch, Player, Source};
+use crate::simulator::Task;
 use crate::{relay, room};
 use lab::lessons::{LESSONS, Lesson};
+use lab::simulated::Settings;
 use lab::{Run, Scene};
 use std::collections::BTreeSet;
 use trace::room::Report;
@@ -10,6 +12,8 @@ use trace::{MemberId, Trace};
 
 /// Stands for open recordings in the address. They have no link, because they never leave the device.
 const RECORDINGS: &str = "recordings";
+
+pub const SIMULATOR: &str = "The simulator";
 
 #[derive(Default)]
 pub struct Model {
@@ -31,7 +35,9 @@ pub struct Model {
     /// The text in the editor, if it is not that of the current run.
     pub draft: Option<String>,
     pub error: Option<String>,
-    /// The progress of opening recordings.
+    /// The simulator's run that is being computed.
+    pub task: Option<Task>,
+    /// The progress of that, or of opening recordings.
     pub loading: Option<String>,
     pub shows_text: bool,
     pub is_exporting: bool,
@@ -86,6 +92,18 @@ impl Model {
         if ["", RECORDINGS, room::LINK].contains(&fragment) {
             return Model::titled("Lab");
         }
+        match Settings::of_link(fragment) {
+            Some(Ok(settings)) => {
+                return Model { task: Some(Task::new(settings)), ..Model::titled(SIMULATOR) };
+            }
+            Some(Err(error)) => {
+                return Model {
+                    error: Some(format!("This link has a mistake in {error}.")),
+                    ..Model::titled(SIMULATOR)
+                };
+            }
+            None => {}
+        }
         let scene = match Scene::of_link(fragment) {
             Ok(scene) => scene,
             Err(error) => {
@@ -134,7 +152,9 @@ impl Model {
             (_, Some(run)) if run.scene().lines().is_empty() => "servers.5".to_owned(),
             (_, Some(run)) => run.scene().link(),
             (_, None) if self.room.is_some() => room::LINK.to_owned(),
-            (_, None) => RECORDINGS.to_owned(),
+            (_, None) => {
+                branch.simulated().map_or(RECORDINGS.to_owned(), |simulated| simulated.settings.link())
+            }
         })
     }
 
@@ -172,7 +192,7 @@ impl Model {
         }
     }
 
-    /// Lessons can be changed once their question is answered, and recordings never.
+    /// Lessons can be changed once their question is answered, and recordings and the simulator's runs never.
     pub fn can_act(&self) -> bool {
         self.player.as_ref().is_some_and(|player| player.barrier.is_none() && player.branch().run().is_some())
     }

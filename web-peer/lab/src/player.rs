@@ -1,7 +1,8 @@
 //! The runs that are open, and the position in them. Moving only changes numbers: no node runs again.
 
-use lab::{MILLIS_MAX, Run, Scene, SceneError};
-use trace::{Message, Micros, State, Step, Trace, Weight};
+use lab::simulated::Simulated;
+use lab::{MILLIS_MAX, Run, Scene, SceneError, Verdict};
+use trace::{MemberId, Message, Micros, State, Step, Trace, Weight};
 
 /// How much longer a run gets when the user reaches its end.
 const EXTENSION_MILLIS: u64 = 3_000;
@@ -10,6 +11,7 @@ const BRANCHES_MAX: usize = 6;
 
 pub enum Source {
     Scene(Box<Run>),
+    Simulator(Simulated),
     Recordings(Trace),
 }
 
@@ -56,9 +58,21 @@ impl Branch {
         if let Source::Scene(run) = &self.source { Some(run) } else { None }
     }
 
+    pub fn simulated(&self) -> Option<&Simulated> {
+        if let Source::Simulator(simulated) = &self.source { Some(simulated) } else { None }
+    }
+
+    /// The violation that ended the run. It is the last step.
+    pub fn verdict(&self) -> Option<&Verdict> {
+        self.run()
+            .and_then(Run::verdict)
+            .or(self.simulated().and_then(|simulated| simulated.verdict.as_ref()))
+    }
+
     pub fn trace(&self) -> &Trace {
         match &self.source {
             Source::Scene(run) => run.trace(),
+            Source::Simulator(simulated) => &simulated.trace,
             Source::Recordings(trace) => trace,
         }
     }
@@ -80,7 +94,11 @@ impl Player {
 
     /// The run with which the current one is compared.
     pub fn parent(&self) -> Option<&Branch> {
-        self.branches[..self.current].iter().find(|branch| branch.number == self.branch().parent)
+        let world =
+            |branch: &Branch| branch.simulated().map(|it| (it.settings.seed, it.settings.several_relays));
+        let parent =
+            self.branches[..self.current].iter().find(|branch| branch.number == self.branch().parent);
+        parent.filter(|parent| world(parent) == world(self.branch()))
     }
 
     pub fn trace(&self) -> &Trace {
@@ -89,6 +107,11 @@ impl Player {
 
     pub fn state(&self, member: usize) -> &State {
         self.trace().members[member].state_after(self.step)
+    }
+
+    /// The members that have a row.
+    pub fn rows(&self) -> Vec<MemberId> {
+        self.trace().present(self.step)
     }
 
     pub fn sentence(&self) -> &Step {
@@ -131,6 +154,16 @@ impl Player {
     pub fn seek(&mut self, at: Micros) {
         let now = at.min(self.end());
         self.settle(self.trace().step_at(now).min(self.last_step()), now);
+    }
+
+    /// Goes to the time in a link. Times are shown without their fractions, so a whole millisecond includes its steps.
+    pub fn seek_linked(&mut self, micros: Micros) {
+        let step = self.trace().step_at(if micros.is_multiple_of(1_000) {
+            micros.saturating_add(999)
+        } else {
+            micros
+        });
+        self.seek(micros.max(self.trace().steps[step].at));
     }
 
     /// Like [`Player::go`], but the sentence is that of the last step that was not routine.

@@ -15,7 +15,7 @@ pub fn columns(trace: &Trace, step: usize) -> Range<u64> {
             .members
             .iter()
             .map(move |member| member.state_after(step))
-            .filter(|it| it.process != Process::Unknown)
+            .filter(|it| !matches!(it.process, Process::Unknown | Process::Absent))
     };
     // In a room, the first entry that the relay saw may come after the start.
     let oldest = known(step).filter_map(|state| state.log.first()).map(|entry| entry.index).min();
@@ -38,6 +38,7 @@ pub fn role(trace: &Trace, state: &State) -> String {
         Process::Running => format!("{role}, term {}", state.term),
         Process::Frozen => format!("frozen; {role}, term {}", state.term),
         Process::Crashed => format!("down, term {}", state.term),
+        Process::Absent => "has left".to_owned(),
         Process::Unknown => "state unknown".to_owned(),
     }
 }
@@ -96,7 +97,7 @@ pub fn current(ui: &Ui, player: &Player) -> Html {
     html! {
         <table id="logs" aria-label="Servers and their logs">
             <thead><tr><th scope="col">{ if player.branch().run().is_some() { "Server" } else { "Member" } }</th><th class="lane" aria-hidden="true">{ "Messages; time runs to the right" }</th>{ head(&columns) }</tr></thead>
-            <tbody>{ for (0..trace.members.len()).map(row) }</tbody>
+            <tbody>{ for player.rows().into_iter().map(row) }</tbody>
         </table>
     }
 }
@@ -108,7 +109,7 @@ pub fn other(trace: &Trace, step: usize) -> Html {
         <table aria-label="Servers and their logs in the other run">
             <thead><tr><th scope="col">{ "Server" }</th>{ head(&columns) }</tr></thead>
             <tbody>
-                { for trace.members.iter().map(|member| (member, member.state_after(step))).map(|(member, state)| html! {
+                { for trace.present(step).into_iter().map(|member| (&trace.members[member], trace.members[member].state_after(step))).map(|(member, state)| html! {
                     <tr>
                         <th scope="row"><b>{ member.name.clone() }</b>{ " " }{ role(trace, state) }{ " " }<span class="warning">{ faults(trace, state) }</span></th>
                         { for columns.clone().map(|index| html! { <td>{ entry(state, state, index, None) }</td> }) }
@@ -130,7 +131,9 @@ fn head(columns: &Range<u64>) -> Html {
 
 fn entry(state: &State, before: &State, index: u64, inspect: Option<(&str, Callback<MouseEvent>)>) -> Html {
     let is_same = |old: &&Entry| state.entry(index).is_some_and(|entry| entry.term == old.term);
-    let removed = before.entry(index).filter(|old| !is_same(old) && state.process != Process::Unknown);
+    let removed = before
+        .entry(index)
+        .filter(|old| !is_same(old) && !matches!(state.process, Process::Unknown | Process::Absent));
     let removed =
         removed.map(|old| html! { <del><span class="unseen">{ "removed " }</span>{ label(old) }</del> });
     let Some(entry) = state.entry(index) else {

@@ -1,9 +1,11 @@
 //! The panel with which the user changes a run: actions at the current time, rules and switches, and the scene's text.
 
 use crate::controls::millis;
+use crate::model::Model;
 use crate::player::Player;
-use crate::{Ui, keys, lesson};
-use lab::rules::RULES;
+use crate::{Ui, browser, keys, lesson};
+use lab::rules::{RULES, Rule};
+use lab::simulated::Settings;
 use lab::{Run, Scene};
 use std::collections::BTreeSet;
 use trace::{MemberId, Process};
@@ -74,7 +76,7 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
         <>
             { actions(ui, player) }
             <p role="alert" id="error" class="warning">{ ui.model.error.clone() }</p>
-            { rules(ui, run) }
+            { rules(ui, player, run) }
             { editor(ui, run) }
             <details>
                 <summary>{ "Keyboard" }</summary>
@@ -150,13 +152,52 @@ fn is_on(scene: &Scene, name: &str, default: bool) -> bool {
     last.map_or(default, |switch| switch == "on ")
 }
 
-fn rules(ui: &Ui, run: &Run) -> Html {
-    let choose = ui.on(|model, event: Event| {
-        match event.target_unchecked_into::<HtmlSelectElement>().value().as_str() {
-            "" => model.set("All rules intact", "break ", ""),
-            name => model.set(&format!("break {name}"), "break ", &format!("break {name}")),
-        }
+pub fn rule_choice(
+    ui: &Ui,
+    rules: impl Iterator<Item = &'static Rule>,
+    broken: Option<&Rule>,
+    choose: impl Fn(&mut Model, Option<&'static Rule>) + Clone + 'static,
+) -> Html {
+    let onchange = ui.on(move |model, event: Event| {
+        let name = event.target_unchecked_into::<HtmlSelectElement>().value();
+        choose(model, RULES.iter().find(|rule| rule.name == name));
+        model.focus = Some("rule");
     });
+    html! {
+        <>
+            <h2><label for="rule">{ "Break a rule" }</label></h2>
+            // The key replaces the element, whose own selection would otherwise outlast a change of run.
+            <div><select id="rule" key={broken.map_or("", |rule| rule.name)} {onchange}>
+                <option value="" selected={broken.is_none()}>{ "None" }</option>
+                { for rules.map(|rule| html! { <option value={rule.name} selected={broken == Some(rule)}>{ rule.bug }</option> }) }
+            </select></div>
+        </>
+    }
+}
+
+/// What the checkers have found in the current run.
+pub fn checker(ui: &Ui, player: &Player) -> Html {
+    let branch = player.branch();
+    let has_stale_read =
+        branch.run().is_some_and(|run| run.scene().lines().iter().any(|line| line.ends_with(" stale")));
+    html! {
+        <p id="checker" role="status">
+            if let Some(verdict) = branch.verdict() {
+                { format!("The checker finds a violation of {} at {}. ", verdict.property.name, millis(branch.end())) }
+                <button class="link" onclick={ui.on(|model, _| model.navigate(|player| player.go(usize::MAX)))}>{ "Go there" }</button>
+            } else {
+                <span class="quiet">{ "The checkers have found nothing wrong in this run." }{ has_stale_read.then_some(" They ignore stale reads, which may return old values.") }</span>
+            }
+        </p>
+    }
+}
+
+fn rules(ui: &Ui, player: &Player, run: &Run) -> Html {
+    let choose =
+        |model: &mut Model, rule: Option<&Rule>| match rule.map(|rule| format!("break {}", rule.name)) {
+            None => model.set("All rules intact", "break ", ""),
+            Some(line) => model.set(&line, "break ", &line),
+        };
     let switch = |(name, default, label): (&'static str, bool, &'static str)| {
         let onchange = ui.on(move |model, event: Event| {
             let (new, old) = if event.target_unchecked_into::<HtmlInputElement>().checked() {
@@ -169,24 +210,11 @@ fn rules(ui: &Ui, run: &Run) -> Html {
         });
         html! { <label><input type="checkbox" {name} checked={is_on(run.scene(), name, default)} {onchange} />{ format!("{label} ({name})") }</label> }
     };
-    let (broken, has_stale_read) =
-        (run.scene().rule(), run.scene().lines().iter().any(|line| line.ends_with(" stale")));
     html! {
         <>
-            <h2><label for="rule">{ "Break a rule" }</label></h2>
-            // The key replaces the element, whose own selection would otherwise outlast a change of run.
-            <div><select id="rule" key={broken.map_or("", |rule| rule.name)} onchange={choose}>
-                <option value="" selected={broken.is_none()}>{ "None" }</option>
-                { for RULES.iter().map(|rule| html! { <option value={rule.name} selected={broken == Some(rule)}>{ rule.bug }</option> }) }
-            </select></div>
-            <p id="checker" role="status">
-                if let Some(verdict) = run.verdict() {
-                    { format!("The checker finds a violation of {} at {}. ", verdict.property.name, millis(run.trace().steps.last().map_or(0, |it| it.at))) }
-                    <button class="link" onclick={ui.on(|model, _| model.navigate(|player| player.go(usize::MAX)))}>{ "Go there" }</button>
-                } else {
-                    <span class="quiet">{ "The checkers have found nothing wrong in this run." }{ has_stale_read.then_some(" They ignore stale reads, which may return old values.") }</span>
-                }
-            </p>
+            { rule_choice(ui, RULES.iter().filter(|rule| rule.scene.is_some()), run.scene().rule(), choose) }
+            { checker(ui, player) }
+            <p class="quiet">{ "Rules about texts, disks and relays need " }<a href={browser::href(&Settings::default().link())}>{ "the simulator" }</a>{ "." }</p>
             <details id="switches"><summary>{ "Switches" }</summary><div class="ticks">{ for SWITCHES.map(switch) }</div></details>
         </>
     }

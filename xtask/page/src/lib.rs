@@ -15,13 +15,13 @@ use wasm_bindgen_cli_support::Bindgen;
 /// Writes the page into `out`, and the lab into its folder `lab`. Reads the compiled modules from `modules`, and everything else
 /// from the current directory.
 pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
-    let page = Site { modules, sources: Path::new(""), out, base: "/", is_split: true };
+    let page = Site { modules, sources: Path::new(""), out, base: "/", split_suffix: "_split" };
     let lab = Site {
         modules,
         sources: Path::new("web-peer/lab"),
         out: &out.join("lab"),
         base: "/lab/",
-        is_split: false,
+        split_suffix: "",
     };
     let index = std::thread::scope(|scope| {
         let lab = scope.spawn(|| anyhow::Ok(std::fs::write(lab.out.join("index.html"), lab.build()?)?));
@@ -38,8 +38,9 @@ struct Site<'a> {
     out: &'a Path,
     /// The URL of `out`.
     base: &'a str,
-    /// Whether a release splits the application into parts.
-    is_split: bool,
+    /// What follows the application's name in the name of the module that a release splits.
+    #[cfg_attr(not(feature = "release"), expect(dead_code))]
+    split_suffix: &'a str,
 }
 
 impl Site<'_> {
@@ -89,20 +90,18 @@ impl Site<'_> {
     }
 
     /// Writes the application, and returns the elements that start it.
+    #[cfg(not(feature = "release"))]
     fn application(&self, binary: &str) -> anyhow::Result<Vec<String>> {
-        if self.is_split {
-            #[cfg(feature = "release")]
-            return self.application_in_parts(binary);
-        }
         let module = self.modules.join(format!("{binary}.wasm"));
         let name = format!("{binary}-{}", hash(&read(&module)?));
         bind(&module, &name, self.out, as_application)?;
         Ok(index::start_of(&format!("{}{name}", self.base)))
     }
 
+    /// Writes the application in parts, and returns the elements that start it.
     #[cfg(feature = "release")]
-    fn application_in_parts(&self, binary: &str) -> anyhow::Result<Vec<String>> {
-        let module = read(&self.modules.join(format!("{binary}_split.wasm")))?;
+    fn application(&self, binary: &str) -> anyhow::Result<Vec<String>> {
+        let module = read(&self.modules.join(format!("{binary}{}.wasm", self.split_suffix)))?;
         let (name, scratch) = (format!("{binary}-{}", hash(&module)), tempfile::tempdir()?);
         let main = split::split(&module, &name, scratch.path(), self.out)?;
         // The parts import the main module's table and globals.

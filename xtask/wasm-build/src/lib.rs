@@ -22,7 +22,7 @@ const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 /// Debian 12 uses the first name, later releases the second.
 const LINKERS: [&str; 2] = ["wasm-ld-14", "wasm-ld"];
-const PAGE_SOURCES: [&str; 10] = [
+const PAGE_SOURCES: [&str; 11] = [
     ".cargo",
     "Cargo.lock",
     "Cargo.toml",
@@ -30,6 +30,7 @@ const PAGE_SOURCES: [&str; 10] = [
     "proofs/lab",
     "proofs/linearizability",
     "proofs/simulation",
+    "proofs/simulator",
     "shared",
     "web-peer",
     "xtask/page",
@@ -115,12 +116,16 @@ impl WasmTarget {
 /// These must be two calls: cargo unifies features, and only the lab may have `mutations`. The second selects `web-peer` too, so
 /// that the dependencies keep their features and are not compiled again.
 pub fn build_modules(profile: &str) -> [Vec<&str>; 2] {
-    let application = if profile == RELEASE_PROFILE { "app_split" } else { "app" };
+    let (application, features) = if profile == RELEASE_PROFILE {
+        ("app_split", "--features=web-lab/split")
+    } else {
+        ("app", "--features=")
+    };
     let binaries = [application].into_iter().chain(WORKERS).flat_map(|binary| ["--bin", binary]);
     let build = ["build", "--locked", "--package", "web-peer", "--target", WASM_TARGET, "--profile", profile];
     [
         build.into_iter().chain(binaries).collect(),
-        [&build[..], &["--package", "web-lab", "--bin", "lab"]].concat(),
+        [&build[..], &["--package", "web-lab", "--bin", "lab", features]].concat(),
     ]
 }
 

@@ -4,6 +4,7 @@ mod language;
 mod lessons;
 mod properties;
 mod recordings;
+mod simulated;
 
 use lab::{Run, Scene};
 

@@ -301,6 +301,7 @@ impl Clients {
                 *watched = next;
             }
             Ok(Reply::KeyEventsMissed { version }) => *watched = version.max(*watched),
+            Err(error) => return Err(format!("a watch was refused, because {}", error.message)),
             other => return Err(format!("unexpected reply {other:?} to a watch")),
         }
         Ok(())

@@ -8,18 +8,24 @@ use base::ids::NodeId;
 use base::time::Duration;
 use node::Input;
 use node::program::{Level, Program};
-use node::wire::session::Profile;
+use node::wire::session::{Kind, Profile};
 use simulation::Scenario;
 use simulation::checker::Violation;
+use simulation::member::Member;
+use trace::Process;
 
 impl World {
     pub(super) fn dispatch(&mut self, due: Due) -> Result<(), Violation> {
         match due {
-            Due::Frame { to, connection, from, frame_id, frame }
+            Due::Frame { to, connection, from, frame_id, frame, message }
                 if frame_id.is_none_or(|frame_id| self.network.arrives(from, frame_id))
                     && self.network.connection_of(to) == Some(connection) =>
             {
-                self.handle(to, Input::frame(from, frame))
+                self.handle_message(to, Input::frame(from, frame), message)
+            }
+            Due::Frame { message, .. } => {
+                self.trace_loss(message);
+                Ok(())
             }
             Due::Notification { to, connection, news }
                 if self.network.connection_of(to) == Some(connection) =>
@@ -68,6 +74,13 @@ impl World {
             false => Program::this(),
         };
         member.profile = Profile { program, level: Level::FIRST, ..member.profile.clone() };
+        let event = if member.boot == 0 {
+            format!("starts as {}", description(member))
+        } else {
+            "restarts".to_owned()
+        };
+        self.note(node, "start", || event);
+        self.trace_process(node, Process::Running);
         self.engine.start(node)?;
         let Some(member) = self.engine.members.get_mut(&node) else { return Ok(()) };
         if let Some(process) = &member.process {
@@ -76,7 +89,6 @@ impl World {
         }
         let boot = member.boot;
         self.relays.start_client(node, member.host, self.engine.now);
-        self.note(node, || "starts".to_owned());
         self.handle(node, Input::Deadline)?;
         self.engine.plan(self.engine.now + Duration::from_millis(1), Due::Connect { node, boot });
         Ok(())
@@ -122,4 +134,15 @@ impl World {
         let Call { node, input } = call;
         self.engine.plan_input(self.engine.now + Duration::from_micros(100), node, input);
     }
+}
+
+fn description(member: &Member) -> String {
+    let kind = if member.profile.kind == Kind::Server { "a server" } else { "a tab" };
+    let traits = [
+        (!member.profile.durable).then(|| " without a disk".to_owned()),
+        member.host.map(|relay| format!(" on the machine of relay {relay}")),
+        member.is_guest().then(|| ", by invitation".to_owned()),
+        (member.profile.program != Program::this()).then(|| ", with an older program".to_owned()),
+    ];
+    std::iter::once(kind.to_owned()).chain(traits.into_iter().flatten()).collect()
 }

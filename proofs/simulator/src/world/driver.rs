@@ -47,31 +47,7 @@ impl Scenario for World {
     }
 
     fn handle(&mut self, node: NodeId, input: Input) -> Result<(), Violation> {
-        if self.engine.process(node).is_none() {
-            return Ok(());
-        }
-        let mut told = self.transcript.hears(node, &input);
-        let Some((ready, seen)) = self.engine.step(node, input) else { return Ok(()) };
-        self.transcript.does(node, &ready, &mut told);
-        self.transcript.stands(self.engine.now, node, &seen, told);
-        let acknowledges =
-            ready.replies.iter().any(|(id, result)| result.is_ok() && !lifecycle::is_stop_request(*id));
-        self.carry_out(node, ready, &seen)?;
-        let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
-        let Some(process) = &member.process else { return Ok(()) };
-        self.memory.check(&seen.raft.membership)?;
-        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.state().is_unused()) {
-            if !self.relays.reserved.contains(&cluster) {
-                return Err(Violation::Unreserved { node });
-            }
-            if acknowledges && *self.acknowledging.get_or_insert(cluster) != cluster {
-                return Err(Violation::TwoClusters { cluster });
-            }
-        }
-        let after = RaftState::of(&seen);
-        let before = self.raft_states.insert(node, after).unwrap_or(after);
-        self.strike(node, before, after);
-        Ok(())
+        self.handle_message(node, input, None)
     }
 
     fn route(&mut self, from: NodeId, Outgoing { to, class, frame }: Outgoing) {
@@ -110,13 +86,49 @@ impl Scenario for World {
 
     fn disk_failed(&mut self, node: NodeId, error: &StorageError) {
         self.faults += 1;
-        self.note(node, || format!("stops: {error}"));
+        self.note(node, "disk error", || format!("cannot write its log: {error}"));
         let down = self.engine.rng.between(Duration::from_millis(5), Duration::from_secs(1));
         self.crash(node, down);
     }
 }
 
 impl World {
+    /// `message` is the index of the input's frame in the trace.
+    pub(super) fn handle_message(
+        &mut self,
+        node: NodeId,
+        input: Input,
+        message: Option<usize>,
+    ) -> Result<(), Violation> {
+        if self.engine.process(node).is_none() {
+            return Ok(());
+        }
+        let mut told = self.transcript.hears(node, &input);
+        self.trace_input(node, &input);
+        let Some((ready, seen)) = self.engine.step(node, input) else { return Ok(()) };
+        self.trace_output(node, &ready, message);
+        self.transcript.does(node, &ready, &mut told);
+        self.transcript.stands(self.engine.now, node, &seen, told);
+        let acknowledges =
+            ready.replies.iter().any(|(id, result)| result.is_ok() && !lifecycle::is_stop_request(*id));
+        self.carry_out(node, ready, &seen)?;
+        let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
+        let Some(process) = &member.process else { return Ok(()) };
+        self.memory.check(&seen.raft.membership)?;
+        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.state().is_unused()) {
+            if !self.relays.reserved.contains(&cluster) {
+                return Err(Violation::Unreserved { node });
+            }
+            if acknowledges && *self.acknowledging.get_or_insert(cluster) != cluster {
+                return Err(Violation::TwoClusters { cluster });
+            }
+        }
+        let after = RaftState::of(&seen);
+        let before = self.raft_states.insert(node, after).unwrap_or(after);
+        self.strike(node, before, after);
+        Ok(())
+    }
+
     pub(super) fn task_done(&mut self, node: NodeId, task: ComputeTask) -> Result<(), Violation> {
         let now = self.engine.now;
         let Some(member) = self.engine.members.get_mut(&node) else { return Ok(()) };
@@ -125,10 +137,14 @@ impl World {
         let is_full = member.full_until > self.engine.now;
         let mut desk = TaskBlocks { disk: &mut member.disk, verify: self.engine.verifies_reads, is_full };
         let (function, inputs, clock) = (&task.function, &task.inputs, || now);
-        let result = match self.faulty.counter_of(node) {
+        let lie = self.faulty.counter_of(node);
+        let result = match lie {
             None => compute::run(function, inputs, &mut desk, &clock),
             Some(lie) => lie.run(function, inputs, &mut desk, &clock),
         };
+        if lie.is_some() {
+            self.note(node, "faulty", || "finishes a task with its faulty counter".to_owned());
+        }
         self.handle(node, Input::Computed { ticket: task.ticket, result })
     }
 }

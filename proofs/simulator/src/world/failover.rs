@@ -34,7 +34,6 @@ impl World {
             return Ok(None);
         }
         let since = self.engine.now;
-        self.transcript.line(since, || format!("-- the leader's relay, {relay}, is killed"));
         self.kill_relay(relay, Duration::from_secs(60), false);
         while let Some(due) = self.engine.advance() {
             self.happen(due)?;

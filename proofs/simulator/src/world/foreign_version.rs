@@ -10,6 +10,7 @@ use node::wire::PEER_VERSION;
 use node::wire::session::{Claim, Class, Frame, Kind, Profile};
 use simulation::Scenario;
 use simulation::checker::Violation;
+use trace::Process;
 
 impl World {
     pub(super) fn foreign_joins(&mut self) {
@@ -18,7 +19,11 @@ impl World {
             return;
         }
         let node = NodeId::random(&mut self.engine.rng);
-        self.transcript.meet(node, &Profile::new(self.transcript.next_name(), Kind::Tab));
+        self.meet(node, &Profile::new(self.transcript.next_name(), Kind::Tab));
+        self.note(node, "foreign", || {
+            "connects with an unknown version, and sends messages that nobody can read".to_owned()
+        });
+        self.trace_process(node, Process::Unknown);
         self.relays.start_client(node, None, self.engine.now);
         self.foreign = Some(node);
         self.engine.plan(self.engine.now, Due::Foreign);

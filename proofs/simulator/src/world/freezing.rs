@@ -7,6 +7,7 @@ use base::time::Duration;
 use node::Input;
 use simulation::Scenario;
 use simulation::checker::Violation;
+use trace::Process;
 
 impl World {
     /// A second freeze may make a sleep longer, never shorter.
@@ -20,6 +21,8 @@ impl World {
         self.engine.frozen.entry(node).or_default();
         sleep.until = sleep.until.max(until);
         self.engine.plan(until, Due::Thaw { node });
+        self.note(node, "freeze", || "freezes".to_owned());
+        self.amend(node, |state| state.process = Process::Frozen);
     }
 
     pub(super) fn thaw(&mut self, node: NodeId) -> Result<(), Violation> {
@@ -28,6 +31,8 @@ impl World {
         }
         let Some(sleep) = self.sleepers.remove(&node) else { return Ok(()) };
         let deferred = self.engine.frozen.remove(&node).unwrap_or_default();
+        self.note(node, "thaw", || "resumes".to_owned());
+        self.amend(node, |state| state.process = Process::Running);
         let slept = self.engine.now.since(sleep.since);
         let process = self.engine.members.get_mut(&node).and_then(|member| member.process.as_mut());
         if let Some(process) = process.filter(|_| sleep.stops_clock) {

@@ -10,7 +10,9 @@ use base::limits;
 use base::time::Duration;
 use node::wire::session::Kind;
 use node::{BlockName, Input};
+use simulation::disk;
 use simulation::member::Member;
+use trace::Process;
 
 /// More than this many members would only make runs slow.
 const MEMBERS_MAX: usize = 7;
@@ -20,11 +22,19 @@ impl World {
     pub(super) fn kill(&mut self, node: NodeId) {
         let Some((member, rng)) = self.engine.kill(node) else { return };
         member.disk.crash(rng);
+        self.trace_process(node, Process::Crashed);
         self.sleepers.remove(&node);
         self.workload.lost(node);
         let turns = self.keys.lost(node, self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
         self.hang_up(node).into_iter().for_each(|seated| self.leave(seated, false));
+    }
+
+    /// The member leaves for good, with its disk.
+    pub(super) fn remove(&mut self, node: NodeId) {
+        self.kill(node);
+        self.trace_process(node, Process::Absent);
+        self.engine.members.remove(&node);
     }
 
     pub(super) fn fault(&mut self) {
@@ -58,18 +68,26 @@ impl World {
             Fault::SetClock { node } => {
                 if let Some(member) = self.engine.members.get_mut(&node) {
                     self.clock_bounds.step(&mut member.clock, &mut self.engine.rng);
+                    self.note(node, "clock", || "has its clock set".to_owned());
                 }
             }
             Fault::Disconnect { node, time } => self.disconnect(node, time),
-            Fault::Partition { group, one_way } => self.partition(&group, one_way),
-            Fault::Cut { from, to } => self.network.cut(from, to),
-            Fault::Heal => self.network.heal(),
-            Fault::Weather(weather) => self.network.weather = weather,
+            Fault::Partition { group, one_way } => {
+                let others: Vec<NodeId> = nodes.into_iter().filter(|node| !group.contains(node)).collect();
+                self.cut(&group, &others, one_way);
+            }
+            Fault::Cut { from, to } => self.cut(&[from], &[to], true),
+            Fault::Heal => self.heal(),
+            Fault::Weather(weather) => {
+                self.network.weather = weather;
+                self.announce("network", || weather.to_string());
+            }
             Fault::Rot { node } => self.rot(node),
             Fault::Full { node, time } => {
                 if let Some(member) = self.engine.members.get_mut(&node) {
                     member.full_until = self.engine.now + time;
                     self.workload.had_full_disks = true;
+                    self.note(node, "full", || format!("has a full disk for {} ms", time.as_millis()));
                 }
             }
             Fault::OldLog { node, down } => self.log_gets_old(node, down),
@@ -80,7 +98,7 @@ impl World {
             Fault::Guests { guests, stay } => self.guests_join(guests, stay),
             Fault::TargetedCrash(crash) => {
                 // Its triggers need a working cluster.
-                self.network.heal();
+                self.heal();
                 self.targeted_crash = Some(crash);
             }
         }
@@ -90,6 +108,7 @@ impl World {
     fn disconnect(&mut self, node: NodeId, time: Duration) {
         // A frozen member may be disconnected already, and would see the second loss after reconnecting.
         let Some(seated) = self.relays.seated(node) else { return };
+        self.note(node, "disconnect", || "loses its connection to the relay".to_owned());
         if self.relays.are_several() && self.relays.rng.below(2) == 0 {
             self.relays.half_open.push((node, seated));
             self.engine.plan(self.engine.now + limits::SILENCE_MAX, Due::Relay(RelayEvent::TimedOut(seated)));
@@ -106,7 +125,7 @@ impl World {
     pub(super) fn strike(&mut self, node: NodeId, before: RaftState, after: RaftState) {
         let Some(crash) = self.targeted_crash.take_if(|crash| crash.strikes(before, after)) else { return };
         self.faults += 1;
-        self.note(node, || format!("dies in an {crash:?}"));
+        self.transcript.line(self.engine.now, || format!("-- {node:?} triggers {crash:?}"));
         let victims =
             if crash.is_power_cut() { self.engine.members.keys().copied().collect() } else { vec![node] };
         for victim in victims {
@@ -119,15 +138,28 @@ impl World {
         self.targeted_crash = crash.next(node, &mut self.engine.rng);
     }
 
-    fn partition(&mut self, group: &[NodeId], one_way: bool) {
-        let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
+    fn cut(&mut self, group: &[NodeId], others: &[NodeId], one_way: bool) {
+        if group.is_empty() || others.is_empty() || group == others {
+            return;
+        }
         for &inside in group {
-            for &outside in nodes.iter().filter(|node| !group.contains(node)) {
+            for &outside in others {
                 self.network.cut(inside, outside);
                 if !one_way {
                     self.network.cut(outside, inside);
                 }
             }
+        }
+        let [group, others] = [group, others].map(|nodes| trace::list(nodes.iter().map(NodeId::to_string)));
+        let back = if one_way { "" } else { ", nor back" };
+        self.announce("cut", || format!("No messages pass from {group} to {others}{back}"));
+        self.trace_cuts();
+    }
+
+    pub(super) fn heal(&mut self) {
+        if self.network.heal() {
+            self.announce("heal", || "The network is back to normal".to_owned());
+            self.trace_cuts();
         }
     }
 
@@ -140,10 +172,11 @@ impl World {
     /// A founder crashed before it notified the relay, and another cluster took the room. As an operator would, this
     /// wipes its disk and adds it as a new member.
     pub(super) fn start_over(&mut self, node: NodeId) {
-        self.note(node, || "belongs to a cluster that was never founded, and starts over".to_owned());
+        self.note(node, "start over", || {
+            "belongs to a cluster that was never founded, and starts over".to_owned()
+        });
         let Some(kind) = self.engine.members.get(&node).map(|member| member.profile.kind) else { return };
-        self.kill(node);
-        self.engine.members.remove(&node);
+        self.remove(node);
         self.newcomer(kind);
     }
 
@@ -155,9 +188,8 @@ impl World {
             return;
         }
         self.lost = Some(node);
-        self.note(node, || "loses its disk".to_owned());
-        self.kill(node);
-        self.engine.members.remove(&node);
+        self.note(node, "lost disk", || "loses its disk".to_owned());
+        self.remove(node);
         self.newcomer(kind);
     }
 
@@ -180,6 +212,7 @@ impl World {
             if let Some(member) = self.engine.members.get_mut(&node) {
                 member.disk.rot(*name, &mut self.engine.rng);
             }
+            self.note(node, "bit rot", || format!("gets a flipped bit in {}", disk::describe(*name)));
         }
     }
 

@@ -35,7 +35,7 @@ impl World {
             reserves: true,
             ..Profile::new(name, kind)
         };
-        self.transcript.meet(id, &profile);
+        self.meet(id, &profile);
         let disk = if durable { self.disks.disk_of(kind) } else { Disk::default() };
         self.engine.members.insert(id, Member::new(id, profile, clock, disk));
         self.engine.plan(self.engine.now + delay, Due::Start { node: id });
@@ -59,11 +59,12 @@ impl World {
         let Some(member) = self.engine.members.get(&node).filter(|member| member.is_up()) else { return };
         let (kind, durable) = (member.profile.kind, member.profile.durable);
         if durable {
+            self.note(node, "crash", || "crashes".to_owned());
             self.kill(node);
             self.engine.plan(self.engine.now + down, Due::Start { node });
         } else if self.memory.is_expendable || self.is_unheard(node) {
-            self.kill(node);
-            self.engine.members.remove(&node);
+            self.note(node, "closed", || "is closed, and loses all that it had in memory".to_owned());
+            self.remove(node);
             self.join_after(down, kind, Eligibility::AtOnce);
         }
     }
@@ -82,10 +83,9 @@ impl World {
     pub(super) fn close_tabs(&mut self) {
         if self.memory.are_closed() {
             let tabs = self.engine.members.keys().copied().filter(|node| self.memory.contains(*node));
-            for tab in tabs.collect::<Vec<NodeId>>() {
-                self.note(tab, || "is closed".to_owned());
-                self.crash(tab, Duration::from_millis(500));
-            }
+            tabs.collect::<Vec<NodeId>>()
+                .into_iter()
+                .for_each(|tab| self.crash(tab, Duration::from_millis(500)));
         }
     }
 
@@ -131,9 +131,8 @@ impl World {
 
     pub(super) fn guests_leave(&mut self) {
         for guest in self.guests() {
-            self.note(guest, || "goes home".to_owned());
-            self.kill(guest);
-            self.engine.members.remove(&guest);
+            self.note(guest, "leave", || "was only invited, and leaves for good".to_owned());
+            self.remove(guest);
         }
     }
 
@@ -169,6 +168,7 @@ impl World {
             };
             let id = RequestId(FIRST_REQUEST + self.stops);
             self.stops += 1;
+            self.note(node, "shutdown", || "begins to shut down".to_owned());
             self.stopping.insert(id, Stop { node, boot, down });
             self.call(Call { node, input: Input::request(id, Request::Leave { returns }) });
             self.engine.plan(self.engine.now + LEAVE_TIMEOUT, Due::Stop(id));

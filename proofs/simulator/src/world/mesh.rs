@@ -126,7 +126,7 @@ impl World {
             let mut broker = Broker::new(relay.config.clone(), relay.disk.clone(), self.engine.now);
             broker.set_address(Some(index.to_string()), None);
             relay.broker = Some(broker);
-            self.transcript.line(self.engine.now, || format!("-- relay {index} starts"));
+            self.announce("relay", || format!("Relay {index} starts"));
         }
     }
 
@@ -290,16 +290,23 @@ impl World {
             // Without --join, an empty relay rightly founds a cluster.
             RelayFault::Empty { relay, down } if self.relays.all_join && !self.relays.has_lost_a_disk => {
                 self.kill_relay(relay, down, false);
+                self.announce("lost disk", || format!("Relay {relay} loses its disk"));
                 self.relays.has_lost_a_disk = true;
                 self.relays.all[relay].disk = Records::default();
                 self.relays.all[relay].config.me = RelayId::random(&mut self.relays.rng);
             }
             RelayFault::Empty { .. } => {}
             RelayFault::Hang { relay, time } => {
+                self.announce("relay hangs", || format!("Relay {relay} hangs for {} ms", time.as_millis()));
                 self.isolate(relay, time);
                 self.hosted_by(relay).into_iter().for_each(|node| self.freeze(node, time, false));
             }
             RelayFault::Cut { from, to, time, one_way } => {
+                if from != to {
+                    self.announce("relay cut", || {
+                        format!("The link from relay {from} to relay {to} stalls for {} ms", time.as_millis())
+                    });
+                }
                 self.stall(from, to, time);
                 self.stall(to, from, if one_way { Duration::ZERO } else { time });
             }
@@ -322,6 +329,7 @@ impl World {
             return;
         }
         (relay.boot, relay.is_saving) = (relay.boot + 1, false);
+        self.announce("relay down", || format!("The machine of relay {index} crashes"));
         self.plan(down, RelayEvent::Start { relay: index });
         self.hosted_by(index).into_iter().for_each(|node| self.crash(node, down));
         // A restarted machine resets the old connections.
@@ -363,6 +371,9 @@ impl World {
 
     fn forge(&mut self, liar: usize, victim: usize) {
         let Some(&End { link, .. }) = self.relays.ends.get(&(liar, victim)) else { return };
+        self.announce("forgery", || {
+            format!("Relay {liar} sends relay {victim} messages in the names of other relays' servers")
+        });
         let hosted =
             self.engine.members.values().filter(|member| member.host.is_some_and(|host| host != liar));
         for (from, to) in hosted.flat_map(|from| self.engine.members.keys().map(|to| (from.id, *to))) {
@@ -393,4 +404,4 @@ impl World {
     }
 }
 
-pub(crate) const SHARED_VOTES: &str = "votes of which no machine has a majority";
+pub(crate) const SHARED_VOTES: &str = "a set of voters in which no machine has a majority";

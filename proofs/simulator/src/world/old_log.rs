@@ -5,6 +5,7 @@ use super::World;
 use base::ids::NodeId;
 use base::time::Duration;
 use raft::{Entry, Index, Payload, Position, Stored};
+use trace::Process;
 
 impl World {
     pub(super) fn log_gets_old(&mut self, node: NodeId, down: Duration) {
@@ -21,11 +22,14 @@ impl World {
             return;
         }
         let kept = Index::new(first.get() + self.engine.rng.below(last.index.get() - first.get()));
-        self.note(node, || format!("has lost its log from behind {kept} to {last}"));
+        self.note(node, "old disk", || {
+            format!("gets an old copy of its disk, without the entries after {kept}")
+        });
         self.engine.durability.forgives_entries(node);
         if let Some(member) = self.engine.members.get_mut(&node) {
             member.disk.edit(|log| log.raft.entries.retain(|entry| entry.index <= kept));
         }
+        self.trace_process(node, Process::Crashed);
     }
 
     /// Whether other members with `last` on disk are a majority of both halves of every possible configuration.

@@ -9,18 +9,21 @@ use node::state_machine::{BlockRef, JobState, State};
 use node::{BlockName, Input};
 use raft::Membership;
 use simulation::checker::Violation;
+use simulation::disk;
 use simulation::member::Member;
 
 impl World {
     pub(super) fn end_trouble(&mut self) -> Result<(), Violation> {
         self.troubled = false;
         self.targeted_crash = None;
-        self.network.heal();
         for member in self.engine.members.values_mut() {
             member.full_until = self.engine.now;
             member.disk.calm();
         }
-        self.transcript.line(self.engine.now, || "-- no more faults".to_owned());
+        self.announce("no faults", || {
+            "The faults end. The cluster now has two minutes to recover".to_owned()
+        });
+        self.heal();
         let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
         for node in nodes {
             let boot = self.engine.boot_of(node);
@@ -41,6 +44,9 @@ impl World {
 
     /// Checks durability with a final power failure.
     pub(super) fn check_disks(&mut self) -> Result<(), Violation> {
+        self.announce("power off", || {
+            "The cluster has recovered. A last power failure tests its disks".to_owned()
+        });
         for member in self.engine.members.values_mut() {
             member.disk.crash(&mut self.engine.rng);
             if let Some(what) = member.disk.lost() {
@@ -84,7 +90,7 @@ impl World {
             .filter_map(|member| Some((member.id, member.process.as_ref()?.node.inspect())))
             .collect();
         if seen.len() < self.engine.members.len() {
-            return Ok(Some("a member".to_owned()));
+            return Ok(Some("the start of all members".to_owned()));
         }
         let Some((leader, top)) = seen.iter().find(|(_, node)| node.raft.is_leader() && node.raft.ready)
         else {
@@ -124,11 +130,11 @@ impl World {
         }
         let lost = |hash: &Hash| !self.is_on_disk(hash);
         if let Some(hash) = self.workload.blocks().find(lost) {
-            return Ok(Some(format!("block {hash} of an acknowledged document")));
+            return Ok(Some(format!("block {hash:?} of an acknowledged document")));
         }
         let rotten = self.engine.members.values().find_map(|member| Some((member.id, member.disk.rotten()?)));
         if let Some((node, name)) = rotten {
-            return Ok(Some(format!("a member that notices that {name:?} is damaged on {node}")));
+            return Ok(Some(format!("the repair of {}, which is damaged on {node}", disk::describe(name))));
         }
         let in_danger = self.in_danger(&top.raft.membership, process.node.state());
         if in_danger.is_none() {
@@ -163,7 +169,7 @@ impl World {
             .filter(|member| holds(member, &block.hash))
             .map(|member| member.id.to_string())
             .collect();
-        Some(format!("copies of block {} on disks: it is on {}", block.hash, holders.join(", ")))
+        Some(format!("enough copies of block {:?} on disks; it is on {}", block.hash, trace::list(holders)))
     }
 }
 

@@ -146,7 +146,7 @@ impl World {
     fn pass_on(&mut self, to: NodeId, frame: Result<RelayFrame, Refusal>) -> Result<(), Violation> {
         let news = match frame {
             Err(refusal) => {
-                self.note(to, || format!("is cut off: {refusal}"));
+                self.note(to, "refused", || format!("is disconnected by its relay: {refusal}"));
                 self.lose_connection(to, Some(&refusal));
                 return Ok(());
             }
@@ -164,7 +164,6 @@ impl World {
                 return Ok(());
             }
             Ok(RelayFrame::Founded) if self.memory.loses_founder(to) => {
-                self.note(to, || "is closed, and its cluster ends with it".to_owned());
                 self.crash(to, Duration::from_millis(200));
                 Input::Founded
             }
@@ -189,10 +188,16 @@ impl World {
         }
         let Some(connection) = self.network.connection_of(to) else { return Ok(()) };
         let frame_id: Option<FrameId> = self.network.post(from);
-        for delay in self.network.deliveries(from, to, &mut self.engine.rng) {
+        let delays = self.network.deliveries(from, to, &mut self.engine.rng);
+        if delays.is_empty() {
+            let message = self.trace_message([from, to], &frame, Duration::ZERO);
+            self.trace_loss(message);
+        }
+        for delay in delays {
+            let message = self.trace_message([from, to], &frame, delay);
             self.engine.plan(
                 self.engine.now + delay,
-                Due::Frame { to, connection, from, frame_id, frame: frame.clone() },
+                Due::Frame { to, connection, from, frame_id, frame: frame.clone(), message },
             );
         }
         Ok(())
@@ -206,7 +211,7 @@ impl World {
 
     /// Upgrades a member that was refused as too old.
     pub(super) fn update(&mut self, node: NodeId) {
-        self.note(node, || "is too old for the cluster, and updated".to_owned());
+        self.note(node, "upgrade", || "has an older program, and is upgraded".to_owned());
         if let Some(member) = self.engine.members.get_mut(&node) {
             member.profile.program = Program::this();
         }

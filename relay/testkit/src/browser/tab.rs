@@ -176,6 +176,16 @@ impl Tab {
         .await
     }
 
+    /// Waits for an element in the page's first frame, which may be of another origin, and returns its text.
+    pub async fn text_in_frame(&self, selector: &str) -> String {
+        until(selector, PATIENCE, async || {
+            let client = self.session.at(&self.window).await?;
+            client.enter_frame(0).await?;
+            client.find(Locator::Css(selector)).await?.text().await
+        })
+        .await
+    }
+
     pub async fn goto(&self, url: &str) {
         let client = self.session.at(&self.window).await.expect("the tab is open");
         client.goto(url).await.unwrap_or_else(|error| panic!("{url} does not open: {error}"));

@@ -2,7 +2,7 @@
 
 use ::lab::Run;
 use ::lab::lessons::LESSONS;
-use base::ids::Hash;
+use ::lab::simulated::{Runner, Settings};
 use serde_json::json;
 use std::fs;
 use testkit::cluster::PATIENCE;
@@ -111,19 +111,35 @@ async fn a_stale_read_is_built_by_hand_and_the_past_is_changed() {
     assert_eq!(tab.run("return document.querySelector('#scene').value").await, "100 write <b>=1 at A");
 }
 
-/// The start of a recording by 603609b: the format's line, and a frame with its versions.
-fn recording_of_a_release() -> Vec<u8> {
-    let versions = b"\x050.2.0\x04\x07";
-    let length = versions.len() as u32;
-    let head =
-        [&length.to_le_bytes()[..], &(!length).to_le_bytes(), &Hash::of(versions).as_bytes()[..8]].concat();
-    [b"wordraft recording 1\n", &head[..], versions].concat()
+#[tokio::test]
+async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
+    let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
+    let tab = browser.open(&address(&relay, "")).await;
+    tab.element(".bugs").await;
+    let is_loaded = "return performance.getEntriesByType('resource').some((file) => file.name.includes('split_simulator'))";
+    assert_eq!(tab.run(is_loaded).await, false);
+    let link = "simulator/break.links-speak-for-all";
+    tab.click(&format!("[href='#{link}']")).await;
+    let native = Runner::new(Settings::of_link(link).unwrap().unwrap()).finish();
+    shows(&tab, "#sentence", &native.verdict.unwrap().text).await;
+    shows(&tab, "#verdict", "authenticity").await;
+    shows(&tab, "#fingerprint", &native.fingerprint).await;
+    assert_eq!(tab.run(is_loaded).await, true);
+    assert_eq!(tab.run("return location.hash").await, format!("#{}", native.settings.link()));
+    tab.has_no_barriers("lab-simulator").await;
+
+    tab.choose("#rule", "").await;
+    shows(&tab, "#checker", "nothing wrong").await;
+    tab.choose("#rule", "rows-before-bytes").await;
+    tab.click("#search").await;
+    shows(&tab, "#verdict", "durability").await;
+    assert!(browser.console_errors().await.is_empty());
 }
 
 #[tokio::test]
 async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
     let directory = tempfile::tempdir().unwrap();
-    let files = ["heron", "otter", "old"].map(|name| directory.path().join(format!("{name}.recording")));
+    let files = ["heron", "otter"].map(|name| directory.path().join(format!("{name}.recording")));
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let start = |name, file: &std::path::Path| {
         TestNode::start_with(&relay.link(), name, &["--record", file.to_str().unwrap()])
@@ -136,8 +152,9 @@ async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
     let tab = browser.open(&address(&relay, "")).await;
     nodes.iter_mut().for_each(TestNode::kill);
 
-    fs::write(&files[2], recording_of_a_release()).unwrap();
-    tab.choose_files("[type=file]", &[&files[2]]).await;
+    // From `wordraft node --record` of that release.
+    let released = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/browser/603609b.recording");
+    tab.choose_files("[type=file]", &[&released]).await;
     shows(&tab, "#error", "made by wordraft \"0.2.0\" (peers' protocol 4, state 7)").await;
     tab.choose_files("[type=file]", &[&files[0], &files[1]]).await;
     shows(&tab, "#sentence", "breaks off, as after a crash").await;
@@ -171,13 +188,26 @@ async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
     for name in
         fs::read_dir(dist.join("lab")).unwrap().map(|file| file.unwrap().file_name().into_string().unwrap())
     {
-        if !name.ends_with(".br") {
+        if !name.ends_with(".br") && !name.contains("split_simulator") {
             bytes +=
                 get(&format!("lab/{name}")).await.error_for_status().unwrap().bytes().await.unwrap().len();
         }
     }
     println!("the lab with gzip: {} of 1000 kB", bytes / 1000);
     assert!((100_000..=1_000_000).contains(&bytes), "{bytes}");
+}
+
+#[tokio::test]
+async fn a_scene_plays_in_a_frame_of_another_origin_without_taking_the_focus() {
+    let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
+    let directory = tempfile::tempdir().unwrap();
+    let (page, scene) = (directory.path().join("page.html"), address(&relay, "?embed#300.crash.A"));
+    fs::write(&page, format!("<input id=own autofocus><iframe src='{scene}' width=900 height=700></iframe>"))
+        .unwrap();
+    let tab = browser.open(&format!("file://{}", page.display())).await;
+    assert!(tab.text_in_frame("#logs").await.contains("follows A"));
+    assert_eq!(tab.run("return document.activeElement.id").await, "own");
+    tab.screenshot("lab-embedded").await;
 }
 
 /// Opens the room with a secret, and returns its tabs and the teacher's link.

@@ -45,10 +45,10 @@ impl Scrub {
     ) -> Option<BlockName> {
         let rested = context.now + REST.min(context.config.scrub_period);
         let due = *self.due.get_or_insert(rested);
-        if self.is_reading || context.now < due || context.config.broken(Mutation::NoScrub) {
+        if self.is_reading || context.now < due {
             return None;
         }
-        if inventory.len() == 0 || !is_idle {
+        if inventory.len() == 0 || !is_idle || context.config.broken(Mutation::NoScrub) {
             self.due = Some(if is_idle { rested } else { context.now + BUSY_DELAY });
             return None;
         }

@@ -1,0 +1,71 @@
+use lab::rules::RULES;
+use lab::simulated::{Runner, Settings, Simulated};
+use simulator::{Options, Sabotage};
+use trace::Process;
+
+fn run(link: &str) -> Simulated {
+    Runner::new(Settings::of_link(link).unwrap().unwrap()).finish()
+}
+
+#[test]
+fn the_rules_are_the_simulators_sabotages() {
+    let mut ours: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
+    let mut theirs: Vec<&str> = Sabotage::all().iter().map(|sabotage| sabotage.name).collect();
+    ours.sort_unstable();
+    theirs.sort_unstable();
+    assert_eq!(ours, theirs);
+}
+
+#[test]
+fn each_rule_without_a_scene_ends_in_a_verdict_in_plain_words() {
+    for rule in RULES.iter().filter(|rule| rule.scene.is_none()) {
+        let Simulated { verdict, trace, .. } = run(&format!("simulator/break.{}", rule.name));
+        let verdict = verdict.expect(rule.name);
+        assert_eq!(verdict.property.name, rule.violates, "{}", rule.name);
+        assert!(trace.steps.last().unwrap().text.ends_with(&verdict.text));
+        assert!(trace.steps.is_sorted_by_key(|step| step.at));
+        assert!(!verdict.text.contains(['{', '_']), "{}", verdict.text);
+    }
+}
+
+#[test]
+fn a_search_goes_on_to_the_seed_that_the_simulator_finds() {
+    let mut rule = RULES.iter().find(|rule| rule.name == "links-speak-for-all").unwrap().clone();
+    rule.seed = 1;
+    let found =
+        Runner::new(Settings { rule: Some(Box::leak(Box::new(rule))), ..Settings::default() }).finish();
+    let sabotage = Sabotage::named("links-speak-for-all");
+    let first = (1..)
+        .find(|&seed| simulator::run(Options { seed, sabotage, ..Options::default() }).violation.is_some())
+        .unwrap();
+    assert!(first > 1 && found.verdict.is_some());
+    assert_eq!(
+        found.settings.link(),
+        format!("simulator/seed.{first}/several.relays/break.links-speak-for-all")
+    );
+    assert_eq!(run(&found.settings.link()).fingerprint, found.fingerprint);
+}
+
+#[test]
+fn the_same_seed_passes_with_its_rule_intact() {
+    let broken = run("simulator/break.memory-votes");
+    let intact = Runner::new(Settings { rule: None, ..broken.settings }).finish();
+    assert_eq!(intact.verdict, None);
+    assert!(intact.trace.steps.iter().any(|step| step.text.contains("starts as a tab without a disk")));
+    let (first, last) = (intact.trace.present(0), intact.trace.present(intact.trace.steps.len() - 1));
+    assert!(
+        first.is_empty()
+            && last.iter().all(|member| intact.trace.members[*member].state().process != Process::Absent)
+    );
+}
+
+#[test]
+fn a_wrong_link_names_its_mistake() {
+    let error = |link| Settings::of_link(link).unwrap().unwrap_err().to_string();
+    assert!(error("simulator/break.all").starts_with("line 2: the rules are vote-not-persisted"));
+    assert!(error("simulator/seed.1/300.crash.A").starts_with("line 3: the simulator's settings are"));
+    assert_eq!(Settings::of_link("seed.1"), None);
+    assert!(
+        "break no-scrub".parse::<lab::Scene>().unwrap_err().message.contains("a scene cannot show no-scrub")
+    );
+}
