@@ -41,7 +41,7 @@ const LIVENESS: Property = Property {
 };
 const VOTERS: Property = Property {
     name: "voter eligibility",
-    meaning: "A member without a disk can vanish with its votes, so it must not vote next to one with a disk.",
+    meaning: "A member without a disk can vanish with its votes, so it must not vote while another has a disk.",
 };
 const ROOM: Property =
     Property { name: "room ownership", meaning: "Only one cluster may ever acknowledge writes in a room." };
@@ -147,12 +147,12 @@ fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<
             format!("The clients' answers contradict each other: {why}.")
         }
         Violation::Workload(why) => format!("It finds that {why}."),
-        Violation::NoRecovery(missing) => format!("It has waited in vain for {missing}."),
+        Violation::NoRecovery(missing) => format!("It has timed out waiting for {missing}."),
         Violation::Livelock { steps } => {
             format!("The cluster is still busy after {steps} events.")
         }
         Violation::MemoryVotes { memory, disk } => {
-            format!("{memory} has no disk, but is a voter next to {disk}, which has one.")
+            format!("{memory} has no disk, but is a voter although {disk} has one.")
         }
         Violation::Unreserved { node } => {
             format!("{node} has stored data, although its room may still be given to another cluster.")

@@ -16,9 +16,15 @@ pub struct Tracer {
     done: BTreeSet<(MemberId, String)>,
     /// The sentence of the last step, which further members may share.
     last: Option<Sentence>,
+    hides_client_milestones: bool,
 }
 
 impl Tracer {
+    /// For a run with so many requests that only faults and changes of leader are milestones.
+    pub fn of_busy_cluster() -> Tracer {
+        Tracer { hides_client_milestones: true, ..Tracer::default() }
+    }
+
     pub fn trace(&self) -> &Trace {
         &self.trace
     }
@@ -158,7 +164,10 @@ impl Tracer {
         let is_changed = *before != after;
         let is_progress = (before.term, before.leader, before.commit, &before.matched, &before.log)
             != (after.term, after.leader, after.commit, &after.matched, &after.log);
-        if let Some(sentence) = change.sentence() {
+        if let Some(mut sentence) = change.sentence() {
+            if self.hides_client_milestones && before.leads() == after.leads() {
+                (sentence.weight, sentence.caption) = (sentence.weight.min(Weight::News), None);
+            }
             if is_progress {
                 self.done.retain(|(other, _)| *other != member);
             }

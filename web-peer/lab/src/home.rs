@@ -48,7 +48,7 @@ pub fn page(ui: &Ui) -> Html {
             <h2>{ "Break a rule" }</h2>
             <p>{ "Each scene puts one bug into the servers, and plays until a checker finds the damage." }</p>
             <ul class="bugs">{ for RULES.iter().filter_map(|rule| Some(bug(rule, &scene_of(&rule.broken_scene()?).link()))) }</ul>
-            <h2>{ "Beyond Raft" }</h2>
+            <h2>{ "Break a rule beyond Raft" }</h2>
             <p>
                 { "These rules protect texts, disks and rooms. Their bugs show up in " }
                 <a href={crate::browser::href(&Settings::default().link())}>{ "the simulator" }</a>{ ", which hits a busy cluster with random faults." }

@@ -35,6 +35,7 @@ pub fn role(trace: &Trace, state: &State) -> String {
         (_, None) => "has no leader".to_owned(),
     };
     match state.process {
+        Process::Running if state.role == Role::Learner => format!("{role}, term {}, no vote", state.term),
         Process::Running => format!("{role}, term {}", state.term),
         Process::Frozen => format!("frozen; {role}, term {}", state.term),
         Process::Crashed => format!("down, term {}", state.term),

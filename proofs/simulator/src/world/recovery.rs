@@ -169,7 +169,11 @@ impl World {
             .filter(|member| holds(member, &block.hash))
             .map(|member| member.id.to_string())
             .collect();
-        Some(format!("enough copies of block {:?} on disks; it is on {}", block.hash, trace::list(holders)))
+        Some(format!(
+            "enough copies of block {:?} on disks (it is held by {}, on disk or in memory)",
+            block.hash,
+            trace::list(holders)
+        ))
     }
 }
 

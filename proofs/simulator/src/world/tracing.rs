@@ -22,7 +22,6 @@ pub struct Traced {
     pub fingerprint: String,
 }
 
-#[derive(Default)]
 pub(super) struct Tracing {
     tracer: Tracer,
     observers: BTreeMap<NodeId, Observer>,
@@ -31,7 +30,12 @@ pub(super) struct Tracing {
 
 impl TracedRun {
     pub fn new(options: Options) -> TracedRun {
-        let mut world = World { tracing: Some(Tracing::default()), ..World::new(options) };
+        let tracing = Tracing {
+            tracer: Tracer::of_busy_cluster(),
+            observers: BTreeMap::new(),
+            outputs: blake3::Hasher::new(),
+        };
+        let mut world = World { tracing: Some(tracing), ..World::new(options) };
         world.announce("start", || {
             format!("The simulator draws a cluster, its clients and its faults from seed {}", options.seed)
         });

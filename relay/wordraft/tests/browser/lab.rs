@@ -131,8 +131,11 @@ async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
     tab.choose("#rule", "").await;
     shows(&tab, "#checker", "nothing wrong").await;
     tab.choose("#rule", "rows-before-bytes").await;
-    tab.click("#search").await;
     shows(&tab, "#verdict", "durability").await;
+    // This seed has no faulty member.
+    tab.choose("#rule", "first-opinion-is-believed").await;
+    tab.click("#search").await;
+    shows(&tab, "#verdict", "correctness").await;
     assert!(browser.console_errors().await.is_empty());
 }
 
