@@ -57,7 +57,7 @@ const MAJORITY: Lesson = Lesson {
         4500 expect the write has succeeded
         end 4500",
     situation: "With D and E down, x=1 was still committed. Then C crashed too. A and B are healthy and can reach each other, and a \
-        client is about to send x=2 to A.",
+        client is about to send x=2 to A. It will wait up to ten seconds for an answer.",
     question: "What happens to x=2?",
     answers: &[
         wrong(

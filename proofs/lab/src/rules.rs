@@ -15,6 +15,8 @@ pub struct Rule {
     pub scene: Option<&'static str>,
     /// The search for a violation in the simulator starts at this seed. It saves time if the seed has one.
     pub seed: u64,
+    /// What leads to the violation, where no scene shows it.
+    pub cause: Option<&'static str>,
 }
 
 impl Rule {
@@ -33,8 +35,14 @@ impl Rule {
     }
 }
 
-const fn simulated(name: &'static str, bug: &'static str, violates: &'static str, seed: u64) -> Rule {
-    Rule { name, bug, violates, scene: None, seed }
+const fn simulated(
+    name: &'static str,
+    bug: &'static str,
+    violates: &'static str,
+    seed: u64,
+    cause: &'static str,
+) -> Rule {
+    Rule { name, bug, violates, scene: None, seed, cause: Some(cause) }
 }
 
 pub static RULES: [Rule; 29] = [
@@ -50,6 +58,7 @@ pub static RULES: [Rule; 29] = [
             600 restart B",
         ),
         seed: 16,
+        cause: None,
     },
     Rule {
         name: "vote-for-any-log",
@@ -64,6 +73,7 @@ pub static RULES: [Rule; 29] = [
             710 timeout E",
         ),
         seed: 2,
+        cause: None,
     },
     Rule {
         name: "half-is-majority",
@@ -74,6 +84,7 @@ pub static RULES: [Rule; 29] = [
             100 cut A B",
         ),
         seed: 30,
+        cause: None,
     },
     Rule {
         name: "append-not-persisted",
@@ -86,6 +97,7 @@ pub static RULES: [Rule; 29] = [
             400 restart B",
         ),
         seed: 1,
+        cause: None,
     },
     Rule {
         name: "leader-counts-unwritten",
@@ -100,6 +112,7 @@ pub static RULES: [Rule; 29] = [
             400 restart A",
         ),
         seed: 1,
+        cause: None,
     },
     Rule {
         name: "commit-prior-term",
@@ -117,6 +130,7 @@ pub static RULES: [Rule; 29] = [
             510 timeout E",
         ),
         seed: 27,
+        cause: None,
     },
     Rule {
         name: "keep-conflicting-tail",
@@ -129,6 +143,7 @@ pub static RULES: [Rule; 29] = [
             1500 heal",
         ),
         seed: 4,
+        cause: None,
     },
     Rule {
         name: "read-without-round",
@@ -141,6 +156,7 @@ pub static RULES: [Rule; 29] = [
             1500 read x at A",
         ),
         seed: 1,
+        cause: None,
     },
     Rule {
         name: "read-before-own-commit",
@@ -156,6 +172,7 @@ pub static RULES: [Rule; 29] = [
             when B leads: read x at B",
         ),
         seed: 1,
+        cause: None,
     },
     Rule {
         name: "retry-applied-twice",
@@ -167,6 +184,7 @@ pub static RULES: [Rule; 29] = [
             when A has committed n+1: crash A",
         ),
         seed: 2,
+        cause: None,
     },
     Rule {
         name: "own-clock-expires-keys",
@@ -179,38 +197,132 @@ pub static RULES: [Rule; 29] = [
             500 read x at A",
         ),
         seed: 14,
+        cause: None,
     },
-    simulated("no-reassignment", "Never assign a lost member's tasks again", "liveness", 8),
+    simulated(
+        "no-reassignment",
+        "Never assign a lost member's tasks again",
+        "liveness",
+        8,
+        "A member crashes or freezes while it counts. Its task is never done, so the job never ends.",
+    ),
     simulated(
         "first-opinion-is-believed",
         "Accept the first result of a task that must be verified",
         "correctness",
         19,
+        "One member has a faulty counter. A second result would have exposed it.",
     ),
-    simulated("reads-not-verified", "Trust what a disk returns", "correctness", 32),
-    simulated("no-scrub", "Never check the blocks that nobody reads", "liveness", 14),
-    simulated("ahead-of-level", "Write commands that older members cannot read", "normal operation", 11),
-    simulated("memory-votes", "Let a tab without a disk vote", "voter eligibility", 9),
-    simulated("memory-keeps", "Count a block in memory as a stored copy", "liveness", 9),
-    simulated("guests-vote", "Let invited members vote", "liveness", 24),
-    simulated("index-not-replaced", "Keep using the block index after a failed sync", "durability", 17),
-    simulated("index-name-not-synced", "Rename the block index without syncing its folder", "durability", 13),
-    simulated("rows-before-bytes", "Index a block before its bytes are on disk", "durability", 21),
-    simulated("not-written-again", "Trust the page cache after a failed sync", "durability", 37),
-    simulated("stores-unreserved", "Store data before the room is reserved", "room ownership", 1),
+    simulated(
+        "reads-not-verified",
+        "Trust what a disk returns",
+        "correctness",
+        32,
+        "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
+    ),
+    simulated(
+        "no-scrub",
+        "Never check the blocks that nobody reads",
+        "liveness",
+        14,
+        "A bit flips in a block that nobody reads again, so the damage stays until the good copies are needed.",
+    ),
+    simulated(
+        "ahead-of-level",
+        "Write commands that older members cannot read",
+        "normal operation",
+        11,
+        "The leader writes a new kind of command while another member still runs an older program.",
+    ),
+    simulated(
+        "memory-votes",
+        "Let a tab without a disk vote",
+        "voter eligibility",
+        9,
+        "A member with a disk has joined, but the leader changes the voters to a set that includes a tab without one.",
+    ),
+    simulated(
+        "memory-keeps",
+        "Count a block in memory as a stored copy",
+        "liveness",
+        9,
+        "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
+    ),
+    simulated(
+        "guests-vote",
+        "Let invited members vote",
+        "liveness",
+        24,
+        "Invited members become voters. When they leave together, the others no longer have a majority.",
+    ),
+    simulated(
+        "index-not-replaced",
+        "Keep using the block index after a failed sync",
+        "durability",
+        17,
+        "After a failed sync, nobody knows what the index file holds. The loss shows at a later restart.",
+    ),
+    simulated(
+        "index-name-not-synced",
+        "Rename the block index without syncing its folder",
+        "durability",
+        13,
+        "A crash undoes the renaming, so the member restarts with an old index that lacks its latest blocks.",
+    ),
+    simulated(
+        "rows-before-bytes",
+        "Index a block before its bytes are on disk",
+        "durability",
+        21,
+        "A crash comes after the index was synced, but before the block's bytes were.",
+    ),
+    simulated(
+        "not-written-again",
+        "Trust the page cache after a failed sync",
+        "durability",
+        37,
+        "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
+    ),
+    simulated(
+        "stores-unreserved",
+        "Store data before the room is reserved",
+        "room ownership",
+        1,
+        "The first member stores data at once. If it disappeared now, the relay would let another cluster start in the room.",
+    ),
     simulated(
         "founds-unasked",
         "Let a relay give a room away without asking the others",
         "room ownership",
         38,
+        "A relay that cannot reach the others lets a second cluster start in the same room.",
     ),
     simulated(
         "confirms-unrecorded",
         "Reserve a room before most relays have recorded it",
         "room ownership",
         16,
+        "If the few relays that know of the reservation failed now, the others would give the room away again.",
     ),
-    simulated("older-seat-wins", "Prefer a member's older connection", "connection order", 9),
-    simulated("links-speak-for-all", "Let a relay send in any member's name", "authenticity", 6),
-    simulated("votes-in-one-process", "Give one machine a majority of the votes", "liveness", 21),
+    simulated(
+        "older-seat-wins",
+        "Prefer a member's older connection",
+        "connection order",
+        9,
+        "A member loses its connection, and moves to another relay before the first one has noticed.",
+    ),
+    simulated(
+        "links-speak-for-all",
+        "Let a relay send in any member's name",
+        "authenticity",
+        6,
+        "A faulty relay makes up messages, and another relay passes them on.",
+    ),
+    simulated(
+        "votes-in-one-process",
+        "Give one machine a majority of the votes",
+        "liveness",
+        21,
+        "Several servers share the machine of one relay. If that machine failed, the rest could not elect a leader.",
+    ),
 ];

@@ -48,6 +48,16 @@ impl Settings {
         Ok(())
     }
 
+    /// A short name for the run.
+    pub fn name(&self) -> String {
+        let relays = if self.several_relays { ", several relays" } else { "" };
+        format!(
+            "Seed {}{relays}, {}",
+            self.seed.unwrap_or_default(),
+            self.rule.map_or("all rules intact", |rule| rule.name)
+        )
+    }
+
     pub fn link(&self) -> String {
         let lines = [
             Some(MARK.to_owned()),

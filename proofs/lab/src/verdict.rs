@@ -146,13 +146,15 @@ fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<
         Violation::Keys(why) => {
             format!("The clients' answers contradict each other: {why}.")
         }
-        Violation::Workload(why) => format!("It finds that {why}."),
-        Violation::NoRecovery(missing) => format!("It has timed out waiting for {missing}."),
+        Violation::Workload(why) => format!("A result is not as expected: {why}."),
+        Violation::NoRecovery(missing) => {
+            format!("The cluster has not recovered in time. The checker was waiting for {missing}.")
+        }
         Violation::Livelock { steps } => {
             format!("The cluster is still busy after {steps} events.")
         }
         Violation::MemoryVotes { memory, disk } => {
-            format!("{memory} has no disk, but is a voter although {disk} has one.")
+            format!("The voters include both {memory}, which has no disk, and {disk}, which has one.")
         }
         Violation::Unreserved { node } => {
             format!("{node} has stored data, although its room may still be given to another cluster.")

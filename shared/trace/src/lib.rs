@@ -120,6 +120,8 @@ pub struct State {
     pub matched: Vec<(MemberId, u64)>,
     pub cut_from: Vec<MemberId>,
     pub is_slow: bool,
+    /// It is known to keep everything in memory.
+    pub lacks_disk: bool,
 }
 
 impl State {

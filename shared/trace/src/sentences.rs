@@ -153,11 +153,11 @@ impl Change<'_> {
             }
             (Content::PreVote, Some(Content::PreVoteResponse { refusal: Some(refusal) })) => {
                 let rest = match refusal {
-                    Refusal::VoteGiven => "would not vote for {}, whose term is out of date",
+                    Refusal::VoteGiven => "would not vote for {}, which has not heard of the latest term",
                     Refusal::LeaderAlive => "would not vote for {}, because a leader was active a moment ago",
                     Refusal::LogBehind => "would not vote for {}, whose log is behind",
                     Refusal::Stands => {
-                        "would not vote for {}, because it|they is|are asking too and wins|win the tie"
+                        "would not vote for {}, because it|they is|are asking too, and only one of them may go ahead"
                     }
                 };
                 clauses.add(rest, name);
@@ -170,7 +170,9 @@ impl Change<'_> {
                 clauses.add("has|have the support of {}", &tally)
             }
             (Content::VoteResponse { .. }, _) if is_counted => clauses.add("has|have the vote of {}", &tally),
-            (Content::PreVoteResponse { .. }, _) if after.term > self.before.term => {
+            (Content::PreVoteResponse { .. }, _)
+                if after.term > self.before.term && after.votes.is_empty() =>
+            {
                 clauses
                     .add("learns|learn that term {} has begun, and will try again", &after.term.to_string());
             }
@@ -234,10 +236,11 @@ impl Change<'_> {
             clauses.add(rest, &term);
         }
         if after.role == Role::Leader && (before.role != Role::Leader || after.term > before.term) {
-            clauses.add(
-                "wins|win term {}",
-                &format!("{term} with the votes of {}", self.trace.names(&after.votes)),
-            );
+            let how = match after.voters {
+                1 => "as the only voter".to_owned(),
+                _ => format!("with the votes of {}", self.trace.names(&after.votes)),
+            };
+            clauses.add("wins|win term {}", &format!("{term} {how}"));
             clauses.milestone(format!("{name} leads"));
         } else if let Some(leader) =
             after.leader.filter(|leader| (Some(*leader), after.term) != (before.leader, before.term))
@@ -265,7 +268,11 @@ impl Change<'_> {
         let added: Vec<&Entry> = after.iter().filter(|entry| lacks(before, entry)).collect();
         if !added.is_empty() {
             let again = if added.iter().all(|entry| entry.is_duplicate) { " again" } else { "" };
-            let sends = if self.after.leads() { ", and sends|send it to the others" } else { "" };
+            let sends = match (self.after.leads(), added.len()) {
+                (false, _) => "",
+                (true, 1) => ", and sends|send it to the others",
+                (true, _) => ", and sends|send them to the others",
+            };
             clauses.add(&format!("writes|write {{}} to its|their log|logs{again}{sends}"), &entries(added));
         }
     }

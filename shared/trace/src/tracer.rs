@@ -50,6 +50,7 @@ impl Tracer {
                 matched: Vec::new(),
                 cut_from: Vec::new(),
                 is_slow: false,
+                lacks_disk: false,
             };
             self.trace.members.push(Member { name: name(), states: vec![(0, state)] });
             self.trace.members.len() - 1

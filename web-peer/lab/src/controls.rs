@@ -131,7 +131,7 @@ fn stage(ui: &Ui, player: &Player) -> Html {
                 <div class="choices branches" role="group" aria-label="Runs">
                     { for player.branches.iter().enumerate().map(|(number, branch)| html! {
                         <button aria-pressed={(number == player.current).to_string()}
-                            onclick={ui.on(move |model, _| { model.draft = None; model.navigate(|player| player.switch(number)) })}>
+                            onclick={ui.on(move |model, _| { (model.draft, model.task, model.loading) = (None, None, None); model.navigate(|player| player.switch(number)) })}>
                             { format!("{}. {}", branch.number + 1, branch.name) }
                         </button>
                     }) }

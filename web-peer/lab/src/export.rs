@@ -47,7 +47,7 @@ pub fn picture(player: &Player) -> Html {
             <>
                 { text(16, top + 24, 18, format!("{}{}", if state.leads() { "★ " } else { "" }, trace.names(&[member]))) }
                 { text(16, top + 41, 12, table::role(trace, state)) }
-                { text(16, top + 56, 12, table::faults(trace, state).unwrap_or_default()) }
+                { text(16, top + 56, 12, table::faults(trace, player.step, state).unwrap_or_default()) }
                 { for entries }
             </>
         }

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-const TERMS: [(&str, &str); 10] = [
+const TERMS: [(&str, &str); 13] = [
     ("Entry", "One position in a log. Earlier entries, which set up the cluster, are hidden."),
     ("Committed", "Safe for good: the entry can no longer be removed, whichever servers crash."),
     (
@@ -25,6 +25,12 @@ const TERMS: [(&str, &str); 10] = [
         "Checker",
         "An automatic test that watches every step, and stops the run if one of Raft's guarantees is broken.",
     ),
+    ("Voter", "A member that counts towards a majority. The others only keep a copy of the log."),
+    (
+        "Relay",
+        "The server that carries the members' messages. A room is the place on it where one cluster meets.",
+    ),
+    ("Block", "A piece of a stored text. Several members hold a copy of each."),
 ];
 
 pub fn panel() -> Html {

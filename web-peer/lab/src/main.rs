@@ -105,7 +105,7 @@ impl Component for App {
         // A link with a mistake stays in the address until it is corrected.
         self.model
             .link()
-            .filter(|_| self.model.draft.is_none())
+            .filter(|_| self.model.draft.is_none() || self.model.task.is_some())
             .into_iter()
             .for_each(|link| browser::set_fragment(&link));
         true
@@ -126,7 +126,7 @@ impl Component for App {
                 }
                 if let Some(player) = &self.model.player {
                     { controls::page(&ui, player) }
-                } else if self.model.title == model::SIMULATOR {
+                } else if self.model.is_simulator {
                     { simulator::waiting(&ui) }
                 } else {
                     { home::page(&ui) }

@@ -13,8 +13,6 @@ use trace::{MemberId, Trace};
 /// Stands for open recordings in the address. They have no link, because they never leave the device.
 const RECORDINGS: &str = "recordings";
 
-pub const SIMULATOR: &str = "The simulator";
-
 #[derive(Default)]
 pub struct Model {
     pub title: String,
@@ -32,9 +30,10 @@ pub struct Model {
     pub selected: BTreeSet<MemberId>,
     /// The entry that is explained: its index in a member's log.
     pub inspected: Option<(MemberId, u64)>,
-    /// The text in the editor, if it is not that of the current run.
+    /// The text in the editor or in the field for the seed, if it is not that of the current run.
     pub draft: Option<String>,
     pub error: Option<String>,
+    pub is_simulator: bool,
     /// The simulator's run that is being computed.
     pub task: Option<Task>,
     /// The progress of that, or of opening recordings.
@@ -92,17 +91,14 @@ impl Model {
         if ["", RECORDINGS, room::LINK].contains(&fragment) {
             return Model::titled("Lab");
         }
-        match Settings::of_link(fragment) {
-            Some(Ok(settings)) => {
-                return Model { task: Some(Task::new(settings)), ..Model::titled(SIMULATOR) };
-            }
-            Some(Err(error)) => {
-                return Model {
-                    error: Some(format!("This link has a mistake in {error}.")),
-                    ..Model::titled(SIMULATOR)
-                };
-            }
-            None => {}
+        if let Some(settings) = Settings::of_link(fragment) {
+            let error = settings.as_ref().err().map(|error| format!("This link has a mistake in {error}."));
+            return Model {
+                is_simulator: true,
+                task: settings.ok().map(Task::new),
+                error,
+                ..Model::titled("The simulator")
+            };
         }
         let scene = match Scene::of_link(fragment) {
             Ok(scene) => scene,
@@ -146,6 +142,9 @@ impl Model {
 
     /// The link to the current run.
     pub fn link(&self) -> Option<String> {
+        if let Some(task) = &self.task {
+            return Some(task.settings.link());
+        }
         let branch = self.player.as_ref()?.branch();
         Some(match (&self.lesson, branch.run()) {
             (Some(progress), _) if !branch.is_own => format!("lesson.{}", progress.number),

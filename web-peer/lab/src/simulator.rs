@@ -15,7 +15,7 @@ use yew::prelude::*;
 
 /// A run that the page waits for. Dropping it stops the work.
 pub struct Task {
-    settings: Rc<Settings>,
+    pub settings: Rc<Settings>,
     /// The time to show. By default, that of the violation.
     pub moment: Option<u64>,
 }
@@ -33,7 +33,9 @@ impl Task {
         let (settings, wanted, scope) = (*self.settings, Rc::downgrade(&self.settings), scope.clone());
         spawn_local(async move {
             let send = |change: Change| {
-                wanted.upgrade().into_iter().zip([change]).for_each(|(_, change)| scope.send_message(change))
+                if wanted.strong_count() > 0 {
+                    scope.send_message(change);
+                }
             };
             send(Box::new(|model| model.loading = Some("Loading the simulator …".to_owned())));
             let Ok(mut advance) = runner(settings).await else {
@@ -78,12 +80,7 @@ async fn runner(settings: Settings) -> Result<Advance, SplitLoaderError> {
 
 impl Model {
     fn show(&mut self, simulated: Simulated) {
-        let Settings { seed, rule, .. } = simulated.settings;
-        let name = format!(
-            "Seed {}, {}",
-            seed.unwrap_or_default(),
-            rule.map_or("all rules intact", |rule| rule.name)
-        );
+        let name = simulated.settings.name();
         let step = if simulated.verdict.is_some() { usize::MAX } else { 0 };
         let branch = Branch { is_own: true, ..Branch::new(&name, Source::Simulator(simulated)) };
         match &mut self.player {
@@ -95,7 +92,7 @@ impl Model {
             Some(micros) => player.seek_linked(micros),
             None => player.go(step),
         });
-        (self.loading, self.error) = (None, None);
+        (self.loading, self.error, self.draft) = (None, None, None);
     }
 }
 
@@ -133,12 +130,15 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
             None => model.error = Some(format!("A seed is a whole number from 0 to {SEED_MAX}.")),
         }
     });
+    let edit = ui.on(|model, event: InputEvent| {
+        model.draft = Some(event.target_unchecked_into::<HtmlInputElement>().value())
+    });
+    let typed = ui.model.draft.clone().or(settings.seed.map(|seed| seed.to_string()));
     let relays = ui.on(move |model, _| {
         model.task = Some(Task::new(Settings { several_relays: !settings.several_relays, ..settings }))
     });
     let search = ui.on(move |model, _| {
-        (model.task, model.focus) =
-            (Some(Task::new(Settings { seed: None, several_relays: false, ..settings })), Some("rule"));
+        (model.task, model.focus) = (Some(Task::new(Settings { seed: None, ..settings })), Some("rule"));
     });
     html! {
         <section id="simulator" class="tools" aria-label="The simulator">
@@ -150,19 +150,22 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
             { status(ui) }
             if ui.model.task.is_none() {
                 { tools::checker(ui, player) }
+                if let Some(cause) = settings.rule.and_then(|rule| rule.cause).filter(|_| simulated.verdict.is_some()) {
+                    <p><b>{ "What to look for. " }</b>{ cause }{ " The outer arrow buttons step through the faults." }</p>
+                }
                 if settings.rule.is_some() && simulated.verdict.is_none() {
                     <p><button id="search" onclick={search}>{ "Find a seed that shows the bug" }</button></p>
                 }
             }
             <p class="choices">
-                <label>{ "Seed " }<input id="seed" type="number" min="0" max={SEED_MAX.to_string()} value={settings.seed.map(|seed| seed.to_string())} onchange={seed} /></label>
+                <label>{ "Seed " }<input id="seed" type="number" min="0" max={SEED_MAX.to_string()} value={typed} oninput={edit} onchange={seed} /></label>
                 <label>
                     <input id="relays" type="checkbox" checked={settings.several_relays || settings.needs_several_relays()}
                         disabled={settings.needs_several_relays()} onchange={relays} />
                     { " Several relays" }
                 </label>
             </p>
-            <p class="quiet">{ "Fingerprint of the nodes' output: " }<code id="fingerprint">{ simulated.fingerprint.clone() }</code></p>
+            <p class="quiet">{ "Fingerprint: " }<code id="fingerprint">{ simulated.fingerprint.clone() }</code>{ ". Identical runs have the same." }</p>
         </section>
     }
 }

@@ -44,13 +44,19 @@ pub fn role(trace: &Trace, state: &State) -> String {
     }
 }
 
-pub fn faults(trace: &Trace, state: &State) -> Option<String> {
-    let cut = match state.cut_from.len() {
+pub fn faults(trace: &Trace, step: usize, state: &State) -> Option<String> {
+    let present = trace.present(step);
+    let cut_from: Vec<MemberId> =
+        state.cut_from.iter().copied().filter(|other| present.contains(other)).collect();
+    let cut = match cut_from.len() {
+        _ if state.process == Process::Absent => return None,
         0 => None,
-        all if all + 1 == trace.members.len() => Some("cut off".to_owned()),
-        _ => Some(format!("cut from {}", trace.names(&state.cut_from))),
+        all if all + 1 == present.len() => Some("cut off".to_owned()),
+        _ => Some(format!("cut from {}", trace.names(&cut_from))),
     };
-    let faults: Vec<String> = cut.into_iter().chain(state.is_slow.then(|| "slow".to_owned())).collect();
+    let others =
+        [(state.is_slow, "slow"), (state.lacks_disk, "no disk")].into_iter().filter(|(applies, _)| *applies);
+    let faults: Vec<String> = cut.into_iter().chain(others.map(|(_, text)| text.to_owned())).collect();
     (!faults.is_empty()).then(|| faults.join("; "))
 }
 
@@ -88,7 +94,7 @@ pub fn current(ui: &Ui, player: &Player) -> Html {
                         <span class="timer" aria-hidden="true"><span style={format!("width: {:.0}%", left.min(1.0) * 100.0)} /></span>
                     }
                     <small>{ role(trace, state) }</small>
-                    <small class="warning">{ faults(trace, state) }</small>
+                    <small class="warning">{ faults(trace, player.step, state) }</small>
                 </th>
                 <td class="lane" aria-hidden="true" />
                 { for columns.clone().map(cell) }
@@ -112,7 +118,7 @@ pub fn other(trace: &Trace, step: usize) -> Html {
             <tbody>
                 { for trace.present(step).into_iter().map(|member| (&trace.members[member], trace.members[member].state_after(step))).map(|(member, state)| html! {
                     <tr>
-                        <th scope="row"><b>{ member.name.clone() }</b>{ " " }{ role(trace, state) }{ " " }<span class="warning">{ faults(trace, state) }</span></th>
+                        <th scope="row"><b>{ member.name.clone() }</b>{ " " }{ role(trace, state) }{ " " }<span class="warning">{ faults(trace, step, state) }</span></th>
                         { for columns.clone().map(|index| html! { <td>{ entry(state, state, index, None) }</td> }) }
                     </tr>
                 }) }
@@ -168,6 +174,7 @@ pub fn legend() -> Html {
                 <span><span class="timer"><span style="width: 60%" /></span>{ "election timeout" }</span>
                 <span><span class="log-entry committed" />{ "known to be committed" }</span>
                 <span><span class="log-entry" />{ "written only" }</span>
+                <span>{ "↻ a retry" }</span>
                 <span>{ "Click an entry to see why." }</span>
             </p>
         </div>
@@ -183,7 +190,8 @@ pub fn explanation(player: &Player, member: MemberId, index: u64) -> Option<Stri
     let states = || holders.iter().map(|it| player.state(*it));
     let copies = states().filter(|state| state.saved >= index && state.role != Role::Learner).count();
     let disks = format!("It's on the disks of {copies} of {} voters", own.voters);
-    let is_unknown = (0..trace.members.len()).any(|it| player.state(it).process == Process::Unknown);
+    let is_unknown = player.branch().simulated().is_none()
+        && (0..trace.members.len()).any(|it| player.state(it).process == Process::Unknown);
     let why = match states().filter(|state| state.leads()).max_by_key(|state| state.term) {
         _ if index <= own.commit => "It's committed, so every future leader must have it.".to_owned(),
         _ if states().any(|state| index <= state.commit) => {
@@ -206,7 +214,7 @@ pub fn explanation(player: &Player, member: MemberId, index: u64) -> Option<Stri
         _ => "",
     };
     Some(format!(
-        "Entry {index} ({}, term {}) was written by {}. {why}{kind}",
+        "Entry {index} ({}, term {}) is held by {}. {why}{kind}",
         label(entry),
         entry.term,
         trace.names(&holders)

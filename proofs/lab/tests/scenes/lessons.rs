@@ -1,4 +1,4 @@
-use super::{check, play};
+use super::{check, play, story};
 use lab::lessons::LESSONS;
 use lab::rules::RULES;
 
@@ -20,6 +20,15 @@ fn every_wrong_answer_has_a_run_that_shows_what_it_claims() {
             assert_eq!(check(&format!("seed {seed}\n{}", alternative.scene)).pauses().len(), 1);
         }
     }
+}
+
+#[test]
+fn a_successful_pre_vote_is_not_described_as_a_failed_one() {
+    let story = story(&play("100 crash A"));
+    assert!(
+        story.contains("has the support of a majority") && !story.contains("will try again. It has"),
+        "{story}"
+    );
 }
 
 #[test]

@@ -30,8 +30,8 @@ proptest! {
 
     /// A panic would end the lab's page.
     #[test]
-    fn a_broken_rule_ends_in_a_verdict_or_goes_unnoticed(scene in scenes(), rule in 0..RULES.iter().take_while(|rule| rule.scene.is_some()).count()) {
-        let run = play(&format!("break {}\n{scene}", RULES[rule].name));
+    fn a_broken_rule_ends_in_a_verdict_or_goes_unnoticed(scene in scenes(), rule in proptest::sample::select(Vec::from_iter(RULES.iter().filter(|rule| rule.scene.is_some())))) {
+        let run = play(&format!("break {}\n{scene}", rule.name));
         let last = run.trace().steps.last().unwrap();
         prop_assert_eq!(run.verdict().is_some(), last.text.starts_with("The checker"));
     }

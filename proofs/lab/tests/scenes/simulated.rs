@@ -1,7 +1,6 @@
 use lab::rules::RULES;
 use lab::simulated::{Runner, Settings, Simulated};
-use simulator::{Options, Sabotage};
-use trace::Process;
+use simulator::{Options, Sabotage, TracedRun};
 
 fn run(link: &str) -> Simulated {
     Runner::new(Settings::of_link(link).unwrap().unwrap()).finish()
@@ -52,11 +51,24 @@ fn the_same_seed_passes_with_its_rule_intact() {
     let intact = Runner::new(Settings { rule: None, ..broken.settings }).finish();
     assert_eq!(intact.verdict, None);
     assert!(intact.trace.steps.iter().any(|step| step.text.contains("starts as a tab without a disk")));
-    let (first, last) = (intact.trace.present(0), intact.trace.present(intact.trace.steps.len() - 1));
+    // A tab that is closed loses its row, and the one that replaces it gets a new one.
+    let closed =
+        intact.trace.steps.iter().position(|step| step.caption.as_deref() == Some("closed")).unwrap();
+    let (tab, last) =
+        (intact.trace.steps[closed].members[0], intact.trace.present(intact.trace.steps.len() - 1));
     assert!(
-        first.is_empty()
-            && last.iter().all(|member| intact.trace.members[*member].state().process != Process::Absent)
+        intact.trace.present(closed).contains(&tab)
+            && intact.trace.members[tab].state_after(closed - 1).lacks_disk
     );
+    assert!(!last.contains(&tab) && last.iter().any(|member| *member > tab));
+}
+
+#[test]
+fn tracing_does_not_change_a_run() {
+    let options = Options { seed: 16, sabotage: Sabotage::named("vote-not-persisted"), ..Options::default() };
+    let untraced = simulator::run(options).violation;
+    assert!(untraced.is_some());
+    assert_eq!(TracedRun::new(options).advance(usize::MAX).unwrap().violation, untraced);
 }
 
 #[test]

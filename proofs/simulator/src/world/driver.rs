@@ -11,7 +11,7 @@ use node::compute::{self, Blocks};
 use node::storage::StorageError;
 use node::{BlockName, ComputeError, ComputeTask, Input, Outgoing, RelayNotice, RequestId};
 use simulation::checker::Violation;
-use simulation::disk::Disk;
+use simulation::disk::{self, Disk};
 use simulation::{Engine, Scenario};
 
 impl Scenario for World {
@@ -135,13 +135,19 @@ impl World {
         let Some(process) = &member.process else { return Ok(()) };
         let now = process.clock.read(now);
         let is_full = member.full_until > self.engine.now;
-        let mut desk = TaskBlocks { disk: &mut member.disk, verify: self.engine.verifies_reads, is_full };
+        let mut desk =
+            TaskBlocks { disk: &mut member.disk, verify: self.engine.verifies_reads, is_full, damaged: None };
         let (function, inputs, clock) = (&task.function, &task.inputs, || now);
         let lie = self.faulty.counter_of(node);
         let result = match lie {
             None => compute::run(function, inputs, &mut desk, &clock),
             Some(lie) => lie.run(function, inputs, &mut desk, &clock),
         };
+        if let Some(name) = desk.damaged {
+            self.note(node, "bad read", || {
+                format!("uses {} in a task, without noticing its damage", disk::describe(name))
+            });
+        }
         if lie.is_some() {
             self.note(node, "faulty", || "finishes a task with its faulty counter".to_owned());
         }
@@ -154,11 +160,17 @@ struct TaskBlocks<'a> {
     disk: &'a mut Disk,
     verify: bool,
     is_full: bool,
+    /// A damaged block that was read unverified.
+    damaged: Option<BlockName>,
 }
 
 impl Blocks for TaskBlocks<'_> {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
-        self.disk.read(name, self.verify).map_err(|_| ComputeError::InputMissing(name))
+        let block = self.disk.read(name, self.verify).map_err(|_| ComputeError::InputMissing(name))?;
+        if !self.verify && self.disk.whole(name).is_none() {
+            self.damaged = Some(name);
+        }
+        Ok(block)
     }
 
     fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {

@@ -68,7 +68,7 @@ impl World {
             Fault::SetClock { node } => {
                 if let Some(member) = self.engine.members.get_mut(&node) {
                     self.clock_bounds.step(&mut member.clock, &mut self.engine.rng);
-                    self.note(node, "clock", || "has its clock set".to_owned());
+                    self.note(node, "clock", || "sees its clock jump".to_owned());
                 }
             }
             Fault::Disconnect { node, time } => self.disconnect(node, time),
@@ -151,8 +151,10 @@ impl World {
             }
         }
         let [group, others] = [group, others].map(|nodes| trace::list(nodes.iter().map(NodeId::to_string)));
-        let back = if one_way { "" } else { ", nor back" };
-        self.announce("cut", || format!("No messages pass from {group} to {others}{back}"));
+        self.announce("cut", || match one_way {
+            true => format!("Messages from {group} to {others} are now lost"),
+            false => format!("The network is split, with {group} on one side and {others} on the other"),
+        });
         self.trace_cuts();
     }
 

@@ -54,12 +54,20 @@ impl World {
         }
     }
 
-    /// Crashes a process and restarts it after `down`. Members without a disk are spared while others depend on them.
     pub(super) fn crash(&mut self, node: NodeId, down: Duration) {
+        self.end_process(node, down, ["crash", "crashes"]);
+    }
+
+    pub(super) fn shut_down(&mut self, node: NodeId, down: Duration) {
+        self.end_process(node, down, ["stop", "stops"]);
+    }
+
+    /// Ends a process and restarts it after `down`. Members without a disk are spared while others depend on them.
+    fn end_process(&mut self, node: NodeId, down: Duration, [caption, verb]: [&str; 2]) {
         let Some(member) = self.engine.members.get(&node).filter(|member| member.is_up()) else { return };
         let (kind, durable) = (member.profile.kind, member.profile.durable);
         if durable {
-            self.note(node, "crash", || "crashes".to_owned());
+            self.note(node, caption, || verb.to_owned());
             self.kill(node);
             self.engine.plan(self.engine.now + down, Due::Start { node });
         } else if self.memory.is_expendable || self.is_unheard(node) {
@@ -178,7 +186,7 @@ impl World {
     pub(super) fn stop(&mut self, id: RequestId) {
         let Some(Stop { node, boot, down }) = self.stopping.remove(&id) else { return };
         if self.engine.boot_of(node) == boot {
-            self.crash(node, down);
+            self.shut_down(node, down);
         }
         // A tab that others depend on is not closed after all.
         if self.engine.boot_of(node) == boot && self.engine.members.get(&node).is_some_and(Member::is_up) {

@@ -215,6 +215,6 @@ impl World {
         if let Some(member) = self.engine.members.get_mut(&node) {
             member.profile.program = Program::this();
         }
-        self.crash(node, Duration::from_millis(20));
+        self.shut_down(node, Duration::from_millis(20));
     }
 }

@@ -105,6 +105,7 @@ impl World {
         let disk = self.engine.members.get(&node).filter(|_| process != Process::Absent);
         let log = disk.map_or(&empty, |it| it.disk.log());
         tracer.reset(member, process, log);
+        tracer.amend(member, |state| state.lacks_disk = disk.is_some_and(|it| !it.profile.durable));
         observers.insert(node, Observer::new(log));
     }
 

@@ -10,6 +10,8 @@ use testkit::{Browser, Tab, TestNode, TestRelay, wordraft};
 
 /// WebDriver's codes.
 const END: &str = "\u{e010}";
+const ENTER: &str = "\u{e007}";
+const SELECT_ALL: &str = "\u{e009}a\u{e000}";
 const LEFT: &str = "\u{e012}";
 const RIGHT: &str = "\u{e014}";
 const PAGE_DOWN: &str = "\u{e00f}";
@@ -136,6 +138,8 @@ async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
     tab.choose("#rule", "first-opinion-is-believed").await;
     tab.click("#search").await;
     shows(&tab, "#verdict", "correctness").await;
+    tab.type_into("#seed", &format!("{SELECT_ALL}15{ENTER}")).await;
+    shows(&tab, ".branches [aria-pressed=true]", "Seed 15, several relays, first-opinion-is-believed").await;
     assert!(browser.console_errors().await.is_empty());
 }
 
