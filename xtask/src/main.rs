@@ -83,7 +83,8 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         "test" | "ci" => return test::test(&workspace),
         "check" => return test::static_checks_only(&workspace),
         "test-packages" => return test::packages_only(&workspace),
-        test::background::COMMAND => return test::compilation_only(&workspace),
+        test::background::CHECKS => return test::checks_in_background(&workspace),
+        test::background::WASM_AND_SIMULATOR => return test::wasm_and_simulator_in_background(&workspace),
         "packages" => packages::build(&workspace, packages::Wheel::Optimised)?,
         "tools" => {
             page::ensure_target(&workspace)?;

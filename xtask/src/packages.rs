@@ -84,7 +84,7 @@ pub fn npm_file(workspace: &Workspace) -> PathBuf {
 }
 
 /// Cargo's own verification would compile the dependencies once per crate. The tests check all crates together.
-fn crates(workspace: &Workspace) -> anyhow::Result<()> {
+pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     let step = Step::begin("Crates", "as crates.io would get them");
     let mut cargo = workspace.cargo(&["package", "--locked", "--allow-dirty", "--no-verify"]);
     check(cargo.args(CRATES.iter().flat_map(|name| ["--package", name])))?;
@@ -92,7 +92,7 @@ fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn npm(workspace: &Workspace) -> anyhow::Result<()> {
+pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
     let target = page::ensure_target(workspace)?;
     tools::wasm_bindgen(workspace)?;
     test_tools::npm(workspace)?;

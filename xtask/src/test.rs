@@ -43,28 +43,39 @@ pub fn static_checks_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
     Ok(verdict(&tally))
 }
 
-/// The steps of [`Background`].
-pub fn compilation_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
+pub fn checks_in_background(workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let mut tally = Tally::new();
     static_checks(workspace, &mut tally, &page::ensure_target(workspace)?);
-    build_packages(workspace, &mut tally);
+    build_native_packages(workspace, &mut tally);
     tally.check("Build the benchmarks' tests", "they are a separate workspace", || {
         check(benchmark_tests(workspace).arg("--no-run"))
     });
     Ok(verdict(&tally))
 }
 
+pub fn wasm_and_simulator_in_background(workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let (mut tally, target) = (Tally::new(), page::ensure_target(workspace)?);
+    tally.check("Build the Wasm tests", "with the settings of the page", || {
+        check(wasm_test_command(workspace, &target).arg("--no-run"))
+    });
+    tally.check("Build the npm package", "with the same", || crate::packages::npm(workspace));
+    simulate(workspace, &mut tally);
+    Ok(verdict(&tally))
+}
+
 pub fn packages_only(workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let mut tally = Tally::new();
     build_tests(workspace)?;
-    build_packages(workspace, &mut tally);
+    build_native_packages(workspace, &mut tally);
+    crate::packages::npm(workspace)?;
     packages::test(workspace, &mut tally, Some(&test_tools::chromium(workspace)?));
     Ok(verdict(&tally))
 }
 
-fn build_packages(workspace: &Workspace, tally: &mut Tally) {
-    tally.check("Packages", "crates, wheel and npm package", || {
-        crate::packages::build(workspace, Wheel::ForTests)
+fn build_native_packages(workspace: &Workspace, tally: &mut Tally) {
+    tally.check("Packages", "crates and wheel", || {
+        crate::packages::crates(workspace)?;
+        Wheel::ForTests.build(workspace)
     });
     tally.check("Packaged crates", "they must compile by themselves", || packages::crates(workspace));
 }
@@ -75,8 +86,8 @@ fn verdict(tally: &Tally) -> ExitCode {
 }
 
 fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
-    let why = "the release build of the page, and the tools that tests need";
-    let target = tally.must("Page and tools", why, || page_and_tools(workspace))?;
+    let why = "the release build of the page, the tests, and the tools that they need";
+    let (target, checks) = tally.must("Build", why, || build(workspace))?;
     let why = "the development build must produce the same files";
     tally.check("Trunk", why, || page::compare_with_trunk(workspace, &target));
     let why = "some tests need network namespaces, proxies or an ACME server";
@@ -93,26 +104,32 @@ fn run_all(workspace: &Workspace, tally: &mut Tally) -> anyhow::Result<()> {
     });
     tally.check("Axe", "it checks the page's accessibility", || test_tools::axe(workspace));
     tally.check("Firefox", "a browser test needs it and its driver", || test_tools::firefox(workspace));
-    tally.must("Build the tests", "all but the page's", || build_tests(workspace))?;
-    let background = Background::start(workspace)?;
-    let tested = tests(workspace, tally, &target, chromium.as_ref());
-    tally.check("Static checks and packages", "waiting for them to finish", || background.finish());
-    tested?;
+    let wasm_and_simulator = Background::start(workspace, background::WASM_AND_SIMULATOR)?;
+    native_tests(workspace, tally, chromium.as_ref())?;
+    tally.check("Wasm builds and simulator", "waiting for them to finish", || wasm_and_simulator.finish());
+    wasm_tests(workspace, tally, &target, chromium.as_ref());
+    tally.check("Static checks and packages", "waiting for them to finish", || checks.finish());
+    let mut examples = workspace.cargo(&["test", "--doc"]);
+    examples.args(NATIVE);
+    tally.tests("Documentation tests", "the examples in the documentation run", examples);
     packages::test(workspace, tally, chromium.as_ref());
     tally.tests("Benchmarks", "testing that they work, without measuring", benchmark_tests(workspace));
     Ok(())
 }
 
-/// Builds the page while the tools are installed: downloads need little processor time.
-fn page_and_tools(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
+/// Builds everything at once, because each build has long phases that use only one processor. Starts the static checks too.
+fn build(workspace: &Workspace) -> anyhow::Result<(WasmTarget, Background)> {
     // This may run apt-get, which cannot run twice at the same time.
     page::ensure_target(workspace)?;
     std::thread::scope(|scope| {
-        scope.spawn(|| test_tools::prefetch(workspace));
+        let page = scope.spawn(|| page::build(workspace));
         let tools = scope.spawn(|| tools::ensure(workspace));
-        let target = page::build(workspace);
+        let tests = scope.spawn(|| build_tests(workspace));
+        test_tools::prefetch(workspace);
         tools.join().expect("it does not panic")?;
-        target
+        tests.join().expect("it does not panic")?;
+        let checks = Background::start(workspace, background::CHECKS)?;
+        Ok((page.join().expect("it does not panic")?, checks))
     })
 }
 
@@ -219,28 +236,15 @@ fn build_tests(workspace: &Workspace) -> anyhow::Result<()> {
     check(workspace.cargo(&["test", "--no-run"]).args(NATIVE).args(["--lib", "--bins", "--tests"]))
 }
 
-/// Integration tests come first, because [`Background`] uses the time in which they wait.
-fn tests(
-    workspace: &Workspace,
-    tally: &mut Tally,
-    target: &WasmTarget,
-    chromium: Option<&Chromium>,
-) -> anyhow::Result<()> {
+fn native_tests(workspace: &Workspace, tally: &mut Tally, chromium: Option<&Chromium>) -> anyhow::Result<()> {
     let mut tests = native_test_command(workspace, |name| name != BROWSER_TESTS)?;
     tests.args(["--lib", "--bins"]).env("RUST_TEST_THREADS", TEST_THREADS);
     let why = "units, protocols, properties, small models, and real processes on real sockets";
     tally.tests("Tests", why, tests);
     match chromium {
-        Some(chromium) => {
-            browser_tests(workspace, tally, chromium)?;
-            wasm_tests(workspace, tally, target, chromium)?;
-        }
-        None => ["Browser tests", "Wasm tests"].iter().for_each(|title| tally.skip(title)),
+        Some(chromium) => browser_tests(workspace, tally, chromium)?,
+        None => tally.skip("Browser tests"),
     }
-    let mut examples = workspace.cargo(&["test", "--doc"]);
-    examples.args(NATIVE);
-    tally.tests("Documentation tests", "the examples in the documentation run", examples);
-    simulate(workspace, tally);
     Ok(())
 }
 
@@ -259,34 +263,18 @@ fn native_test_command(workspace: &Workspace, wanted: impl Fn(&str) -> bool) -> 
     Ok(command)
 }
 
-/// Runs the Wasm tests with the page's profile, whose dependencies are already compiled.
-fn wasm_tests(
-    workspace: &Workspace,
-    tally: &mut Tally,
-    target: &WasmTarget,
-    chromium: &Chromium,
-) -> anyhow::Result<()> {
-    let cargo = |subcommand: &[&str]| {
-        let mut command = workspace.wasm_cargo(target, subcommand);
-        command.args([
-            "--locked",
-            "--profile",
-            "page",
-            "--package",
-            "web-peer",
-            "--target",
-            WASM_TARGET,
-            "--lib",
-        ]);
-        command
-    };
-    tally.must("Build the Wasm tests", "with the settings of the page", || {
-        check(&mut cargo(&["test", "--no-run"]))
-    })?;
-    let mut tests = cargo(&["test"]);
+/// It uses the page's profile, whose dependencies are already compiled.
+fn wasm_test_command(workspace: &Workspace, target: &WasmTarget) -> Command {
+    let mut command = workspace.wasm_cargo(target, &["test", "--locked", "--lib"]);
+    command.args(["--profile", "page", "--package", "web-peer", "--target", WASM_TARGET]);
+    command
+}
+
+fn wasm_tests(workspace: &Workspace, tally: &mut Tally, target: &WasmTarget, chromium: Option<&Chromium>) {
+    let Some(chromium) = chromium else { return tally.skip("Wasm tests") };
+    let mut tests = wasm_test_command(workspace, target);
     tests.env("CHROMEDRIVER", &chromium.driver).env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TEST_SECONDS);
     tally.tests("Wasm tests", "in a headless Chromium", tests);
-    Ok(())
 }
 
 fn browser_tests(workspace: &Workspace, tally: &mut Tally, chromium: &Chromium) -> anyhow::Result<()> {

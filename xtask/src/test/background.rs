@@ -1,4 +1,4 @@
-//! Runs the steps that only compile at the lowest priority, while tests wait and leave the processors idle.
+//! Runs the steps that only need processor time at the lowest priority, while tests wait and leave the processors idle.
 
 use crate::workspace::{Workspace, note};
 use anyhow::{Context as _, ensure};
@@ -6,22 +6,29 @@ use std::fs::File;
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
 
-/// The command of the process that runs them.
-pub const COMMAND: &str = "test-compilation";
+/// The commands of the processes that run them. Cargo locks a profile's folder, so each builds in its own.
+pub const CHECKS: &str = "test-checks";
+pub const WASM_AND_SIMULATOR: &str = "test-wasm-and-simulator";
 
 pub struct Background {
     child: Child,
     log: PathBuf,
 }
 
+impl Drop for Background {
+    fn drop(&mut self) {
+        let _has_ended = self.child.kill();
+    }
+}
+
 impl Background {
-    pub fn start(workspace: &Workspace) -> anyhow::Result<Background> {
-        let log = workspace.target().join("compilation.log");
+    pub fn start(workspace: &Workspace, name: &str) -> anyhow::Result<Background> {
+        let log = workspace.target().join(format!("{name}.log"));
         let file = File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
         let mut command = workspace.command("nice");
-        command.args(["-n", "19"]).arg(std::env::current_exe()?).arg(COMMAND);
+        command.args(["-n", "19"]).arg(std::env::current_exe()?).arg(name);
         let child = command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file).spawn()?;
-        note(&format!("static checks and package builds run meanwhile, and write to {}", log.display()));
+        note(&format!("further steps run meanwhile, and write to {}", log.display()));
         Ok(Background { child, log })
     }
 
