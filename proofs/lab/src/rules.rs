@@ -15,7 +15,7 @@ pub struct Rule {
     pub scene: Option<&'static str>,
     /// The search for a violation in the simulator starts at this seed. It saves time if the seed has one.
     pub seed: u64,
-    /// What leads to the violation, where no scene shows it.
+    /// The events that lead to the violation, for a rule without a scene.
     pub cause: Option<&'static str>,
 }
 
@@ -222,10 +222,10 @@ pub static RULES: [Rule; 29] = [
     ),
     simulated(
         "no-scrub",
-        "Never check the blocks that nobody reads",
+        "Never check the blocks that no client reads",
         "liveness",
         14,
-        "A bit flips in a block that nobody reads again, so the damage stays until the good copies are needed.",
+        "A bit flips in a block that no client reads again, so the damage stays until the good copies are needed.",
     ),
     simulated(
         "ahead-of-level",
@@ -260,7 +260,7 @@ pub static RULES: [Rule; 29] = [
         "Keep using the block index after a failed sync",
         "durability",
         17,
-        "After a failed sync, nobody knows what the index file holds. The loss shows at a later restart.",
+        "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
         "index-name-not-synced",

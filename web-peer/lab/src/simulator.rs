@@ -96,7 +96,7 @@ impl Model {
     }
 }
 
-/// Until the first run is there.
+/// The page before the first run has finished.
 pub fn waiting(ui: &Ui) -> Html {
     html! {
         <main class="home">

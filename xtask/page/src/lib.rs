@@ -38,7 +38,7 @@ struct Site<'a> {
     out: &'a Path,
     /// The URL of `out`.
     base: &'a str,
-    /// What follows the application's name in the name of the module that a release splits.
+    /// A release splits the module that has the application's name with this suffix.
     #[cfg_attr(not(feature = "release"), expect(dead_code))]
     split_suffix: &'a str,
 }

@@ -21,7 +21,7 @@ impl World {
         let node = NodeId::random(&mut self.engine.rng);
         self.meet(node, &Profile::new(self.transcript.next_name(), Kind::Tab));
         self.note(node, "foreign", || {
-            "connects with an unknown version, and sends messages that nobody can read".to_owned()
+            "connects with an unknown version, and sends unreadable messages".to_owned()
         });
         self.trace_process(node, Process::Unknown);
         self.relays.start_client(node, None, self.engine.now);
