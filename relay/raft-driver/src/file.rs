@@ -30,7 +30,14 @@ pub struct FileDisk {
     directory: PathBuf,
     /// `None` before loading and after a failed write, when the file's contents are unknown.
     log: Option<Log>,
-    _lock: File,
+    lock: File,
+}
+
+impl Drop for FileDisk {
+    fn drop(&mut self) {
+        // Closing is not enough: a child process that is being started shares the file, and with it the lock.
+        let _closing_unlocks_too = self.lock.unlock();
+    }
 }
 
 #[derive(Debug)]
@@ -56,7 +63,7 @@ impl FileDisk {
             ),
             TryLockError::Error(error) => error,
         })?;
-        Ok(FileDisk { directory, log: None, _lock: lock })
+        Ok(FileDisk { directory, log: None, lock })
     }
 
     /// Atomically replaces the file with one that holds only `stored`.

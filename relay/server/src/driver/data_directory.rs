@@ -24,7 +24,14 @@ const SLOTS_MAX: u32 = 64;
 #[derive(Debug)]
 pub struct DataDirectory {
     path: PathBuf,
-    _lock: File,
+    lock: File,
+}
+
+impl Drop for DataDirectory {
+    fn drop(&mut self) {
+        // Closing is not enough: a child process that is being started shares the file, and with it the lock.
+        let _closing_unlocks_too = self.lock.unlock();
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -74,7 +81,7 @@ impl DataDirectory {
         let lock = OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK_FILE));
         let lock = lock.map_err(unwritable)?;
         match lock.try_lock() {
-            Ok(()) => Ok(DataDirectory { path: path.to_owned(), _lock: lock }),
+            Ok(()) => Ok(DataDirectory { path: path.to_owned(), lock }),
             Err(TryLockError::WouldBlock) => Err(DataError::InUse { path: path.to_owned() }),
             Err(TryLockError::Error(source)) => Err(unwritable(source)),
         }
@@ -177,6 +184,15 @@ pub fn user_directory() -> Result<PathBuf, DataError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_directory_is_unlocked_although_its_lock_file_is_still_open() {
+        let folder = tempfile::tempdir().unwrap();
+        let directory = DataDirectory::open(folder.path()).unwrap();
+        let _inherited = directory.lock.try_clone().unwrap();
+        drop(directory);
+        DataDirectory::open(folder.path()).unwrap();
+    }
 
     #[test]
     fn a_log_of_an_earlier_version_is_not_passed_over() {
