@@ -146,7 +146,7 @@ fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<
         Violation::Keys(why) => {
             format!("The clients' answers contradict each other: {why}.")
         }
-        Violation::Workload(why) => format!("A result is not as expected: {why}."),
+        Violation::Workload(why) => format!("The reason is that {why}."),
         Violation::NoRecovery(missing) => {
             format!("The cluster has not recovered in time. The checker was waiting for {missing}.")
         }

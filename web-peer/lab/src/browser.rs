@@ -144,8 +144,11 @@ pub fn save_svg(id: &str, name: &str) -> Option<()> {
 
 /// A panic ends the module, so this replaces the page.
 pub fn show_failure(reason: &str) {
-    let text = format!(
-        "The lab has failed. Reload the page, and please report this text with the page's address: {reason}"
-    );
+    let text = match reason.contains("/redb-") && fragment().contains("/break.") {
+        true => "The broken rule has damaged a store so badly that its database panics, which ends this page too. Put another seed into \
+                 the address, and reload."
+            .to_owned(),
+        false => format!("The lab has failed. Reload the page, and please report this text with the page's address: {reason}"),
+    };
     document().body().into_iter().for_each(|body| body.set_text_content(Some(&text)));
 }

@@ -91,6 +91,7 @@ fn title_bar(ui: &Ui, player: &Player, link: &str) -> Html {
             }
             <h1 id="title" tabindex="-1">
                 { model.lesson.as_ref().map(|progress| format!("{}. ", progress.number)) }{ model.title.clone() }
+                { player.branch().simulated().and_then(|it| it.settings.rule).map(|rule| format!(": {}", rule.bug)) }
             </h1>
             if ui.layout != Layout::Show {
                 <div class="choices links">
@@ -162,7 +163,7 @@ fn stage(ui: &Ui, player: &Player) -> Html {
             }
             if let Some(parent) = player.parent().filter(|_| ui.layout == Layout::Full) {
                 <details class="comparison" open={!browser::is_narrow()}>
-                    <summary>{ format!("At the same time in run {} ({})", parent.number + 1, parent.name) }</summary>
+                    <summary>{ format!("At the {} run {} ({})", if player.now > parent.end() { "end of" } else { "same time in" }, parent.number + 1, parent.name) }</summary>
                     { table::other(parent.trace(), parent.trace().step_at(player.now)) }
                 </details>
             }

@@ -7,11 +7,15 @@ use gloo_timers::future::TimeoutFuture;
 use lab::rules::RULES;
 use lab::simulated::{Progress, Runner, SEED_MAX, Settings, Simulated};
 use std::rc::Rc;
+use trace::Micros;
 use wasm_bindgen_futures::spawn_local;
 use wasm_split_helpers::SplitLoaderError;
 use web_sys::HtmlInputElement;
 use yew::html::Scope;
 use yew::prelude::*;
+
+/// The first members have joined by then, and clients begin.
+const FIRST_MOMENT: Micros = 500_000;
 
 /// A run that the page waits for. Dropping it stops the work.
 pub struct Task {
@@ -81,7 +85,9 @@ async fn runner(settings: Settings) -> Result<Advance, SplitLoaderError> {
 impl Model {
     fn show(&mut self, simulated: Simulated) {
         let name = simulated.settings.name();
-        let step = if simulated.verdict.is_some() { usize::MAX } else { 0 };
+        // Without a violation, the time stays, so that runs can be compared.
+        let now = self.player.as_ref().map_or(FIRST_MOMENT, |player| player.now);
+        let at = if simulated.verdict.is_some() { Micros::MAX } else { now };
         let branch = Branch { is_own: true, ..Branch::new(&name, Source::Simulator(simulated)) };
         match &mut self.player {
             Some(player) => player.add(branch),
@@ -90,7 +96,7 @@ impl Model {
         let moment = self.task.take().and_then(|task| task.moment);
         self.navigate(|player| match moment {
             Some(micros) => player.seek_linked(micros),
-            None => player.go(step),
+            None => player.seek(at),
         });
         (self.loading, self.error, self.draft) = (None, None, None);
     }
@@ -165,7 +171,7 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
                     { " Several relays" }
                 </label>
             </p>
-            <p class="quiet">{ "Fingerprint: " }<code id="fingerprint">{ simulated.fingerprint.clone() }</code>{ ". Identical runs have the same." }</p>
+            <p class="quiet">{ "Fingerprint of this run: " }<code id="fingerprint">{ simulated.fingerprint.clone() }</code></p>
         </section>
     }
 }
