@@ -35,7 +35,6 @@ pub fn role(trace: &Trace, state: &State) -> String {
         (_, None) => "has no leader".to_owned(),
     };
     match state.process {
-        Process::Running if state.role == Role::Learner => format!("{role}, term {}, no vote", state.term),
         Process::Running => format!("{role}, term {}", state.term),
         Process::Frozen => format!("frozen; {role}, term {}", state.term),
         Process::Crashed => format!("down, term {}", state.term),
@@ -55,7 +54,9 @@ pub fn faults(trace: &Trace, step: usize, state: &State) -> Option<String> {
         _ => Some(format!("cut from {}", trace.names(&cut_from))),
     };
     let others =
-        [(state.is_slow, "slow"), (state.lacks_disk, "no disk")].into_iter().filter(|(applies, _)| *applies);
+        [(state.is_slow, "slow"), (state.role == Role::Learner, "no vote"), (state.lacks_disk, "no disk")]
+            .into_iter()
+            .filter(|(applies, _)| *applies);
     let faults: Vec<String> = cut.into_iter().chain(others.map(|(_, text)| text.to_owned())).collect();
     (!faults.is_empty()).then(|| faults.join("; "))
 }

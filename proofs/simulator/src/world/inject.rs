@@ -139,9 +139,6 @@ impl World {
     }
 
     fn cut(&mut self, group: &[NodeId], others: &[NodeId], one_way: bool) {
-        if group.is_empty() || others.is_empty() || group == others {
-            return;
-        }
         for &inside in group {
             for &outside in others {
                 self.network.cut(inside, outside);
@@ -149,6 +146,9 @@ impl World {
                     self.network.cut(outside, inside);
                 }
             }
+        }
+        if group.is_empty() || others.is_empty() || group == others {
+            return;
         }
         let [group, others] = [group, others].map(|nodes| trace::list(nodes.iter().map(NodeId::to_string)));
         self.announce("cut", || match one_way {

@@ -113,7 +113,7 @@ impl World {
         let Some(Tracing { tracer, .. }) = &mut self.tracing else { return };
         let members: Vec<_> = tracer.nodes().collect();
         for &(node, member) in &members {
-            let cut = members.iter().filter(|(other, _)| self.network.is_cut(node, *other));
+            let cut = members.iter().filter(|(other, _)| *other != node && self.network.is_cut(node, *other));
             let mut cut_from: Vec<_> = cut.map(|(_, other)| *other).collect();
             cut_from.sort_unstable();
             tracer.amend(member, |state| state.cut_from = cut_from);
