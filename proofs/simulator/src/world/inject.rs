@@ -73,7 +73,8 @@ impl World {
             }
             Fault::Disconnect { node, time } => self.disconnect(node, time),
             Fault::Partition { group, one_way } => {
-                let others: Vec<NodeId> = nodes.into_iter().filter(|node| !group.contains(node)).collect();
+                let others: Vec<NodeId> =
+                    self.engine.members.keys().copied().filter(|node| !group.contains(node)).collect();
                 self.cut(&group, &others, one_way);
             }
             Fault::Cut { from, to } => self.cut(&[from], &[to], true),
