@@ -85,7 +85,7 @@ fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
         "test-packages" => return test::packages_only(&workspace),
         test::background::CHECKS => return test::checks_in_background(&workspace),
         test::background::WASM_AND_SIMULATOR => return test::wasm_and_simulator_in_background(&workspace),
-        "packages" => packages::build(&workspace, packages::Wheel::Optimised)?,
+        "packages" => packages::build(&workspace)?,
         "tools" => {
             page::ensure_target(&workspace)?;
             tools::ensure(&workspace)?;

@@ -65,9 +65,9 @@ impl Wheel {
     }
 }
 
-pub fn build(workspace: &Workspace, wheel: Wheel) -> anyhow::Result<()> {
+pub fn build(workspace: &Workspace) -> anyhow::Result<()> {
     crates(workspace)?;
-    wheel.build(workspace)?;
+    Wheel::Optimised.build(workspace)?;
     npm(workspace)
 }
 
