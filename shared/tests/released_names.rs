@@ -8,12 +8,23 @@ use wordraft_shared::node::Standing;
 use wordraft_shared::node::api::node_name::friendly_name;
 use wordraft_shared::node::founding::Knowledge;
 use wordraft_shared::recording::{Teller, Told};
-use wordraft_shared::storage::MemoryDisk;
+use wordraft_shared::storage::{BlockStore, CopiedFile, CopyOnWrite, IndexFile, MemoryDisk};
 use wordraft_shared::time::Time;
 use wordraft_shared::wire::identity::RoomToken;
 use wordraft_shared::wire::invitation::{Credential, Invitation, Right};
 use wordraft_shared::wire::{DecodeError, decode, decode_in_place, encode, encoded_bytes};
 use wordraft_shared::words::{Ability, Found, Lane, Seam, SequenceLength, Sequences};
+
+#[test]
+fn a_block_store_opens_with_the_arguments_of_every_release() {
+    fn with_file(index: impl IndexFile + 'static) -> bool {
+        BlockStore::open(index, MemoryDisk::new().backend()).is_ok()
+    }
+    let backend = || MemoryDisk::new().backend();
+    assert!(BlockStore::open(backend(), backend()).is_ok());
+    assert!(BlockStore::open(CopyOnWrite::default(), backend()).is_ok());
+    assert!(with_file(CopiedFile::new(backend(), backend())) && with_file(CopyOnWrite::default()));
+}
 
 #[test]
 fn invitations_keep_their_rights() {

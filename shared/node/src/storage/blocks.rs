@@ -8,7 +8,7 @@
 
 use super::index::{EXTENTS, Index};
 use super::space::Space;
-use super::{CopyOnWrite, IndexFile, StorageError, guarded, legacy};
+use super::{CopyOnWrite, IndexStorage, StorageError, guarded, legacy};
 use crate::block::{BlockError, BlockName};
 use base::ids::Hash;
 use base::limits;
@@ -55,11 +55,11 @@ type Written = BTreeMap<BlockName, Arc<Extent>>;
 impl BlockStore {
     /// Opens the store with its data `file`, and lists the blocks with their lengths.
     pub fn open(
-        index: impl IndexFile + 'static,
+        index: impl Into<IndexStorage>,
         file: impl StorageBackend,
     ) -> Result<(BlockStore, BTreeMap<BlockName, u64>), StorageError> {
         guarded(|| {
-            let index = Index::new(index);
+            let index = Index::new(index.into());
             let former = index.read()?;
             let contents = Contents::read(&former, &file)?;
             file.set_len(contents.space.end())?;

@@ -1,9 +1,10 @@
 //! The block store's index: a `redb` table of extents, in a file that can be replaced atomically.
 
 use super::blocks::{Extent, NameKey, key_of};
-use super::{CopyOnWrite, StorageError, Tables, guarded, open_database};
+use super::{CopyOnWrite, FORMAT_TABLE, MemoryBackend, StorageError, Tables, guarded, open_database};
 use crate::block::BlockName;
-use redb::{StorageBackend, Table, TableDefinition};
+use redb::backends::{FileBackend, InMemoryBackend};
+use redb::{Database, StorageBackend, Table, TableDefinition, TableHandle as _};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
@@ -12,46 +13,89 @@ use std::sync::Arc;
 /// Maps a name to (offset, length, checksum).
 pub(super) const EXTENTS: TableDefinition<&NameKey, (u64, u64, u128)> = TableDefinition::new("places");
 
+/// Where a block store keeps its index: an [`IndexFile`], or a backend that is [changed in place](IndexStorage::in_place).
+#[derive(Debug)]
+pub struct IndexStorage(Kind);
+
+#[derive(Debug)]
+enum Kind {
+    Replaced(Box<dyn IndexFile>),
+    InPlace(OpenFile),
+}
+
+impl IndexStorage {
+    /// An index in a single backend. It survives crashes, but not a failed sync after which the page cache shows data that the
+    /// disk lacks. Prefer an [`IndexFile`], such as [`CopiedFile`].
+    pub fn in_place(backend: impl StorageBackend) -> IndexStorage {
+        IndexStorage(Kind::InPlace(OpenFile(Arc::new(backend))))
+    }
+}
+
+impl<F: IndexFile + 'static> From<F> for IndexStorage {
+    fn from(file: F) -> IndexStorage {
+        IndexStorage(Kind::Replaced(Box::new(file)))
+    }
+}
+
+// A blanket implementation for all backends would be ambiguous for a type that is an `IndexFile` too.
+macro_rules! from_backends {
+    ($($backend:ty),*) => {
+        $(impl From<$backend> for IndexStorage {
+            fn from(backend: $backend) -> IndexStorage {
+                IndexStorage::in_place(backend)
+            }
+        })*
+    };
+}
+
+from_backends!(FileBackend, InMemoryBackend, MemoryBackend);
+
 #[derive(Debug)]
 pub(super) struct Index {
-    file: Box<dyn IndexFile>,
+    file: Kind,
     /// `None` after a failure: the file's durable content is unknown, so the next change replaces it.
     database: Option<Tables>,
 }
 
 impl Index {
     /// The index has to be rewritten before it can be changed.
-    pub fn new(file: impl IndexFile + 'static) -> Index {
-        Index { file: Box::new(file), database: None }
+    pub fn new(IndexStorage(file): IndexStorage) -> Index {
+        Index { file, database: None }
+    }
+
+    fn open(&self) -> Result<OpenFile, StorageError> {
+        match &self.file {
+            Kind::Replaced(file) => Ok(OpenFile(file.open()?.into())),
+            Kind::InPlace(file) => Ok(file.clone()),
+        }
     }
 
     /// Opens the file without writing to it, even for repair: the disk may lack pages that the page cache shows.
     pub fn read(&self) -> Result<Tables, StorageError> {
-        open_database(CopyOnWrite::of(self.file.open()?)?)
+        open_database(CopyOnWrite::of(Box::new(self.open()?))?)
     }
 
     pub fn has_failed(&self) -> bool {
         self.database.is_none()
     }
 
-    /// Replaces the file by one that has these rows.
+    /// Replaces the index by one that has these rows.
     pub fn rewrite(&mut self, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<(), StorageError> {
         self.database = None;
-        let file = CopyOnWrite::default();
-        let mut database = open_database(file.clone())?;
-        let transaction = database.begin_write()?;
-        {
-            let mut table = transaction.open_table(EXTENTS)?;
-            for (name, extent) in held {
-                table.insert(&key_of(*name), extent.row())?;
-            }
+        if let Kind::Replaced(file) = &self.file {
+            let content = CopyOnWrite::default();
+            let mut database = open_database(content.clone())?;
+            fill(&database, held)?;
+            // A new database has a megabyte of free pages.
+            let _only_longer = database.compact();
+            drop(database);
+            file.replace(&content.bytes()?)?;
         }
-        transaction.commit()?;
-        // A new database has a megabyte of free pages.
-        let _only_longer = database.compact();
-        drop(database);
-        self.file.replace(&file.bytes()?)?;
-        self.database = Some(open_database(OpenFile(self.file.open()?))?);
+        let database = open_database(self.open()?)?;
+        if let Kind::InPlace(_) = self.file {
+            fill(&database, held)?;
+        }
+        self.database = Some(database);
         Ok(())
     }
 
@@ -74,9 +118,25 @@ impl Index {
     }
 }
 
-/// `redb` does not accept a boxed backend.
-#[derive(Debug)]
-struct OpenFile(Box<dyn StorageBackend>);
+/// Replaces all rows, including those of earlier formats, in one transaction.
+fn fill(database: &Database, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<(), StorageError> {
+    let transaction = database.begin_write()?;
+    let tables: Vec<_> = transaction.list_tables()?.collect();
+    for table in tables.into_iter().filter(|table| table.name() != FORMAT_TABLE.name()) {
+        transaction.delete_table(table)?;
+    }
+    {
+        let mut table = transaction.open_table(EXTENTS)?;
+        for (name, extent) in held {
+            table.insert(&key_of(*name), extent.row())?;
+        }
+    }
+    Ok(transaction.commit()?)
+}
+
+/// `redb` does not accept a backend behind a pointer.
+#[derive(Clone, Debug)]
+struct OpenFile(Arc<dyn StorageBackend>);
 
 impl StorageBackend for OpenFile {
     fn len(&self) -> io::Result<u64> {

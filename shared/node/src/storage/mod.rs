@@ -20,7 +20,7 @@ mod tests;
 pub use base::read_buffer::{READ_BYTES, ReadBuffer};
 pub use blocks::BlockStore;
 pub use copy_on_write::CopyOnWrite;
-pub use index::{CopiedFile, IndexFile};
+pub use index::{CopiedFile, IndexFile, IndexStorage};
 pub use log::LogStore;
 pub use memory::{MemoryBackend, MemoryDisk, MemoryName};
 

@@ -35,6 +35,31 @@ pub fn block(seed: u64, bytes: usize) -> (BlockName, Vec<u8>) {
 }
 
 #[test]
+fn an_index_in_a_plain_backend_survives_a_crash_at_any_sync() {
+    let [kept, deleted, added] = [1, 2, 3].map(|seed| block(seed, 3000));
+    for syncs in 0..12 {
+        let disks = Disks::default();
+        let open = || BlockStore::open(disks.index.backend(), disks.data.backend());
+        let (store, _) = open().unwrap();
+        store.put_all([(kept.0, &kept.1[..]), (deleted.0, &deleted.1[..])]).unwrap();
+        store.delete([deleted.0]).unwrap();
+        drop(store);
+
+        disks.index.fail_syncs_after(syncs);
+        let store = open().ok();
+        let is_added = store.as_ref().is_some_and(|(store, _)| store.put(added.0, &added.1).is_ok());
+        assert!(is_added || syncs < 11, "the last round has no fault");
+        let mut rng = Rng::from_u64(syncs);
+        [&disks.index, &disks.data].into_iter().for_each(|disk| disk.crash(&mut rng));
+        drop(store);
+
+        let (store, inventory) = open().unwrap();
+        assert_eq!(store.get(kept.0, 0, u32::MAX).unwrap().0, kept.1, "after {syncs} syncs");
+        assert!(!inventory.contains_key(&deleted.0) && (inventory.contains_key(&added.0) || !is_added));
+    }
+}
+
+#[test]
 fn blocks_come_back_whole_or_in_parts() {
     let disks = Disks::default();
     let (store, inventory) = disks.open().unwrap();
