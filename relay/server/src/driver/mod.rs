@@ -51,7 +51,7 @@ pub struct NodeOptions {
     pub threads: Option<usize>,
     /// Records all of the node's inputs in a file.
     pub record: Option<RecordingOptions>,
-    /// The node may vote as soon as it has caught up, without a trial period.
+    /// The node may vote as soon as it has caught up, even as a sixth or seventh server, which otherwise has a trial period.
     pub voter: bool,
     pub config: NodeConfig,
 }

@@ -4,8 +4,8 @@
 //! - The number of voters is odd and at most [`limits::VOTERS_MAX`]. Once it reaches three, it never falls below.
 //! - Servers rank above tabs. Three or more *anchor* the quorum: they form a majority, so all tabs can close at once.
 //! - Once servers run on three machines, no machine has a majority.
-//! - Invited members never vote, and others that no operator has named vote only after a trial period: a class that
-//!   leaves together must not take the majority with it. Managers can choose or exclude voters.
+//! - Invited members never vote. Tabs that no operator has named vote only after a trial period, and so does a sixth or
+//!   seventh server: a class that leaves together must not take the majority with it. Managers can choose or exclude voters.
 //! - Diskless members vote only if no member has a disk, since their acknowledgements are not durable.
 //!
 //! A wrong or lost decision cannot break safety, because every change uses joint consensus.
@@ -24,13 +24,16 @@ use std::collections::{BTreeMap, BTreeSet};
 /// From this many servers on, they alone must be a majority.
 const ANCHORING_SERVERS: usize = 3;
 
+/// Up to this many servers vote without a trial period, so that a cluster is fault-tolerant as soon as it is set up.
+pub(crate) const SERVERS_WITHOUT_TRIAL: usize = 5;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AutopilotConfig {
     /// How long a learner must be connected and caught up before promotion.
     pub stable_after: Duration,
     /// The trial period for a member that has the room's secret but was not named by an operator.
     pub trial: Duration,
-    /// The trial period while there are fewer voters than [`AutopilotConfig::voters_floor`].
+    /// The trial period of a tab while there are fewer voters than [`AutopilotConfig::voters_floor`].
     pub first_trial: Duration,
     /// A cluster that has reached this many voters does not shrink below it, so that it stays fault-tolerant.
     pub voters_floor: usize,
@@ -112,7 +115,7 @@ struct Rank {
     /// No manager has chosen it as a voter.
     is_automatic: bool,
     incumbency: Incumbency,
-    /// Its storage may be the temporary storage of a private window.
+    /// A server on trial, or a tab whose storage may be the temporary storage of a private window.
     is_unproven: bool,
     node: NodeId,
     machine: Machine,
@@ -207,7 +210,7 @@ impl Facts<'_> {
             }
         }
         eligible.sort_unstable();
-        let chosen = self.not_below_the_floor(anchored_and_odd(eligible), &reserve, config);
+        let chosen = self.not_below_the_floor(with_servers_on_trial(eligible), &reserve, config);
         (!chosen.is_empty()).then_some(chosen)
     }
 
@@ -253,6 +256,8 @@ impl Facts<'_> {
             _ if self.is_chosen(node) => return true,
             Eligibility::Never => return config.broken(Mutation::GuestsVote),
             Eligibility::AtOnce => return true,
+            // Their number is limited by `with_servers_on_trial`.
+            Eligibility::AfterTrial if candidate.kind == Kind::Server => return true,
             Eligibility::AfterTrial => {}
         }
         let class = self.rank(node, config).class;
@@ -263,9 +268,12 @@ impl Facts<'_> {
             .map(|voter| self.rank(*voter, config).class)
             .collect();
         let equals = others.iter().filter(|other| **other <= class).count();
-        let is_here_since = |since| self.now.since(since) >= trial(equals, &config.autopilot);
         // Skip the trial if no other member could vote.
-        others.is_empty() || candidate.present_since.is_some_and(is_here_since)
+        others.is_empty() || self.has_stayed(candidate, trial(equals, &config.autopilot))
+    }
+
+    fn has_stayed(&self, candidate: &Candidate, period: Duration) -> bool {
+        candidate.present_since.is_some_and(|since| self.now.since(since) >= period)
     }
 
     /// Fills up to the floor with current voters, live ones first. A sole voter is kept if possible.
@@ -325,11 +333,18 @@ impl Facts<'_> {
             }
             _ => Class::Tab,
         };
-        let is_unproven =
-            class != Class::Server && !self.candidates.get(&node).is_some_and(|seen| seen.returned);
+        let is_automatic = !self.is_chosen(node);
+        let is_unproven = match self.candidates.get(&node) {
+            Some(seen) if class == Class::Server => {
+                seen.eligibility == Eligibility::AfterTrial
+                    && is_automatic
+                    && incumbency == Incumbency::Learner
+                    && !self.has_stayed(seen, config.autopilot.trial)
+            }
+            seen => !seen.is_some_and(|seen| seen.returned),
+        };
         let seen = self.candidates.get(&node).filter(|_| !config.broken(Mutation::VotesInOneProcess));
         let machine = seen.map_or(Machine::Of(node), |candidate| candidate.machine);
-        let is_automatic = !self.is_chosen(node);
         Rank { class, is_automatic, incumbency, is_unproven, node, machine }
     }
 }
@@ -341,6 +356,19 @@ pub(crate) fn trial(equals: usize, config: &AutopilotConfig) -> Duration {
 
 pub(crate) fn majority(voters: usize) -> usize {
     voters / 2 + 1
+}
+
+/// Chooses the voters with as many of the servers on trial as leave at most [`SERVERS_WITHOUT_TRIAL`] servers voting.
+fn with_servers_on_trial(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
+    let is_server = |rank: &Rank| rank.class == Class::Server;
+    loop {
+        let chosen = anchored_and_odd(ranked.clone());
+        let servers = ranked.iter().filter(|rank| is_server(rank) && chosen.contains(&rank.node)).count();
+        match ranked.iter().rposition(|rank| is_server(rank) && rank.is_unproven) {
+            Some(last) if servers > SERVERS_WITHOUT_TRIAL => ranked.remove(last),
+            _ => return chosen,
+        };
+    }
 }
 
 /// Takes as many of the best-ranked members as the rules allow.

@@ -1,8 +1,9 @@
 //! Explains to users why a member does not vote, by evaluating the autopilot's rules on the cluster view.
 
 use crate::api::{ClusterView, MemberView, RoleView};
-use crate::membership::autopilot::{AutopilotConfig, seats, trial};
+use crate::membership::autopilot::{AutopilotConfig, SERVERS_WITHOUT_TRIAL, seats, trial};
 use crate::membership::machines::{self, Machine};
+use crate::state_machine::MemberPolicy;
 use crate::wire::session::Eligibility;
 use base::ids::Kind;
 use base::time::Duration;
@@ -60,10 +61,19 @@ fn no_vote(member: &MemberView, members: &[MemberView]) -> NoVote {
         return NoVote::NoDisk;
     }
     let is_server = |member: &&MemberView| member.kind == Kind::Server;
-    let able: Vec<&MemberView> =
-        members.iter().copied().filter(|member| member.online && (has_disk(member) || !disks_vote)).collect();
     let (servers, tabs): (Vec<&MemberView>, Vec<&MemberView>) =
         members.iter().copied().filter(|member| votes(member)).partition(is_server);
+    let is_on_trial = |member: &MemberView| {
+        member.eligibility == Some(Eligibility::AfterTrial)
+            && member.policy != Some(MemberPolicy::Voter)
+            && !votes(member)
+            && (member.kind != Kind::Server || servers.len() >= SERVERS_WITHOUT_TRIAL)
+    };
+    let mut able = members.clone();
+    // A member that needs no trial gets its vote only if the number of voters is odd without those that do.
+    able.retain(|other| {
+        other.online && (has_disk(other) || !disks_vote) && (is_on_trial(member) || !is_on_trial(other))
+    });
     let on_machines =
         |members: &[&MemberView]| machines::count(members.iter().map(|member| machine_of(member)));
     let able_servers: Vec<&MemberView> = able.iter().copied().filter(is_server).collect();
@@ -77,7 +87,7 @@ fn no_vote(member: &MemberView, members: &[MemberView]) -> NoVote {
     let may_vote: usize = counts.values().map(|count| count.min(&share)).sum();
     let able_count = able.len() - able_servers.len() + may_vote;
     if servers.len() + tabs.len() < seats(may_vote, able_count) {
-        if member.eligibility != Some(Eligibility::AfterTrial) {
+        if !is_on_trial(member) {
             return NoVote::New;
         }
         let equals = if is_server(&member) { servers.len() } else { servers.len() + tabs.len() };

@@ -1,7 +1,7 @@
 //! Table tests of the autopilot. A line such as `S+L S+v T+l T-l` gives each node's kind, link and role:
 //!
 //! - Kind: **S**erver, **T**ab, **H**idden tab, **M**emory-only tab, **N**ew tab, **I**nvited tab, **U**nnamed server,
-//!   server **C**hosen or **E**xcluded by a manager, or observer (**G**).
+//!   unnamed tab of a **P**upil, server **C**hosen or **E**xcluded by a manager, or observer (**G**).
 //! - Link: `+` stable, `*` just connected, `m` online for minutes, `h` for hours, `!` online with lost log entries,
 //!   `~` just disconnected, `5` offline for five seconds, `-` offline for long.
 //! - Role: **L**eader, **v**oter, **l**earner, or `.` for a non-member.
@@ -44,7 +44,7 @@ fn parse_candidate(node: NodeId, kind: u8, link: u8, machine: &[u8]) -> Candidat
         observer: kind == b'G',
         eligibility: match kind {
             b'I' => Eligibility::Never,
-            b'U' => Eligibility::AfterTrial,
+            b'U' | b'P' => Eligibility::AfterTrial,
             _ => Eligibility::AtOnce,
         },
         policy: match kind {
@@ -150,16 +150,32 @@ fn nobody_gets_a_vote_by_invitation() {
 }
 
 #[test]
-fn who_is_not_named_by_an_operator_has_to_stay_first() {
+fn tabs_that_no_operator_has_named_vote_after_a_trial() {
     check(&[
-        ("S+L U+l U+l", ""),
-        ("S+L Uml Uml", "S+v Umv Umv"),
-        ("S+L S+v S+v Uml Uml", ""),
-        ("S+L S+v S+v Uhl Uhl", "S+v S+v S+v Uhv Uhv"),
-        ("S+L S+v S-v Uml", "S+v S+v S-. Umv"),
-        // Three tabs vote, and no server.
-        ("T+L T+v T+v U+l", ""),
-        ("T+L T+v T+v Uml", "T+v T+v T+l Umv"),
+        ("S+L P+l P+l", ""),
+        ("S+L Pml Pml", "S+v Pmv Pmv"),
+        ("S+L S+v S+v Pml Pml", ""),
+        ("S+L S+v S+v Phl Phl", "S+v S+v S+v Phv Phv"),
+        ("S+L S+v S-v Pml", "S+v S+v S-. Pmv"),
+    ]);
+}
+
+#[test]
+fn five_servers_with_the_secret_vote_at_once_and_further_ones_after_a_trial() {
+    check(&[
+        ("S+L U+l U+l", "S+v U+v U+v"),
+        ("S+L U+l U*l", ""),
+        ("S+L S+v S+v U+l U+l", "S+v S+v S+v U+v U+v"),
+        ("S+L U+l U+l U+l U+l U+l U+l", "S+v U+v U+v U+v U+v U+l U+l"),
+        ("S+L U+v U+v U+v U+v Uml Uml", ""),
+        ("S+L U+v U+v U+v U+v Uml T+l", ""),
+        ("S+L U+v U+v U+v U+v Uhl Uhl", "S+v U+v U+v U+v U+v Uhv Uhv"),
+        // Those that need no trial come first.
+        ("S+L S+v S+v U+l U+l S+l S+l", "S+v S+v S+v U+l U+l S+v S+v"),
+        ("S+L U+v U+v U+v U-v U+l", "S+v U+v U+v U+v U-. U+v"),
+        ("T+L T+v T+v U+l", "T+v T+v T+l U+v"),
+        // Servers that their machine keeps from voting do not count towards the five.
+        ("S+L1 S+v1 S+v1 U+l2 U+l3 U+l4", "S+v S+v S+l U+v U+v U+v"),
     ]);
 }
 

@@ -2,6 +2,7 @@
 
 use crate::api::{Reply, Request};
 use crate::testing::Cluster;
+use crate::wire::session::Eligibility;
 use crate::{NoVote, VotingStatus};
 use base::ids::{Kind, NodeId};
 use base::time::Duration;
@@ -46,6 +47,25 @@ fn every_reason_has_its_time() {
 
     let newcomer = cluster.start(Kind::Tab);
     assert_eq!(voting_status(&mut cluster, newcomer), VotingStatus::Helps(NoVote::New));
+}
+
+#[test]
+fn only_tabs_and_servers_after_the_fifth_are_on_trial() {
+    let mut cluster = Cluster::new(902);
+    let join = |cluster: &mut Cluster, kind| {
+        let node = cluster.start(kind);
+        cluster.show(node, |profile| profile.eligibility = Eligibility::AfterTrial);
+        cluster.run_for(Duration::from_secs(4));
+        node
+    };
+    let on_trial = |minutes: u64| VotingStatus::Helps(NoVote::OnTrial(Duration::from_secs(minutes * 60)));
+    let [_, second, tab] = [Kind::Server, Kind::Server, Kind::Tab].map(|kind| join(&mut cluster, kind));
+    assert_eq!(voting_status(&mut cluster, second), VotingStatus::Helps(NoVote::TooFew));
+    assert_eq!(voting_status(&mut cluster, tab), on_trial(2));
+
+    let servers = [Kind::Server; 5].map(|kind| join(&mut cluster, kind));
+    let [votes, waits] = [VotingStatus::Votes, on_trial(120)];
+    assert_eq!(servers.map(|node| voting_status(&mut cluster, node)), [votes, votes, votes, waits, waits]);
 }
 
 #[test]

@@ -182,7 +182,7 @@ impl Profile {
 pub enum Eligibility {
     /// It joined by invitation.
     Never,
-    /// It has the room's secret, and has to prove reliable first.
+    /// It has the room's secret. A tab, or a server after the fifth, has to prove reliable first.
     AfterTrial,
     /// An operator chose it as a voter, or the room is reachable only from this machine.
     AtOnce,
