@@ -253,6 +253,11 @@ impl Node {
         &self.env.profile
     }
 
+    /// Since when this node has seen each other member connected. A member's [trial period](NoVote::OnTrial) starts then.
+    pub fn connected_since(&self) -> impl Iterator<Item = (NodeId, Time)> + '_ {
+        self.env.present_since.iter().map(|(node, since)| (*node, *since))
+    }
+
     /// The number of unreadable or invalid frames since startup.
     pub fn frames_ignored(&self) -> u64 {
         self.frames_ignored

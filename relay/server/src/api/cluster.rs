@@ -8,8 +8,10 @@ use node::program::{Level, Program};
 use node::state_machine::{MemberPolicy, Quarantine};
 use node::wire::peer::StoreStatus;
 use node::wire::session::Eligibility;
+use node::{NoVote, VotingStatus};
 use relay::broker::{RelayState, RelayStatus};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use utoipa::ToSchema;
 
 /// The cluster as one node sees it: `GET cluster`, `status --json`, the event `cluster`.
@@ -139,9 +141,12 @@ pub struct MemberView {
     #[serde(default)]
     pub durable: Option<bool>,
     /// Whether it may become a voter: `never` if it joined by invitation, `after_trial` unless an operator chose it.
-    /// `null` if it is offline.
+    /// The first five servers skip the trial. `null` if it is offline.
     #[serde(default)]
     pub eligibility: Option<Eligibility>,
+    /// Why it does not vote; `null` if it votes or is offline.
+    #[serde(default)]
+    pub no_vote: Option<NoVoteView>,
     /// The address of its HTTP API; `null` if it has none.
     pub http: Option<String>,
     /// The address that a server connects from, as the relay sees it.
@@ -189,6 +194,34 @@ pub struct MemberView {
     /// `null` if it is offline and the cluster has no record of its program.
     #[serde(default)]
     pub program: Option<Program>,
+}
+
+/// Why a member does not vote.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NoVoteView {
+    /// The reason, for people to read.
+    pub reason: String,
+    /// When its trial period ends, if it stays connected. `null` for other reasons, and for the node that answers.
+    pub until: Option<Time>,
+}
+
+impl NoVoteView {
+    fn of(member: &api::MemberView, view: &api::ClusterView, since: Option<Time>) -> Option<NoVoteView> {
+        let VotingStatus::Helps(why) = VotingStatus::of(member, view) else { return None };
+        let (reason, until) = match why {
+            _ if !member.online => return None,
+            _ if member.policy == Some(MemberPolicy::NonVoter) => ("excluded by a manager", None),
+            NoVote::OnTrial(trial) => ("on trial", since.map(|since| since + trial)),
+            NoVote::New => ("just joined, or still catching up", None),
+            NoVote::NoDisk => ("no disk", None),
+            NoVote::Invited => ("joined by invitation", None),
+            NoVote::TooFew => ("a second voter needs a third", None),
+            NoVote::Hidden => ("hidden, or low on battery", None),
+            NoVote::Machine => ("others on the same machine vote", None),
+            NoVote::Enough { .. } => ("one more voter would not tolerate more failures", None),
+        };
+        Some(NoVoteView { reason: reason.to_owned(), until })
+    }
 }
 
 /// Statistics of a member's block store since the member started.
@@ -329,8 +362,13 @@ pub struct PolicyChange {
     pub policy: Option<MemberPolicy>,
 }
 
-impl From<api::ClusterView> for ClusterView {
-    fn from(view: api::ClusterView) -> ClusterView {
+impl ClusterView {
+    /// `connected_since`: when the node that has this view saw each member connect.
+    pub fn new(view: api::ClusterView, connected_since: &BTreeMap<NodeId, Time>) -> ClusterView {
+        let no_vote = |member: &api::MemberView| {
+            NoVoteView::of(member, &view, connected_since.get(&member.node).copied())
+        };
+        let no_votes: Vec<Option<NoVoteView>> = view.members.iter().map(no_vote).collect();
         let api::ClusterView {
             node,
             cluster,
@@ -357,7 +395,11 @@ impl From<api::ClusterView> for ClusterView {
             term,
             leader,
             quorum: QuorumView { voters, online, needed, can_lose, machines, machines_can_lose, healthy },
-            members: members.into_iter().map(MemberView::from).collect(),
+            members: members
+                .into_iter()
+                .zip(no_votes)
+                .map(|(member, why)| MemberView::new(member, why))
+                .collect(),
             trouble,
             remedy,
             trouble_code: trouble_code.filter(|code| !code.is_about_texts()),
@@ -372,8 +414,8 @@ impl From<api::ClusterView> for ClusterView {
     }
 }
 
-impl From<api::MemberView> for MemberView {
-    fn from(member: api::MemberView) -> MemberView {
+impl MemberView {
+    fn new(member: api::MemberView, no_vote: Option<NoVoteView>) -> MemberView {
         MemberView {
             node: member.node,
             name: member.name,
@@ -384,6 +426,7 @@ impl From<api::MemberView> for MemberView {
             hidden: member.hidden,
             durable: member.durable,
             eligibility: member.eligibility,
+            no_vote,
             http: member.http,
             address: member.address,
             term: member.term,

@@ -8,7 +8,7 @@ mod jobs;
 mod keys;
 
 pub use cluster::{
-    ClusterView, Happened, LinkList, MemberAnswer, MemberList, MemberView, OwnView, PolicyChange,
+    ClusterView, Happened, LinkList, MemberAnswer, MemberList, MemberView, NoVoteView, OwnView, PolicyChange,
     QuarantineView, QuorumView, RelayStateView, RelayView, StoreView, Transfer,
 };
 pub use documents::{

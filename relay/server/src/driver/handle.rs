@@ -6,6 +6,7 @@ use super::runner::Command;
 use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
+use base::time::Time;
 use node::api::{ErrorCode, Event, Reply, Request, RequestError};
 use node::state_machine::Author;
 use node::storage::StorageError;
@@ -14,6 +15,7 @@ use node::wire::session::Kind;
 use node::wire::session::{Profile, Refusal};
 use node::{Measures, RequestId};
 use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -149,6 +151,13 @@ impl NodeHandle {
         Some(Measured { node, syncs: self.disk.syncs(), room })
     }
 
+    /// Since when the node has seen each other member connected. Empty if it has stopped.
+    pub async fn connected_since(&self) -> BTreeMap<NodeId, Time> {
+        let (answer, answered) = oneshot::channel();
+        let _ = self.commands.send(Command::ConnectedSince(answer));
+        answered.await.unwrap_or_default()
+    }
+
     /// Like [`NodeHandle::events`], but the first caller also gets the events since the node started.
     pub fn events_from_start(&self) -> broadcast::Receiver<Event> {
         let mut first = self.first_events.lock();
@@ -212,7 +221,10 @@ impl NodeHandle {
                     // The request may have been abandoned.
                     Command::Request { request, answer: reply, .. } => drop(reply.send(answer(request))),
                     Command::ShutDown => break,
-                    Command::Abandon(_) | Command::Profile(_) | Command::Measure(_) => {}
+                    Command::Abandon(_)
+                    | Command::Profile(_)
+                    | Command::Measure(_)
+                    | Command::ConnectedSince(_) => {}
                 }
             }
             end_sender.send_replace(Some(NodeEnd::ShutDown));

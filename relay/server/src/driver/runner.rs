@@ -38,6 +38,7 @@ pub(super) enum Command {
     Abandon(RequestId),
     Profile(Profile),
     Measure(oneshot::Sender<Measures>),
+    ConnectedSince(oneshot::Sender<BTreeMap<NodeId, Time>>),
     ShutDown,
 }
 
@@ -294,6 +295,10 @@ impl Runner {
             Some(Command::Profile(profile)) => Ok(Some(Input::Profile(profile))),
             Some(Command::Measure(answer)) => {
                 let _nobody_waits = answer.send(self.node.measures());
+                Ok(None)
+            }
+            Some(Command::ConnectedSince(answer)) => {
+                let _nobody_waits = answer.send(self.node.connected_since().collect());
                 Ok(None)
             }
             Some(Command::ShutDown) | None => Err(NodeEnd::ShutDown),

@@ -16,7 +16,7 @@ use axum::extract::State;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use base::ids::{NodeId, RoomName};
+use base::ids::NodeId;
 use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
 use relay::entrance::{Entrance, Origin};
@@ -34,11 +34,12 @@ pub async fn show(
     State(state): State<Shared>,
     _: NoParameters,
 ) -> ApiResult<Json<ClusterView>> {
-    Ok(Json(complete(access.node.cluster().await?.into(), &access.room, &state).await))
+    Ok(Json(complete(access.node.cluster().await?, &access, &state).await))
 }
 
 /// Adds what only this server knows to a node's view: the relays, and its own problems.
-pub async fn complete(view: ClusterView, room: &RoomName, state: &Shared) -> ClusterView {
+pub async fn complete(view: node::api::ClusterView, access: &Access, state: &Shared) -> ClusterView {
+    let (view, room) = (ClusterView::new(view, &access.node.connected_since().await), &access.room);
     let mut own = if *room == state.room { stopped(&state.nodes).await } else { Vec::new() };
     if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(room)) {
         own.push(room_claimed());
@@ -125,7 +126,7 @@ pub async fn transfer(
         return Err(ApiError::bad_request(message).hint(r#"send {"to":"NODE"}"#));
     }
     access.node.transfer_leadership(to).await?;
-    Ok(Json(access.node.cluster().await?.into()))
+    Ok(Json(ClusterView::new(access.node.cluster().await?, &access.node.connected_since().await)))
 }
 
 /// Pardon a member

@@ -7,7 +7,7 @@ use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::first_release::Sender;
 use super::query::NoParameters;
 use super::{Shared, cluster};
-use crate::api::{ClusterView, DocumentView, Happened, JobView, ProgressView, StateView};
+use crate::api::{DocumentView, Happened, JobView, ProgressView, StateView};
 use crate::driver::NodeHandle;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -128,7 +128,7 @@ pub async fn of_cluster(
     _: NoParameters,
 ) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
     let events = access.node.events();
-    let first = access.node.cluster().await?.into();
+    let first = access.node.cluster().await?;
     let mut check = interval(RELAY_CHECK_INTERVAL);
     check.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut watch = ClusterWatch { access, state, events, check, relays: Vec::new() };
@@ -168,14 +168,14 @@ impl ClusterWatch {
                 },
             };
             if let Some(view) = view {
-                return Some((Ok(self.cluster_event(view.into()).await), self));
+                return Some((Ok(self.cluster_event(view).await), self));
             }
         }
     }
 
-    async fn cluster_event(&mut self, view: ClusterView) -> sse::Event {
+    async fn cluster_event(&mut self, view: node::api::ClusterView) -> sse::Event {
         self.relays = self.current_relays();
-        event("cluster", &cluster::complete(view, &self.access.room, &self.state).await)
+        event("cluster", &cluster::complete(view, &self.access, &self.state).await)
     }
 
     fn current_relays(&self) -> Vec<(RelayId, Discriminant<RelayState>, usize)> {

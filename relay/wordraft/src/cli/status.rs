@@ -5,13 +5,17 @@ use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::size::{show, thousands};
 use super::text_table::{Align, TextTable};
-use super::{Global, relays, watch};
+use super::{Global, relays, time, watch};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::program::Program;
 use node::state_machine::MemberPolicy;
 use reqwest::Method;
-use server::api::{ClusterView, MemberAnswer, MemberList, MemberView, PolicyChange, QuorumView, Transfer};
+use server::api::{
+    ClusterView, MemberAnswer, MemberList, MemberView, NoVoteView, PolicyChange, QuorumView, Transfer,
+};
+use server::service::some_of;
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::io::IsTerminal as _;
 use std::ops::ControlFlow;
@@ -42,6 +46,7 @@ enum MembersCommand {
     Set {
         /// Id or name
         member: String,
+        /// Whether the member votes
         policy: PolicyArgument,
     },
     /// Remove an offline member. Use `set MEMBER blocked` for a connected one
@@ -230,7 +235,22 @@ fn write_view(view: &ClusterView, output: &mut Output) -> Result<(), Failure> {
         relays::write(&view.relays, output)?;
         output.line("")?;
     }
-    write_members(view, output)
+    write_members(view, output)?;
+    no_vote_lines(view).into_iter().try_for_each(|line| output.line(line))
+}
+
+/// One line for each reason why members do not vote.
+fn no_vote_lines(view: &ClusterView) -> Vec<String> {
+    let mut names: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for member in &view.members {
+        let Some(NoVoteView { reason, until }) = &member.no_vote else { continue };
+        let rest = until.map_or_else(String::new, |end| format!(" for another {}", time::until(end)));
+        names.entry(format!("{reason}{rest}")).or_default().push(&member.name);
+    }
+    let line = |(reason, names): (String, Vec<&str>)| {
+        format!("not voting ({}): {}", printable(&reason), printable(&some_of(names.into_iter())))
+    };
+    names.into_iter().map(line).collect()
 }
 
 fn headline(view: &ClusterView) -> String {
