@@ -99,7 +99,7 @@ def words(
     source: Source | Stored,
     *,
     prefix: str = "",
-    order: Literal["count", "word"] = "count",
+    order: Literal["count", "word", "bytes"] = "count",
     limit: int | None = None,
     min: int = 1,
     stop_words: Words = None,

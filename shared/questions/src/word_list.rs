@@ -41,7 +41,7 @@ pub struct WordList {
     pub order: Order,
 }
 
-/// By frequency, highest first, or alphabetically.
+/// By frequency, highest first, alphabetically, or by bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::ValueEnum, utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -51,6 +51,8 @@ pub enum Order {
     Count,
     /// Alphabetically
     Word,
+    /// By their bytes, as `join` and `comm` expect with LC_ALL=C
+    Bytes,
 }
 
 /// A page of a word list. Texts that have not been counted together are counted first.
@@ -210,7 +212,7 @@ impl WordList {
                 count.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry));
             visited.map(|()| selector.finish())
         };
-        let (words, last) = if is_collated(count.totals().unique) {
+        let (words, last) = if self.order.is_collated(count.totals().unique) {
             selection.collated(count, options.limit)?
         } else if let Some(full @ (_, Some(_))) = selection.shortcut().as_ref().map(select).transpose()? {
             full

@@ -16,7 +16,7 @@ use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
 use base::limits;
 use node::state_machine::Job;
-use questions::word_list::{Order, Selected, Selection, is_collated};
+use questions::word_list::{Order, Selected, Selection};
 use serde::Deserialize;
 use std::io;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub struct Parameters {
     /// Minimum frequency
     #[serde(default)]
     min: u64,
-    /// Sort by frequency, highest first, or alphabetically
+    /// Sort by frequency, highest first, alphabetically, or by the words' bytes
     #[param(inline)]
     #[serde(default)]
     order: Order,
@@ -46,6 +46,12 @@ pub struct Parameters {
     #[param(inline)]
     #[serde(default)]
     format: Format,
+    /// `true`: leave all words as they are. By default, CSV has a `'` before words that a spreadsheet would run as a formula, such as
+    /// `=1+1` and `@bob`, but not before numbers such as `-5`. JSON is always raw, and so is CSV for requests whose `User-Agent` is
+    /// missing or starts with `wordraft/`
+    #[param(default = false)]
+    #[serde(default)]
+    raw: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
@@ -72,7 +78,7 @@ pub async fn words(
     Query(hiding): Query<Hiding>,
     Query(parameters): Query<Parameters>,
 ) -> ApiResult<Response> {
-    let Parameters { prefix, min, order, limit, cursor, format } = parameters;
+    let Parameters { prefix, min, order, limit, cursor, format, raw } = parameters;
     let after = cursor.map(|cursor| cursor.parse()).transpose()?;
     let job = Arc::new(access.node.job(job).await?);
     access.check_table(&job)?;
@@ -80,9 +86,10 @@ pub async fn words(
     let prefix = prefix_as_counted(job.options.mode, &prefix);
     let selection = Selection { prefix, min, order, after, only: None, hidden };
     result_of(&job)?;
+    let is_for_people = !raw && !sender.is_command;
     match format {
         Format::Json => page(&access.node, &job, &selection, limit).await.map(IntoResponse::into_response),
-        Format::Csv => Ok(csv(access.node, job, selection, limit.unwrap_or(u64::MAX), !sender.is_command)),
+        Format::Csv => Ok(csv(access.node, job, selection, limit.unwrap_or(u64::MAX), is_for_people)),
     }
 }
 
@@ -107,7 +114,7 @@ async fn page(
 /// Words of equal frequency stay in byte order, as in the job's stored summary.
 async fn select(node: &NodeHandle, job: &Arc<Job>, selection: &Selection, limit: u64) -> ApiResult<Selected> {
     let result = result_of(job)?;
-    if selection.order == Order::Count || !is_collated(result.summary.totals.unique) {
+    if selection.order == Order::Count || !selection.order.is_collated(result.summary.totals.unique) {
         return Ok(StoredTable::new(node, result).select(selection, limit).await?);
     }
     let (job, selection) = (job.clone(), selection.clone());
@@ -139,6 +146,14 @@ fn csv(node: NodeHandle, job: Arc<Job>, selection: Selection, limit: u64, is_for
         .into_response()
 }
 
+/// Whether a word is a signed number, such as `-5` or `+1,000.5`. A spreadsheet runs nothing for it.
+fn is_number(word: &[u8]) -> bool {
+    let [b'+' | b'-', digits @ ..] = word else { return false };
+    digits
+        .split(|byte| b".,".contains(byte))
+        .all(|group| !group.is_empty() && group.iter().all(u8::is_ascii_digit))
+}
+
 /// Words that are in memory at a time. A test has several batches.
 const BATCH_WORDS: u64 = if cfg!(test) { 2 } else { limits::CSV_BATCH_WORDS as u64 };
 
@@ -156,7 +171,11 @@ async fn write_csv(
         let batch = left.min(BATCH_WORDS);
         let (found, last) = select(node, job, &selection, batch).await?;
         for (word, rank) in &found {
-            let word = if is_for_people { tables::escape_formulas(word.into()) } else { word.into() };
+            let word = if is_for_people && !is_number(word) {
+                tables::escape_formulas(word.into())
+            } else {
+                word.into()
+            };
             put_csv_line(&mut piece, &word, rank.count);
             if piece.len() >= PIECE_BYTES && pieces.send(Ok(std::mem::take(&mut piece).into())).await.is_err()
             {

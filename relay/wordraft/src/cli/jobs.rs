@@ -10,6 +10,8 @@ use super::watch::{self, JobEvent};
 use super::{Global, progress, report, time};
 use base::ids::JobId;
 use base::limits;
+use clap::ValueEnum as _;
+use questions::word_list::Order;
 use reqwest::Method;
 use server::api::{DeletedView, JobList, JobView, StateView, WordList};
 
@@ -26,19 +28,27 @@ enum Command {
     Ls,
     /// Show a count and its result
     Show {
+        /// Id of the count, as `wordraft jobs ls` shows it
         job: JobId,
         /// Number of words to show, by frequency
         #[arg(long, alias = "limit", value_name = "N", default_value_t = 10)]
         top: u32,
     },
     /// Show a count's progress until it ends
-    Watch { job: JobId },
+    Watch {
+        /// Id of the count, as `wordraft jobs ls` shows it
+        job: JobId,
+    },
     /// Print the word list of a count
     Words(WordsArguments),
     /// Cancel a running count
-    Cancel { job: JobId },
+    Cancel {
+        /// Id of the count, as `wordraft jobs ls` shows it
+        job: JobId,
+    },
     /// Delete finished counts and their results
     Rm {
+        /// Ids of the counts, as `wordraft jobs ls` shows them
         #[arg(required = true, value_name = "JOB")]
         jobs: Vec<JobId>,
     },
@@ -46,13 +56,14 @@ enum Command {
 
 #[derive(Debug, clap::Args)]
 struct WordsArguments {
+    /// Id of the count, as `wordraft jobs ls` shows it
     job: JobId,
     /// Only words with this prefix
     #[arg(long, default_value = "")]
     prefix: String,
-    /// Sort by frequency or alphabetically
-    #[arg(long, default_value = "count", value_parser = ["count", "word"])]
-    order: String,
+    /// The order of the words
+    #[arg(long, value_enum, default_value_t)]
+    order: Order,
     /// Number of words to print [default: 100; with --csv all]
     #[arg(long, alias = "top", value_name = "N")]
     limit: Option<u64>,
@@ -178,6 +189,7 @@ async fn follow(client: &Client, job: JobId, output: &mut Output) -> Result<(), 
 
 async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) -> Result<(), Failure> {
     let WordsArguments { job, prefix, order, limit, hiding, csv } = arguments;
+    let order = order.to_possible_value().expect("no order is hidden").get_name().to_owned();
     let parameters = [vec![("prefix", prefix), ("order", order)], hiding.parameters()?].concat();
     if csv {
         let limit = limit.map(|limit| ("limit", limit));

@@ -1,6 +1,6 @@
 //! The whole word list of tables in memory. It is kept in a compact form, and expanded one page at a time.
 
-use super::{FrequencyList, Order, Selection, is_collated};
+use super::{FrequencyList, Order, Selection};
 use measures::{DispersionAccumulator, Part};
 use std::convert::Infallible;
 use words::{ByCount, Cursor, Entry, Merge, Mode, Stream, Table};
@@ -40,7 +40,7 @@ impl AllWords {
             }
             row.clear();
             row.extend(word);
-            if selection.order == Order::Word {
+            if selection.order != Order::Count {
                 row.extend(count.to_le_bytes());
             }
             if outline.texts > 1 {
@@ -51,7 +51,7 @@ impl AllWords {
             // Equal counts keep their order.
             rows.add(Entry {
                 word: &row,
-                count: if selection.order == Order::Word { 1 } else { count },
+                count: if selection.order == Order::Count { count } else { 1 },
                 offset: 0,
             });
         }
@@ -64,9 +64,10 @@ impl AllWords {
         take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
     ) -> T {
         let mut rows = self.rows.iter();
-        let mut sorted: Vec<_> = if is_collated(self.unique) { rows.by_ref().collect() } else { Vec::new() };
+        let mut sorted: Vec<_> =
+            if self.order.is_collated(self.unique) { rows.by_ref().collect() } else { Vec::new() };
         let figures = size_of::<u64>()
-            * (2 * usize::from(self.outline.texts > 1) + usize::from(self.order == Order::Word));
+            * (2 * usize::from(self.outline.texts > 1) + usize::from(self.order != Order::Count));
         sorted.sort_by(|(one, count), (other, other_count)| {
             self.order.compare(
                 (&one[..one.len() - figures], *count),
@@ -80,7 +81,7 @@ impl AllWords {
                 u64::from_le_bytes(*number)
             };
             let (dp, texts) = if self.outline.texts > 1 { (f64::from_bits(pop()), pop()) } else { (0.0, 1) };
-            let count = if self.order == Order::Word { pop() } else { count };
+            let count = if self.order == Order::Count { count } else { pop() };
             self.outline.view(row, count, texts, dp)
         });
         let mut page =
@@ -115,9 +116,13 @@ mod tests {
     fn the_pages_add_up_to_the_answer() {
         let texts = ["the sea, the deep sea and the sky", "", "sea salt in the sand", "so it is élan à ça"];
         for texts in [&texts[..0], &texts[..1], &texts[..2], &texts] {
-            for (prefix, min, order) in
-                [("", 1, Order::Count), ("", 2, Order::Word), ("S", 1, Order::Word), ("x", 1, Order::Count)]
-            {
+            for (prefix, min, order) in [
+                ("", 1, Order::Count),
+                ("", 2, Order::Word),
+                ("S", 1, Order::Word),
+                ("x", 1, Order::Count),
+                ("", 1, Order::Bytes),
+            ] {
                 let (question, corpus) =
                     (WordList { prefix: prefix.into(), min, order }, Strings(Mode::Words, texts));
                 let mut options = Options { limit: usize::MAX, ..Options::default() };

@@ -15,10 +15,18 @@ pub fn is_collated(unique: u64) -> bool {
 }
 
 impl Order {
+    /// Whether this order needs [`Selection::collated`] for a table with this many different words.
+    pub fn is_collated(self, unique: u64) -> bool {
+        self != Order::Bytes && is_collated(unique)
+    }
+
     /// Compares words with their frequencies.
     pub(super) fn compare(self, one: (&[u8], u64), other: (&[u8], u64)) -> Ordering {
-        let by_count = if self == Order::Count { other.1.cmp(&one.1) } else { Ordering::Equal };
-        by_count.then_with(|| compare_words(one.0, other.0))
+        match self {
+            Order::Count => other.1.cmp(&one.1).then_with(|| compare_words(one.0, other.0)),
+            Order::Word => compare_words(one.0, other.0),
+            Order::Bytes => one.0.cmp(other.0),
+        }
     }
 }
 
@@ -82,6 +90,7 @@ mod tests {
         for (order, expected) in [
             (Order::Word, "âne danse école edge étoile fin žena zone"),
             (Order::Count, "école fin âne danse edge étoile žena zone"),
+            (Order::Bytes, "danse edge fin zone âne école étoile žena"),
         ] {
             for limit in 1..10 {
                 let mut selection = Selection {

@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use std::str::FromStr;
 use words::{Entry, Top};
 
-/// A word's sort key in both orders, since offsets in a table follow byte order.
+/// A word's sort key in all orders, since offsets in a table follow byte order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rank {
     /// The word's frequency.
@@ -49,7 +49,7 @@ pub struct Selection {
     pub order: Order,
     /// Only words after this one.
     pub after: Option<Rank>,
-    /// Only words with exactly this frequency. Both orders agree on them, so a page does not need the whole table.
+    /// Only words with exactly this frequency. All orders agree on them, so a page does not need the whole table.
     pub only: Option<u64>,
     /// Words to leave out.
     pub hidden: Hidden,
@@ -74,7 +74,7 @@ impl Selection {
     }
 
     fn is_in_table_order(&self) -> bool {
-        self.order == Order::Word || self.only.is_some()
+        self.order != Order::Count || self.only.is_some()
     }
 
     pub(super) fn shows(&self, entry: &Entry<'_>) -> bool {
@@ -84,7 +84,7 @@ impl Selection {
     fn matches(&self, entry: &Entry<'_>) -> bool {
         self.only.is_none_or(|count| entry.count == count)
             && self.after.is_none_or(|after| match self.order {
-                Order::Word => entry.offset > after.offset,
+                Order::Word | Order::Bytes => entry.offset > after.offset,
                 Order::Count => (after.count, entry.offset) > (entry.count, after.offset),
             })
             && self.shows(entry)
