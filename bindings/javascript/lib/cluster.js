@@ -51,8 +51,10 @@ class Cluster {
     return ask("documents", [this]);
   }
 
-  async remove(document) {
-    await this.#connection.fetch(`documents/${encodeURIComponent(document)}`, { method: "DELETE" });
+  async remove(document, { keepResults = false, ...unknown } = {}) {
+    refuseUnknown(unknown);
+    const query = keepResults ? "?keep_results=true" : "";
+    await this.#connection.fetch(`documents/${encodeURIComponent(document)}${query}`, { method: "DELETE" });
   }
 
   status() {

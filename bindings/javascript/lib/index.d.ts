@@ -47,7 +47,8 @@ export interface ListOptions extends Options {
 export interface WordsOptions extends ListOptions {
   /** Only words that begin with this. */
   prefix?: string;
-  order?: "count" | "word";
+  /** By frequency, alphabetically, or by the bytes of the words in UTF-8. */
+  order?: "count" | "word" | "bytes";
 }
 
 export interface FindOptions extends Options {
@@ -257,8 +258,8 @@ export interface Cluster {
   add(source: Source, options?: Options): Promise<Table<Document>>;
   /** Lists the stored texts. */
   documents(): Promise<Table<Document>>;
-  /** Deletes the text with this id. */
-  remove(document: string): Promise<void>;
+  /** Deletes the text with this id, and the results of its counts unless `keepResults` is set. */
+  remove(document: string, options?: { keepResults?: boolean }): Promise<void>;
   /** Returns the members, the leader and the health of the cluster. */
   status(): Promise<Status>;
   /** Reads a key, linearizably. */

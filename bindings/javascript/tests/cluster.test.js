@@ -31,6 +31,19 @@ test("answers equal those for the files", options, async (t) => {
   );
 });
 
+test("removing a text deletes its results unless they are kept", options, async (t) => {
+  const { link } = await startRelay(t);
+  const cluster = await wordraft.connect(link);
+  for (const keepResults of [true, false]) {
+    const [{ id }] = await cluster.add({ name: "log", text: "sea sea" });
+    await cluster.count();
+    await cluster.remove(id, { keepResults });
+  }
+  const env = { WORDRAFT_RELAY: `${link.split("#")[0]}#${SECRET}` };
+  const { jobs } = JSON.parse(execFileSync(process.env.WORDRAFT, ["jobs", "ls", "--json"], { env }));
+  assert.deepEqual(jobs.map((job) => Boolean(job.deleted)).sort(), [false, true]);
+});
+
 test("keys can be set on a condition, listed and deleted", options, async (t) => {
   const { link } = await startRelay(t);
   await assert.rejects(wordraft.connect(link.replace(SECRET, "another-long-secret")), { code: "wrong_secret" });

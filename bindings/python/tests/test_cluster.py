@@ -1,5 +1,7 @@
+import json
 from contextlib import closing
 from urllib.parse import urlsplit
+from urllib.request import urlopen
 
 import pytest
 import wordraft
@@ -34,6 +36,22 @@ def test_adding_again_changes_no_figure_and_removing_does(cluster):
         if document["name"] == "log":
             cluster.remove(document["id"])
     assert cluster.read() == "barn"
+
+
+def test_removing_a_text_deletes_its_results_unless_they_are_kept(cluster, link):
+    for keep_results in (True, False):
+        [document] = cluster.add({"log": "sea sea"})
+        cluster.count()
+        cluster.remove(document["id"], keep_results=keep_results)
+    with urlopen(link.replace("/r/", "/api/v1/rooms/") + "/jobs") as response:
+        assert sorted(bool(job.get("deleted")) for job in json.load(response)["jobs"]) == [False, True]
+
+
+def test_words_can_be_sorted_by_their_bytes(cluster):
+    texts = {"menu": "fin école danse"}
+    cluster.add(texts)
+    for table in (cluster.words(order="bytes"), wordraft.words(texts, order="bytes")):
+        assert [row["word"] for row in table] == ["danse", "fin", "école"]
 
 
 def test_an_edited_text_gets_a_warning(cluster):

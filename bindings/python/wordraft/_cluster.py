@@ -99,9 +99,10 @@ class Cluster(_questions.Stored):
         """Lists the stored texts with their fields."""
         return _questions._ask("documents", [self], {})
 
-    def remove(self, document: str) -> None:
-        """Deletes the text with this id."""
-        self._fetch("DELETE", f"documents/{quote(document, safe='')}")
+    def remove(self, document: str, *, keep_results: bool = False) -> None:
+        """Deletes the text with this id, and the results of its counts unless `keep_results` is set."""
+        query = "?keep_results=true" if keep_results else ""
+        self._fetch("DELETE", f"documents/{quote(document, safe='')}{query}")
 
     def status(self) -> Any:
         """Returns the members, the leader and the health of the cluster."""

@@ -99,12 +99,17 @@ impl Workload {
             self.texts.keys().copied().filter(|id| !self.deleted.contains(id)).collect();
         let id = *candidates.get(rng.below(candidates.len() as u64) as usize)?;
         self.deleted.insert(id);
-        if level >= Level::RETENTION {
+        let keeps_results = level >= Level::KEPT_RESULTS && self.deleted.len().is_multiple_of(2);
+        if level >= Level::RETENTION && !keeps_results {
             self.deleted_with_results.insert(id);
         }
+        let request = match keeps_results {
+            true => Request::DeleteDocumentOnly { document: id },
+            false => Request::DeleteDocument { document: id },
+        };
         let (mode, kind) = (Mode::Unicode, JobKind::Words);
         let session = Session { node, text: Vec::new(), mode, kind, step: Step::Deleting };
-        Some(self.ask(session, Request::DeleteDocument { document: id }))
+        Some(self.ask(session, request))
     }
 
     fn ask(&mut self, session: Session, request: Request) -> Call {

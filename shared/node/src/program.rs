@@ -23,8 +23,10 @@ impl Level {
     /// Adds deletion of results, authors, character counts, more detailed member status, packs of small texts, higher limits,
     /// and the current rules of the mode `words`.
     pub const RETENTION: Level = Level(4);
+    /// A text can be deleted without the results that were counted from it.
+    pub const KEPT_RESULTS: Level = Level(5);
     /// The highest level that this program supports.
-    pub const NEWEST: Level = Level::RETENTION;
+    pub const NEWEST: Level = Level::KEPT_RESULTS;
 
     pub const fn next(self) -> Level {
         Level(self.0.saturating_add(1))

@@ -55,6 +55,7 @@ fn command(command_in_log: &Command) -> (String, Option<Call>) {
         Command::AddDocument { .. }
         | Command::AddText { .. }
         | Command::DeleteDocument { .. }
+        | Command::DeleteDocumentOnly { .. }
         | Command::SetFields { .. } => "text",
         Command::SubmitJob { .. }
         | Command::SubmitJobOf { .. }

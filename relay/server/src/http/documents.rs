@@ -259,20 +259,38 @@ fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<Missing
     cluster.incomplete.iter().find(|text| text.document == document).map(MissingChunks::from)
 }
 
+#[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct RemoveParameters {
+    /// Keep the results of the jobs that counted the text. They still show its words
+    #[param(default = false)]
+    #[serde(default)]
+    keep_results: bool,
+}
+
 /// Delete a text
+///
+/// The results of the jobs that counted it are deleted too, unless `keep_results` is set.
 #[utoipa::path(
     delete, path = "/documents/{document}", tag = "texts", operation_id = "delete_document",
-    params(("document" = DocumentId, Path, description = "The text's id")),
+    params(("document" = DocumentId, Path, description = "The text's id"), RemoveParameters),
     responses(
         (status = 204, description = "Deleted"),
-        (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead"),
+        (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead. Or a member's program is too old for `keep_results`"),
     ),
 )]
-pub async fn remove(access: Access, Id(document): Id<DocumentId>, _: NoParameters) -> ApiResult<StatusCode> {
+pub async fn remove(
+    access: Access,
+    Id(document): Id<DocumentId>,
+    Query(parameters): Query<RemoveParameters>,
+) -> ApiResult<StatusCode> {
     if access.permission != Permission::Manage {
         access.check_own(access.node.document(document).await?.by.as_ref())?;
     }
-    access.node.delete_document(document).await?;
+    match parameters.keep_results {
+        true => access.node.delete_document_only(document).await?,
+        false => access.node.delete_document(document).await?,
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -62,9 +62,19 @@ impl NodeHandle {
         }
     }
 
-    /// Cancels the counts of the text that questions have started, since no client asked for them. Any other running job is a conflict.
+    /// Deletes a text, and the results that were counted from it.
     pub async fn delete_document(&self, document: DocumentId) -> ServiceResult<()> {
-        let delete = async || self.request(Request::DeleteDocument { document }).await.map(drop);
+        self.delete(document, Request::DeleteDocument { document }).await
+    }
+
+    /// Deletes a text, and keeps its results.
+    pub async fn delete_document_only(&self, document: DocumentId) -> ServiceResult<()> {
+        self.delete(document, Request::DeleteDocumentOnly { document }).await
+    }
+
+    /// Cancels the counts of the text that questions have started, since no client asked for them. Any other running job is a conflict.
+    async fn delete(&self, document: DocumentId, request: Request) -> ServiceResult<()> {
+        let delete = async || self.request(request.clone()).await.map(drop);
         let conflict = match delete().await {
             Err(error) if error.code == ErrorCode::Conflict => error,
             deleted => return deleted,

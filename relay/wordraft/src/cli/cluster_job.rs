@@ -58,6 +58,8 @@ struct Cleanup(Arc<Mutex<Created>>);
 #[derive(Clone, Default)]
 struct Created {
     job: Option<JobId>,
+    /// The job has finished. Its result outlives the texts.
+    has_result: bool,
     documents: Vec<DocumentId>,
 }
 
@@ -78,7 +80,14 @@ impl Cleanup {
 
     /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
-        for document in self.created().documents {
+        let Created { documents, has_result: mut keeps_result, .. } = self.created();
+        for document in documents {
+            if keeps_result {
+                let Err(failure) = documents::delete_only(client, document).await else { continue };
+                // Earlier programs cannot do that, and deleting the texts matters more than keeping the result.
+                tracing::warn!("the count's result may be deleted with its texts: {failure}");
+                keeps_result = false;
+            }
             if let Err(failure) = client.delete(&format!("documents/{document}")).await {
                 tracing::warn!(%document, "the text could not be deleted: {failure}");
             }
@@ -167,7 +176,7 @@ fn warn_of_other_rules(view: &JobView, wanted: words::Mode) {
         );
     } else if view.result.as_ref().is_some_and(|report| report.rules() != report.mode) {
         print_message!(
-            "wordraft: counted with the word rules of wordraft 0.2, since the cluster is below level 4\n  \
+            "wordraft: counted with the earlier word rules, since the cluster is below level 4\n  \
              `wordraft status` shows the program of each member"
         );
     }
@@ -227,7 +236,7 @@ async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(
     .await;
     bar.finish_and_clear();
     watch::check_done(ended?)?;
-    cleanup.note(|created| created.job = None);
+    cleanup.note(|created| (created.job, created.has_result) = (None, true));
     Ok(())
 }
 
@@ -262,18 +271,23 @@ async fn upload_files(
 
 /// Retries n-gram jobs while a new cluster has not yet reached the protocol level that they need.
 pub async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
+    let send = || client.fetch(client.request(Method::POST, "jobs").json(submission));
+    let Submitted { id } =
+        if submission.options.sequence > 1 { when_level_is_reached(send).await? } else { send().await? };
+    Ok(id)
+}
+
+/// Repeats a request while the cluster is about to reach the protocol level that it needs.
+pub async fn when_level_is_reached<T, F: Future<Output = Result<T, Failure>>>(
+    request: impl Fn() -> F,
+) -> Result<T, Failure> {
     let start = Instant::now();
     loop {
-        let request = client.request(Method::POST, "jobs").json(submission);
-        match client.fetch(request).await {
-            Err(failure)
-                if submission.options.sequence > 1
-                    && failure.api_code() == Some("not_ready")
-                    && start.elapsed() < LEVEL_TIMEOUT =>
-            {
+        match request().await {
+            Err(failure) if failure.api_code() == Some("not_ready") && start.elapsed() < LEVEL_TIMEOUT => {
                 tokio::time::sleep(Duration::from_millis(500)).await;
             }
-            submitted => return submitted.map(|Submitted { id }| id),
+            answer => return answer,
         }
     }
 }

@@ -45,8 +45,7 @@ pub struct CountOptions {
     /// Count stored texts instead: ids, names, or conditions such as 'author=Jane Austen & year<1815'
     #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "encoding", "column", "taken_as"])]
     pub documents: Option<String>,
-    /// Word rules: as a reader sees words; by Unicode's rules (UAX #29); or anything between white space, or ASCII white space.
-    /// Options follow `words`, separated by commas
+    /// Word rules. Options follow `words`, separated by commas
     #[arg(long, default_value_t, value_parser = mode_parser())]
     pub mode: Mode,
     /// Number of entries to show, by frequency [default: 10; with --csv all]
@@ -75,7 +74,7 @@ pub struct CountOptions {
     /// Store the texts permanently
     #[arg(long, help_heading = PLACE, conflicts_with_all = ["forget", "local"])]
     pub keep: bool,
-    /// Delete the texts after counting
+    /// Delete the texts after counting. The result stays; `wordraft jobs rm` deletes it
     #[arg(long, help_heading = PLACE, conflicts_with = "local")]
     pub forget: bool,
     #[command(flatten, next_help_heading = "How files are read")]
@@ -143,7 +142,13 @@ impl TypedValueParser for ModeParser {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        let plain = Mode::ALL.into_iter().map(|mode| PossibleValue::new(mode.as_str()));
+        let plain = Mode::ALL.into_iter().map(|mode| {
+            let help = match mode.is_words() {
+                true => "Words as a reader sees them, also in languages without spaces".to_owned(),
+                false => mode.description(),
+            };
+            PossibleValue::new(mode.as_str()).help(help)
+        });
         let with_option = |option: WordOptions| {
             let help = option.descriptions().collect::<String>();
             PossibleValue::new(Mode::WordsWith(option).as_str()).help(help)

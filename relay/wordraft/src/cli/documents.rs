@@ -7,7 +7,7 @@ use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
 use super::text_table::{Align, TextTable};
-use super::{Global, fields, input, time, upload};
+use super::{Global, cluster_job, fields, input, time, upload};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
@@ -67,11 +67,14 @@ enum Command {
         #[arg(value_name = "TEXT")]
         which: String,
     },
-    /// Delete texts
+    /// Delete texts, and the results of their counts
     Rm {
         /// Ids, names, or conditions such as 'group=novels'
         #[arg(required = true, value_name = "TEXTS")]
         which: Vec<String>,
+        /// Keep the results of their counts, which still show their words
+        #[arg(long)]
+        keep_results: bool,
     },
 }
 
@@ -91,7 +94,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
             describe(&client, which.as_deref().unwrap_or_default(), &fields, output).await
         }
         Command::Get { which } => get(&client, &which, output).await,
-        Command::Rm { which } => remove(&client, &which, output).await,
+        Command::Rm { which, keep_results } => remove(&client, &which, keep_results, output).await,
     }
 }
 
@@ -234,7 +237,18 @@ async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Fa
     client.copy(client.send(request).await?, output).await
 }
 
-async fn remove(client: &Client, which: &[String], output: &mut Output) -> Result<(), Failure> {
+/// Deletes a text, and keeps the results of its counts.
+pub async fn delete_only(client: &Client, document: DocumentId) -> Result<(), Failure> {
+    let path = format!("documents/{document}?keep_results=true");
+    cluster_job::when_level_is_reached(|| client.delete(&path)).await
+}
+
+async fn remove(
+    client: &Client,
+    which: &[String],
+    keep_results: bool,
+    output: &mut Output,
+) -> Result<(), Failure> {
     let (mut documents, mut seen) = (Vec::<DocumentId>::new(), std::collections::BTreeSet::new());
     for which in which {
         let found = match which.parse() {
@@ -243,10 +257,12 @@ async fn remove(client: &Client, which: &[String], output: &mut Output) -> Resul
         };
         documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
     }
-    let removals = documents
-        .clone()
-        .into_iter()
-        .map(|document| async move { client.delete(&format!("documents/{document}")).await });
+    let removals = documents.clone().into_iter().map(|document| async move {
+        match keep_results {
+            true => delete_only(client, document).await,
+            false => client.delete(&format!("documents/{document}")).await,
+        }
+    });
     futures_util::stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE).try_collect::<()>().await?;
     match (output.is_json(), documents.len()) {
         (true, _) => output.json(&serde_json::json!({"removed": documents})),

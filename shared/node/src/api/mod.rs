@@ -60,6 +60,7 @@ pub enum Request {
     GetDocument {
         document: DocumentId,
     },
+    /// Deletes a text, and the results that were counted from it.
     DeleteDocument {
         document: DocumentId,
     },
@@ -153,6 +154,10 @@ pub enum Request {
     Report {
         action: Action,
     },
+    /// Deletes a text, and keeps the results that were counted from it.
+    DeleteDocumentOnly {
+        document: DocumentId,
+    },
 }
 
 impl Request {
@@ -165,6 +170,7 @@ impl Request {
             self,
             Request::FinishUpload { .. }
                 | Request::DeleteDocument { .. }
+                | Request::DeleteDocumentOnly { .. }
                 | Request::SubmitJob { .. }
                 | Request::CancelJob { .. }
                 | Request::ChangeKey { .. }

@@ -256,7 +256,10 @@ impl Operation {
 /// Converts an outcome to a result. After a retry, "not found" may mean that the first attempt succeeded.
 fn settle(command: &Command, outcome: Outcome, attempts: u32) -> Result<(), RequestError> {
     match (outcome, command) {
-        (Outcome::Rejected(Rejection::NoDocument(_)), Command::DeleteDocument { .. })
+        (
+            Outcome::Rejected(Rejection::NoDocument(_)),
+            Command::DeleteDocument { .. } | Command::DeleteDocumentOnly { .. },
+        )
         | (Outcome::Rejected(Rejection::NoJob(_)), Command::ForgetJob { .. })
         | (Outcome::Rejected(Rejection::NotQuarantined(_)), Command::Pardon { .. })
             if attempts > 1 =>

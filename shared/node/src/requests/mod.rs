@@ -9,6 +9,7 @@ use super::context::{Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
+use crate::program::Level;
 use crate::state_machine::{Call, Change, Command, Job, JobOptions, JobState, MemberPolicy, State, mode_at};
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
@@ -84,6 +85,14 @@ impl Requests {
             }
             Request::DeleteDocument { document } => {
                 let command = Command::DeleteDocument { id: document };
+                submit(env, proposals, id, command, ready);
+            }
+            Request::DeleteDocumentOnly { document } => {
+                // At the earlier levels, no deletion affects results.
+                let command = match env.machine.state().programs.level() < Level::RETENTION {
+                    true => Command::DeleteDocument { id: document },
+                    false => Command::DeleteDocumentOnly { id: document },
+                };
                 submit(env, proposals, id, command, ready);
             }
             Request::SubmitJob { job, options, .. }

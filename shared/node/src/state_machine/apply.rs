@@ -148,6 +148,7 @@ impl StateMachine {
             Command::DeleteDocument { id } => {
                 self.delete_document(at, id, changes).map(|()| self.delete_results_of(at, id, changes))
             }
+            Command::DeleteDocumentOnly { id } => self.delete_document(at, id, changes),
             Command::SubmitJob { id, documents, options } => {
                 self.submit_job((at, author), id, documents, options, JobKind::Words, changes)
             }

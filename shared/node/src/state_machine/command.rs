@@ -131,6 +131,10 @@ pub enum Command {
     Report {
         action: Action,
     },
+    /// Like [`Command::DeleteDocument`], but the results that were counted from the document stay.
+    DeleteDocumentOnly {
+        id: DocumentId,
+    },
 }
 
 /// A user's action that no other command records.
@@ -159,6 +163,7 @@ impl Command {
             | Command::ForgetJob { .. }
             | Command::SetPolicy { .. }
             | Command::Report { .. } => Level::RETENTION,
+            Command::DeleteDocumentOnly { .. } => Level::KEPT_RESULTS,
             Command::ChangeKey { change, .. } => change.level(),
             Command::For { command, .. } => command.level().max(Level::RETENTION),
             _ => Level::FIRST,
@@ -196,6 +201,7 @@ impl Command {
             Command::AddDocument { .. }
             | Command::AddText { .. }
             | Command::DeleteDocument { .. }
+            | Command::DeleteDocumentOnly { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
             | Command::SetFields { .. }

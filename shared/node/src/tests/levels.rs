@@ -1,10 +1,10 @@
 //! Mixed-version clusters and protocol upgrades.
 
 use super::requests::add_document;
-use super::stories::{result, upload};
+use super::stories::{job, result, submit, upload};
 use crate::api::{ErrorCode, Event, Reply, Request, What};
 use crate::program::{Level, Program};
-use crate::state_machine::{JobKind, JobOptions};
+use crate::state_machine::{JobKind, JobOptions, JobState};
 use crate::testing::Cluster;
 use base::ids::{Kind, NodeId};
 use base::time::Duration;
@@ -125,6 +125,30 @@ fn a_job_of_a_later_level_waits_until_all_can_do_it_and_says_for_whom() {
     });
     let expected = [[("sea the", 2), ("the sea", 2), ("déep sea", 1)], [("sea", 3), ("the", 3), ("deep", 1)]];
     assert_eq!(tops, expected.map(|top| top.map(|(word, count)| (word.to_owned(), count)).to_vec()));
+}
+
+#[test]
+fn a_deletion_that_is_to_keep_results_keeps_them_or_is_refused() {
+    for level in [Level::SEQUENCES, Level::RETENTION, Level::KEPT_RESULTS] {
+        let (mut cluster, nodes) = cluster_up_to(level, 406);
+        cluster.install(nodes[0], Program::this());
+        cluster.run_for(LONG);
+        check_all_at(&mut cluster, level);
+        let document = upload(&mut cluster, nodes[0], b"the sea, the sea\n").id;
+        let counted = submit(&mut cluster, nodes[0], &[document], Mode::Unicode);
+        result(&mut cluster, nodes[0], counted);
+
+        let answer = cluster.ask(nodes[0], Request::DeleteDocumentOnly { document });
+        let is_refused = level == Level::RETENTION;
+        assert_eq!(
+            answer.err().map(|error| error.code),
+            is_refused.then_some(ErrorCode::Conflict),
+            "{level}"
+        );
+        assert_eq!(cluster.node(nodes[0]).state().documents.contains_key(&document), is_refused, "{level}");
+        let state = job(&cluster, nodes[0], counted).expect("a job").state;
+        assert!(matches!(state, JobState::Done(_)), "level {level}: {state:?}");
+    }
 }
 
 #[test]

@@ -18,7 +18,11 @@ fn contributors_change_only_what_they_have_added() {
     let [own, other] =
         [(pupil, "own"), (teacher, "other")].map(|(node, name)| added(&mut cluster, node, name).id);
     let change = KeyChange::put("colour".parse().expect("a key"), "red".into());
-    for refused in [Request::DeleteDocument { document: other }, Request::ChangeKey { change }] {
+    for refused in [
+        Request::DeleteDocument { document: other },
+        Request::DeleteDocumentOnly { document: other },
+        Request::ChangeKey { change },
+    ] {
         let error = cluster.ask(pupil, refused).expect_err("it is somebody else's");
         assert_eq!(error.code, ErrorCode::NotPermitted, "{error:?}");
     }

@@ -107,7 +107,7 @@ impl FakeCluster {
                 let document = self.documents.get(&document).ok_or_else(not_found)?;
                 Ok(Reply::Document(Box::new(document.clone())))
             }
-            Request::DeleteDocument { document } => {
+            Request::DeleteDocument { document } | Request::DeleteDocumentOnly { document } => {
                 self.removed.insert(document);
                 self.documents.remove(&document).map(|_| Reply::Done).ok_or_else(not_found)
             }

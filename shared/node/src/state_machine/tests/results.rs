@@ -63,6 +63,18 @@ fn results_go_with_any_of_their_texts_and_leave_their_sums() {
 }
 
 #[test]
+fn a_text_can_be_deleted_without_its_results() {
+    let mut machine = counted(Level::KEPT_RESULTS);
+    let delete = || DeleteDocumentOnly { id: document(1) };
+    assert_eq!(delete().level(), Level::KEPT_RESULTS);
+    assert_eq!(apply(&mut machine, delete()), [Change::DocumentRemoved(document(1))]);
+    assert_eq!([1, 2, 3].map(|n| why(&machine, n)), [None; 3]);
+    assert_eq!(run(&mut machine, vec![delete()]), Outcome::Rejected(Rejection::NoDocument(document(1))));
+    let restored = StateMachine::restore(&machine.snapshot()).unwrap();
+    assert_eq!((&restored, restored.digest()), (&machine, machine.digest()));
+}
+
+#[test]
 fn members_of_earlier_levels_keep_results_without_their_texts() {
     let mut machine = counted(Level::SEQUENCES);
     assert_eq!(
