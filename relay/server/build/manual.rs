@@ -9,7 +9,7 @@ const FRAME: &str = include_str!("manual.html");
 /// The folders with documents, relative to the repository.
 const FOLDERS: [&str; 3] = ["", "docs/", "docs/decisions/"];
 
-/// Writes a Rust expression: each file's path below `/manual/`, with its content.
+/// Writes two Rust expressions, for texts and for pictures: each file's path below `/manual/`, with its content.
 pub fn write(out: &Path) -> io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     println!("cargo::rerun-if-changed={}", root.join("docs").display());
@@ -18,7 +18,7 @@ pub fn write(out: &Path) -> io::Result<()> {
         for entry in std::fs::read_dir(root.join(folder))? {
             let path = format!("{folder}{}", entry?.file_name().to_string_lossy());
             if path.ends_with(".md")
-                || !folder.is_empty() && (path.ends_with(".svg") || path.ends_with(".yaml"))
+                || !folder.is_empty() && [".svg", ".yaml", ".png"].iter().any(|ending| path.ends_with(ending))
             {
                 println!("cargo::rerun-if-changed={}", root.join(&path).display());
                 paths.push(path);
@@ -26,11 +26,16 @@ pub fn write(out: &Path) -> io::Result<()> {
         }
     }
     paths.sort();
-    let mut files = Vec::new();
+    let (mut files, mut pictures) = (Vec::new(), String::new());
     for path in &paths {
+        if path.ends_with(".png") {
+            pictures += &format!("({:?}, include_bytes!({:?})),", address(path), root.join(path));
+            continue;
+        }
         let text = std::fs::read_to_string(root.join(path))?;
         files.push((address(path), if path.ends_with(".md") { render(path, &text, &paths) } else { text }));
     }
+    std::fs::write(out.join("pictures.rs"), format!("[{pictures}]"))?;
     std::fs::write(out.join("manual.rs"), format!("{files:?}"))
 }
 

@@ -4,10 +4,14 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 
 const FILES: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/manual.rs"));
+const PICTURES: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/pictures.rs"));
 
 /// `path` has no leading slash.
 pub fn file(path: &str) -> Option<Response> {
     let name = if path == "manual" { "" } else { path.strip_prefix("manual/")? };
+    if let Some((_, picture)) = PICTURES.iter().find(|(known, _)| *known == name) {
+        return Some(([(header::CONTENT_TYPE, "image/png")], *picture).into_response());
+    }
     let (_, content) = FILES.iter().find(|(known, _)| *known == name)?;
     let content_type = match name.rsplit_once('.') {
         Some((_, "svg")) => "image/svg+xml",
@@ -20,6 +24,15 @@ pub fn file(path: &str) -> Option<Response> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_picture_is_served() {
+        for (page, html) in FILES {
+            for source in html.split("<img src=\"").skip(1).filter_map(|rest| Some(rest.split_once('"')?.0)) {
+                assert!(file(source.trim_start_matches('/')).is_some(), "{page} lacks a picture: {source:?}");
+            }
+        }
+    }
 
     #[test]
     fn every_link_leads_to_a_page_and_a_heading() {
