@@ -131,7 +131,7 @@ impl Mode {
         self.has(WordOptions::TURKISH) || self.has(WordOptions::NO_ACCENTS) || self.has(WordOptions::CASE)
     }
 
-    /// Returns this mode as wordraft 0.2 defines it, or `None` if that release lacks one of its options.
+    /// Returns this mode as wordraft 0.2.0 (603609b) defines it, or `None` if that release lacks one of its options.
     ///
     /// The legacy rules of `words` keep outer underscores, take each superscript and subscript digit for a word, and ignore record
     /// boundaries. They have the same name, and are used by stored counts and by clusters with members of that release.

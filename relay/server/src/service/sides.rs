@@ -58,7 +58,7 @@ impl NodeHandle {
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
         if a.options.mode != b.options.mode && a.options.mode.current() == b.options.mode.current() {
-            let message = "only one count has the word rules of wordraft 0.2".to_owned();
+            let message = "only one count has the earlier word rules of protocol level 3".to_owned();
             return Err(refusal(message, "count the texts of the older one again"));
         }
         Ok([(name_a, a), (name_b, b)])

@@ -1,4 +1,4 @@
-//! Session version 3, as used by wordraft 0.2.0. These types are frozen, and converted to and from those in `session`.
+//! Session version 3, as used by wordraft 0.2.0 (603609b). These types are frozen, and converted to and from those in `session`.
 
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::Credential;
