@@ -31,6 +31,7 @@ pub struct Arguments {
 enum Command {
     /// Print a key's value
     Get {
+        /// Name of the key
         #[arg(value_parser = reachable)]
         key: Key,
         /// Allow a stale read from this node's own copy, even without a quorum
@@ -39,6 +40,7 @@ enum Command {
     },
     /// Set a key, and print its new version
     Put {
+        /// Name of the key
         #[arg(value_parser = reachable)]
         key: Key,
         #[command(flatten)]
@@ -48,6 +50,7 @@ enum Command {
     },
     /// Delete a key
     Delete {
+        /// Name of the key
         #[arg(value_parser = reachable)]
         key: Key,
         /// Only if the key has this version
@@ -56,6 +59,7 @@ enum Command {
     },
     /// Set a key only if it has the expected version, and print the new one
     Cas {
+        /// Name of the key
         #[arg(value_parser = reachable)]
         key: Key,
         /// The expected version, or "absent"
@@ -67,7 +71,8 @@ enum Command {
     },
     /// List the keys with this prefix
     Ls {
-        #[arg(default_value = "")]
+        /// Only keys that begin with this [default: all keys]
+        #[arg(default_value = "", hide_default_value = true)]
         prefix: String,
         /// Include values; requires --json
         #[arg(long, requires = "json")]
@@ -78,15 +83,18 @@ enum Command {
     },
     /// Print changes of keys with this prefix, as they happen
     Watch {
-        #[arg(default_value = "")]
+        /// Only keys that begin with this [default: all keys]
+        #[arg(default_value = "", hide_default_value = true)]
         prefix: String,
     },
 }
 
+// Not a required group, which clap would show before the key.
 #[derive(Debug, clap::Args)]
-#[group(required = true, multiple = false)]
+#[group(skip)]
 struct Value {
-    /// The value; - reads standard input
+    /// The value, unless --file is given; - reads standard input
+    #[arg(required_unless_present = "file", conflicts_with = "file")]
     value: Option<String>,
     /// Read the value from a file
     #[arg(long, value_name = "FILE", value_parser = NonEmptyStringValueParser::new())]
