@@ -1,0 +1,100 @@
+//! Compares the libraries with the listings of the last release in `xtask/compatibility`, and records a new release.
+//!
+//! The commands and the HTTP API are compared by ordinary tests, whose names contain [`TESTS`].
+
+mod listing;
+mod rust_api;
+mod rust_program;
+mod rust_syntax;
+
+use crate::workspace::{self, Workspace, note, output_of};
+use anyhow::{Context, Error, bail, ensure};
+use listing::Listing;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+const TESTS: &str = "of_the_last_release_are_kept";
+
+/// Fails if the Python package, the npm package or a crate no longer offers what the last release did.
+pub fn check(workspace: &Workspace) -> anyhow::Result<()> {
+    let results = [python(workspace, None), javascript(workspace, None), rust(workspace, None)];
+    let errors: Vec<String> =
+        results.into_iter().filter_map(Result::err).map(|it| format!("{it:#}")).collect();
+    ensure!(errors.is_empty(), "{}", errors.join("\n\n"));
+    Ok(())
+}
+
+/// Replaces all listings with those of `commit`, which must be checked out, and must not break the previous release.
+pub fn record(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
+    let mut diff = workspace.command("git");
+    if output_of(diff.args(["diff", "--quiet", commit, "--", "shared", "relay", "bindings"])).is_none() {
+        bail!("the source code is not that of {commit}: check that commit out, and try again");
+    }
+    let mut tests = workspace.native(&["test", "--bins", "--test", "servers"]);
+    workspace::check(tests.args(["--", TESTS]).env(listing::RECORD, commit))?;
+    python(workspace, Some(commit))?;
+    javascript(workspace, Some(commit))?;
+    rust(workspace, Some(commit))?;
+    note("the listings are in xtask/compatibility");
+    Ok(())
+}
+
+fn file(workspace: &Workspace, name: &str) -> PathBuf {
+    workspace.root().join("xtask/compatibility").join(name)
+}
+
+fn python(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
+    let mut python = workspace.command("python3");
+    python.arg("-B").arg(file(workspace, "exports.py")).env("PYTHONPATH", "bindings/python");
+    Listing::parse(&output(&mut python)?).guard(&file(workspace, "python.txt"), commit).map_err(Error::msg)
+}
+
+fn javascript(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
+    let mut node = workspace.command("node");
+    node.arg(file(workspace, "exports.mjs")).arg("bindings/javascript");
+    node.arg(workspace.emptied("compatibility/javascript")?);
+    Listing::parse(&output(&mut node)?).guard(&file(workspace, "javascript.txt"), commit).map_err(Error::msg)
+}
+
+/// The lines of this listing must still compile. Only recording needs rustdoc's JSON, whose format is unstable.
+fn rust(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
+    let (file, libraries) = (file(workspace, "rust.txt"), rust_program::libraries(workspace)?);
+    let released = Listing::read(&file).map_err(Error::msg)?;
+    listing::report(&file, &rust_program::errors(workspace, &libraries, &released)?).map_err(Error::msg)?;
+    let Some(commit) = commit else { return Ok(()) };
+    let today = rust_api::list(workspace, &libraries)?;
+    let errors = rust_program::errors(workspace, &libraries, &today)?;
+    ensure!(
+        errors.is_empty(),
+        "extend rust_syntax.rs, which writes these wrongly:\n  {}",
+        errors.join("\n  ")
+    );
+    today.write(&file, commit).map_err(Error::msg)
+}
+
+/// Returns a command's standard output, and shows its errors.
+fn output(command: &mut Command) -> anyhow::Result<String> {
+    let program = command.get_program().display().to_string();
+    let output = command.stderr(Stdio::inherit()).output();
+    let output = output.with_context(|| format!("cannot start {program}: put it on PATH"))?;
+    ensure!(output.status.success(), "{program} ended with {}", output.status);
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removals_and_new_restrictions_are_breaks() {
+        let released = Listing::parse("# A comment.\nget\n  ! requires KEY\n  --stale\nls\n  --all\n");
+        for (today, expected) in [
+            ("ls\n  --all\nget\n  --stale\n  --new\nput\n  ! requires KEY", &[][..]),
+            ("get\n  ! requires KEY\nls\n  --all", &["removed or changed: get --stale"]),
+            ("get\n  --stale", &["removed or changed: ls"]),
+            ("get\n  --stale\nls\n  --all\n  ! requires DIR", &["new restriction: ls requires DIR"]),
+        ] {
+            assert_eq!(Listing::parse(today).breaks(&released), expected, "{today}");
+        }
+    }
+}
