@@ -40,6 +40,7 @@ mod proxy;
 mod relay_failures;
 mod relay_founding;
 mod relay_operations;
+mod released_api;
 mod results;
 mod slow_line;
 mod socket;
