@@ -47,6 +47,10 @@ fn entries() -> impl Iterator<Item = Entry> {
     questions::register(Entries(Vec::new())).0.into_iter()
 }
 
+pub fn names() -> impl Iterator<Item = &'static str> {
+    entries().map(|entry| entry.name)
+}
+
 /// The question on the command line.
 #[derive(Debug)]
 pub struct Arguments(Entry, ArgMatches);
@@ -71,7 +75,7 @@ impl Subcommand for Arguments {
     }
 
     fn has_subcommand(name: &str) -> bool {
-        entries().any(|entry| entry.name == name)
+        names().any(|known| known == name)
     }
 }
 

@@ -30,12 +30,16 @@ pub struct BackupArguments {
 #[derive(Debug, clap::Subcommand)]
 enum BackupCommand {
     /// Check whether a backup can be restored
-    Check { file: PathBuf },
+    Check {
+        /// A file written by `wordraft backup`
+        file: PathBuf,
+    },
 }
 
 /// Create a new cluster from a backup
 #[derive(Debug, clap::Args)]
 pub struct RestoreArguments {
+    /// A file written by `wordraft backup`
     file: PathBuf,
     /// An empty or new folder, for `wordraft relay --data DIR`
     #[arg(long, value_name = "DIR")]

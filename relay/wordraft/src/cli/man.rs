@@ -2,7 +2,10 @@
 
 use super::failure::{Failure, Kind};
 use super::output::Output;
+use super::{examples, help};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Command, CommandFactory as _};
+use clap_complete::Shell;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 use std::io;
@@ -23,14 +26,6 @@ const ENVIRONMENT: [(&str, &str); 3] = [
     ("XDG_DATA_HOME", "Parent of the data folders of relays and nodes without --data"),
 ];
 
-const EXAMPLES: [(&str, &str); 5] = [
-    ("wordraft relay --nodes 3", "Start a cluster, and print its link"),
-    ("WORDRAFT_RELAY='http://HOST:3000/r/lobby#SECRET' wordraft node", "Join it from another machine"),
-    ("wordraft count --top 20 books/*.txt", "Count on the cluster"),
-    ("wordraft count --local --csv text.txt > words.csv", "Count without a cluster"),
-    ("wordraft kv put greeting hello", "Store a value on the cluster"),
-];
-
 pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     match arguments.dir {
         Some(directory) => write_pages(&directory).map_err(|error| Failure::unwritable(&directory, &error)),
@@ -40,16 +35,29 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
 
 fn write_pages(directory: &Path) -> io::Result<()> {
     std::fs::create_dir_all(directory)?;
-    clap_mangen::generate_to(super::Cli::command(), directory)?;
+    program().get_subcommands().try_for_each(|command| write_own_pages(command, directory))?;
     std::fs::write(directory.join("wordraft.1"), page()?)?;
     print_message!("wordraft: the pages are in {}", directory.display());
     Ok(())
 }
 
+fn write_own_pages(command: &Command, directory: &Path) -> io::Result<()> {
+    let (man, mut page) = (Man::new(command.clone()), Vec::new());
+    man.render(&mut page)?;
+    list_examples(command, &mut page)?;
+    std::fs::write(directory.join(man.get_filename()), page)?;
+    command.get_subcommands().try_for_each(|command| write_own_pages(command, directory))
+}
+
+fn program() -> Command {
+    let mut program = super::Cli::command().disable_help_subcommand(true);
+    program.build();
+    program
+}
+
 /// All commands on one page.
 fn page() -> io::Result<Vec<u8>> {
-    let mut command = super::Cli::command().disable_help_subcommand(true);
-    command.build();
+    let command = program();
     let mut page = Vec::new();
     let man = Man::new(command.clone());
     man.render_title(&mut page)?;
@@ -57,9 +65,10 @@ fn page() -> io::Result<Vec<u8>> {
     man.render_synopsis_section(&mut page)?;
     man.render_description_section(&mut page)?;
     man.render_options_section(&mut page)?;
-    heading(&mut page, "SH", "COMMANDS")?;
-    for command in command.get_subcommands() {
-        describe(command, &mut page)?;
+    for (title, names) in help::groups() {
+        heading(&mut page, "SH", &title.to_uppercase())?;
+        let mut commands = names.into_iter().filter_map(|name| command.find_subcommand(name));
+        commands.try_for_each(|command| describe(command, &mut page))?;
     }
     heading(&mut page, "SH", "ENVIRONMENT")?;
     for argument in command.get_arguments() {
@@ -70,18 +79,29 @@ fn page() -> io::Result<Vec<u8>> {
     ENVIRONMENT.iter().try_for_each(|(name, text)| item(&mut page, name, text))?;
     heading(&mut page, "SH", "EXIT STATUS")?;
     Kind::ALL.iter().try_for_each(|kind| item(&mut page, &kind.exit_code().to_string(), kind.meaning()))?;
-    heading(&mut page, "SH", "EXAMPLES")?;
-    EXAMPLES.iter().try_for_each(|(line, text)| item(&mut page, line, text))?;
+    list_examples(&command, &mut page)?;
     Ok(page)
 }
 
-/// Writes a section for each leaf command.
-fn describe(command: &Command, page: &mut Vec<u8>) -> io::Result<()> {
-    if command.has_subcommands() {
-        return command.get_subcommands().try_for_each(|command| describe(command, page));
+fn list_examples(command: &Command, page: &mut Vec<u8>) -> io::Result<()> {
+    let examples = examples::of(command.get_bin_name().unwrap_or(command.get_name()));
+    if !examples.is_empty() {
+        heading(page, "SH", "EXAMPLES")?;
     }
+    examples.iter().try_for_each(|(text, line)| item(page, line, text))
+}
+
+/// Writes a section for the command, unless it only groups others, and for each of its subcommands.
+fn describe(command: &Command, page: &mut Vec<u8>) -> io::Result<()> {
+    if !command.is_subcommand_required_set() {
+        section(command, page)?;
+    }
+    command.get_subcommands().try_for_each(|command| describe(command, page))
+}
+
+fn section(command: &Command, page: &mut Vec<u8>) -> io::Result<()> {
     let usage = command.clone().render_usage().to_string();
-    heading(page, "SS", usage.trim_start_matches("Usage: "))?;
+    heading(page, "SS", usage.trim_start_matches("Usage: ").lines().next().unwrap_or_default())?;
     let about = command.get_long_about().or_else(|| command.get_about()).unwrap_or_default();
     let mut text = Roff::new();
     text.text([roman(about.to_string())]);
@@ -110,7 +130,21 @@ fn item(page: &mut Vec<u8>, name: &str, text: &str) -> io::Result<()> {
 /// Print completions for a shell
 #[derive(Debug, clap::Args)]
 pub struct CompletionsArguments {
-    shell: clap_complete::Shell,
+    /// The shell, whose startup file should load the completions
+    #[arg(value_parser = shells())]
+    shell: Shell,
+}
+
+fn shells() -> impl TypedValueParser<Value = Shell> {
+    let shells = [
+        ("bash", "source <(wordraft completions bash)"),
+        ("elvish", "eval (wordraft completions elvish | slurp)"),
+        ("fish", "wordraft completions fish | source"),
+        ("powershell", "wordraft completions powershell | Out-String | Invoke-Expression"),
+        ("zsh", "source <(wordraft completions zsh)"),
+    ];
+    PossibleValuesParser::new(shells.map(|(name, line)| PossibleValue::new(name).help(line)))
+        .try_map(|name| name.parse::<Shell>())
 }
 
 pub fn completions(arguments: CompletionsArguments, output: &mut Output) -> Result<(), Failure> {

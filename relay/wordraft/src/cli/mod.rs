@@ -15,9 +15,11 @@ mod compare;
 mod corpus;
 mod count;
 mod documents;
+mod examples;
 mod failure;
 mod fields;
 mod folder;
+mod help;
 mod hiding;
 mod hosts;
 mod input;
@@ -39,6 +41,8 @@ mod reading;
 mod recover;
 mod relay;
 mod relays;
+#[cfg(test)]
+mod released;
 mod replay;
 mod report;
 mod retry;
@@ -114,7 +118,7 @@ enum Command {
 pub fn main() -> ExitCode {
     let Cli { global, command } = match Cli::try_parse() {
         Ok(cli) => cli,
-        Err(error) => return usage_error(&error),
+        Err(error) => return usage_error(&help::for_people(error)),
     };
     let mut output = Output::new(global.json);
     let end = match command {

@@ -28,6 +28,7 @@ pub struct Reading {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum TakenAs {
+    /// Plain text, including any markup
     Plain,
 }
 

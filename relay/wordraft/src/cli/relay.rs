@@ -31,7 +31,7 @@ pub struct Arguments {
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
     listen: SocketAddr,
     /// Link to the relays of this link. It may name several, including this one: http://HOST:PORT,HOST:PORT/r/ROOM#SECRET
-    #[arg(long, value_name = "LINK", env = "WORDRAFT_JOIN", hide_env_values = true)]
+    #[arg(long, value_name = "LINK", env = "WORDRAFT_JOIN")]
     join: Option<Link>,
     /// Number of nodes to run in this process [default: 3, or 1 with --join]
     #[arg(long, value_name = "N")]

@@ -18,6 +18,7 @@ const PIECE_BYTES: usize = 256 << 10;
 /// Replay a recording of `wordraft node --record`, and check that the node behaves in the same way
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
+    /// A file written by `wordraft node --record`
     file: PathBuf,
     /// Start with this input
     #[arg(long, value_name = "N", default_value_t = 1)]
@@ -37,8 +38,19 @@ pub struct Arguments {
 }
 
 fn topics() -> impl clap::builder::TypedValueParser<Value = Topic> {
-    use clap::builder::{PossibleValuesParser, TypedValueParser as _};
-    PossibleValuesParser::new(Topic::ALL.map(Topic::as_str)).try_map(|name| {
+    use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
+    let described = |topic: Topic| {
+        PossibleValue::new(topic.as_str()).help(match topic {
+            Topic::Raft => "Elections, replication and writes to the log",
+            Topic::Members => "Connections, and members that join or leave",
+            Topic::Requests => "Requests, proposals and their answers",
+            Topic::Blocks => "Storage and transfer of texts and results",
+            Topic::Tasks => "The tasks of counts",
+            Topic::Gossip => "What members report about themselves",
+            Topic::Time => "Timers and pauses",
+        })
+    };
+    PossibleValuesParser::new(Topic::ALL.map(described)).try_map(|name| {
         Topic::ALL.into_iter().find(|topic| topic.as_str() == name).ok_or("there is no such topic")
     })
 }

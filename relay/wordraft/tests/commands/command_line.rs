@@ -48,6 +48,8 @@ fn wrong_arguments_end_with_2() {
     check(&["status", "--relay", "ftp://x"], 2, &["http://HOST:PORT/r/ROOM#SECRET"]);
     check(&["jobs", "show", "not-an-id"], 2, &["job id"]);
     check(&["completions", "tcsh"], 2, &["bash"]);
+    check(&["kv", "put", "colour"], 2, &["<VALUE>", "<KEY> <VALUE>"]);
+    check(&["kv", "put", "colour", "red", "--file", "x"], 2, &["VALUE", "cannot be used with", "--file"]);
 }
 
 #[test]
@@ -169,8 +171,8 @@ fn an_interrupt_ends_with_130() {
     let mut stdin = child.stdin.take().unwrap();
     // It reads, so it has started; its handler was set before.
     std::io::Write::write_all(&mut stdin, &vec![b'a'; 1 << 20]).unwrap();
-    let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap();
-    assert!(killed.success());
+    rustix::process::kill_process(rustix::process::Pid::from_child(&child), rustix::process::Signal::INT)
+        .unwrap();
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(130), "{}", String::from_utf8_lossy(&output.stderr));
     drop(stdin);
@@ -211,7 +213,14 @@ fn help_begins_with_the_options_of_the_command() {
 #[test]
 fn the_manual_tells_every_command_variable_and_exit_code() {
     let page = String::from_utf8(wordraft(&["man"]).stdout).unwrap().replace('\\', "");
-    for part in ["wordraft kv put", "--verify", "WORDRAFT_RELAY", "RUST_LOG", "fB130fR"] {
+    for part in [
+        "wordraft kv put",
+        "wordraft backup [OPTIONS] <FILE>",
+        "--verify",
+        "WORDRAFT_RELAY",
+        "RUST_LOG",
+        "fB130fR",
+    ] {
         assert!(page.contains(part), "{part}: {page}");
     }
     let directory = tempfile::tempdir().unwrap();

@@ -6,6 +6,7 @@ mod count_local;
 mod everyday;
 mod files;
 mod folders;
+mod help;
 mod links;
 mod logs;
 mod nasty;

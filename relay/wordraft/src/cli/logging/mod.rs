@@ -30,16 +30,23 @@ pub struct Logging {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum LogFormat {
+    /// Lines for people
     Text,
+    /// One JSON object per line
     Json,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum LogLevel {
+    /// Failures
     Error,
+    /// Problems that may need attention
     Warn,
+    /// Events of normal operation
     Info,
+    /// Details for troubleshooting
     Debug,
+    /// Everything
     Trace,
 }
 

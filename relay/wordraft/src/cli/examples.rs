@@ -1,0 +1,52 @@
+//! The examples of the help and of the manual page. A test runs them in this order.
+
+/// What it does, and the command line.
+pub type Example = (&'static str, &'static str);
+
+/// The examples of `wordraft help`.
+pub const FIRST_STEPS: [Example; 4] = [
+    ("Write thirty example texts to a folder", "wordraft sample --example texts"),
+    ("Count their words, without a cluster", "wordraft count --local texts"),
+    ("Start a cluster, and print its link", "wordraft relay --nodes 3"),
+    (
+        "Store the texts, with fields from their file names",
+        "wordraft documents add --fields 'year author *' texts",
+    ),
+];
+
+const OTHERS: &[Example] = &[
+    ("Count on the cluster, and hide common words", "wordraft count --top 20 --stop-words english texts"),
+    ("Save the word list for Excel", "wordraft count --local --output words.xlsx texts"),
+    ("Count pairs of words", "wordraft ngrams --length 2 --local texts"),
+    ("List the stored words that begin with sea", "wordraft words --prefix sea --order word"),
+    ("Follow three words through the years", "wordraft frequencies sail steam herring --by year"),
+    ("Search files, without a cluster", "wordraft find light --local texts"),
+    (
+        "Search one author's stored texts, with a wildcard",
+        "wordraft find 'the * light' --documents author=Flett",
+    ),
+    ("Show the words within three words of light", "wordraft collocates light --left 3 --right 3"),
+    ("Show which authors use a word", "wordraft dispersion herring --by author"),
+    ("Compare the vocabulary of files", "wordraft variety --window 100 --local texts"),
+    ("Find the keywords of one author", "wordraft compare --stored author=Flett"),
+    ("List the texts before 1900", "wordraft documents ls 'year<1900'"),
+    ("Set a field of one author's texts", "wordraft documents describe author=Flett --field job=keeper"),
+    ("List counts with their ids", "wordraft jobs ls"),
+    ("Set the key colour to red", "wordraft kv put colour red"),
+    ("Print its value", "wordraft kv get colour"),
+    ("Take a lock for 30 seconds, if it is free", "wordraft kv cas lock absent me --ttl 30s"),
+    ("Start a cluster that other machines can join", "wordraft relay --listen 0.0.0.0:3000 --nodes 1"),
+    ("Join it from another machine", "WORDRAFT_RELAY='http://HOST:3000/r/lobby#SECRET' wordraft node"),
+    ("Print a view-only link that expires in a week", "wordraft link --watch --until 7d"),
+    ("Check the cluster from a script", "wordraft status --json"),
+    ("Back up a running cluster", "wordraft backup monday.backup"),
+    ("Check the backup", "wordraft backup check monday.backup"),
+    ("Restore it into a new folder", "wordraft restore monday.backup --data restored"),
+];
+
+/// The examples of a command, such as `wordraft kv`, and of its subcommands.
+pub fn of(command: &str) -> Vec<Example> {
+    let start = format!("{command} ");
+    let all = FIRST_STEPS.iter().chain(OTHERS).copied();
+    all.filter(|(_, line)| format!("{line} ").contains(&start)).collect()
+}
