@@ -34,9 +34,15 @@ impl Cluster {
         .await
     }
 
+    /// Waits until a new cluster has raised its level. Until then it lacks fields, n-grams and the current word rules.
+    pub async fn see_final_level(&self) {
+        self.see("the highest level that all members support", has_final_level).await;
+    }
+
+    /// Waits for a healthy quorum of this size, at its final level.
     pub async fn see_voters(&self, voters: usize) -> Value {
         self.see(&format!("{voters} voters"), |view| {
-            view["quorum"]["voters"] == voters && view["quorum"]["healthy"] == true
+            view["quorum"]["voters"] == voters && view["quorum"]["healthy"] == true && has_final_level(view)
         })
         .await
     }
@@ -127,6 +133,11 @@ impl Cluster {
         assert!(table == text.csv(), "the table differs from the reference: {} bytes", table.len());
         result
     }
+}
+
+/// Whether the cluster is at the highest level that all its members are known to support.
+pub fn has_final_level(view: &Value) -> bool {
+    members(view).iter().any(|member| member["program"]["to"].as_u64() <= view["level"].as_u64())
 }
 
 pub fn members(view: &Value) -> &[Value] {

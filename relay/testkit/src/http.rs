@@ -30,6 +30,8 @@ impl Http {
         let client = reqwest::Client::builder()
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
+            // Loading the system's certificates would take longer than most requests.
+            .tls_certs_only([])
             .default_headers(headers)
             .build();
         Http {

@@ -2,12 +2,14 @@
 //!
 //! Everything listens on port 0 or on a [reserved port](reserve_port), keeps its data in a directory of its own, and ends
 //! when its handle is dropped. When a test panics, each process that it started prints the end of its log. Tests wait for
-//! what they can observe ([`wait::until`]), never for a time to pass.
+//! what they can observe ([`wait::until`]), never for a time to pass. To act in the middle of something, they hold it at a
+//! [`Gate`].
 
 pub mod archive;
 pub mod browser;
 pub mod cli;
 pub mod cluster;
+pub mod gate;
 pub mod http;
 pub mod line;
 pub mod machine;
@@ -22,6 +24,7 @@ pub mod wait;
 pub use browser::{Browser, Tab};
 pub use cli::{Finished, wordraft, wordraft_binary};
 pub use cluster::Cluster;
+pub use gate::{Gate, Hold};
 pub use http::{Answer, Http};
 pub use line::SlowLine;
 pub use machine::Machine;
@@ -41,11 +44,6 @@ fn build_directory() -> PathBuf {
     test.ancestors().nth(2).expect("cargo puts tests into PROFILE/deps").to_owned()
 }
 
-fn target() -> PathBuf {
-    let build = build_directory();
-    build.parent().expect("a build directory lies in target").to_owned()
-}
-
 pub fn screenshots() -> PathBuf {
-    target().join("screenshots")
+    build_directory().with_file_name("screenshots")
 }

@@ -133,6 +133,7 @@ pub async fn start_all<const N: usize>(mut machines: [Machine; N]) -> [Machine; 
     let link = link(&machines);
     machines.iter_mut().for_each(|machine| machine.join(&link));
     leader(&machines).await;
+    machines[0].cluster().see_final_level().await;
     machines[0].cluster().put("started", "yes").await;
     machines
 }

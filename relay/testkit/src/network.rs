@@ -24,8 +24,8 @@ pub fn is_inside() -> bool {
 pub fn run_inside<Test: Fn()>(_: Test) {
     // The runner knows it by its path without the crate.
     let (_, test) = type_name::<Test>().split_once("::").expect("a test lies in a crate");
-    let status = this_program_inside().args(["--exact", test, "--nocapture", "--test-threads=1"]).status();
-    let status = status.expect("unshare (util-linux) starts");
+    let options = ["--exact", test, "--include-ignored", "--nocapture", "--test-threads=1"];
+    let status = this_program_inside().args(options).status().expect("unshare (util-linux) starts");
     assert!(status.success(), "{test} inside its own network: {status}");
 }
 

@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, TcpListener};
 use std::ops::Range;
 use std::sync::Mutex;
+use tokio::net::TcpSocket;
 
 /// Below the ephemeral ports of Linux, macOS and Windows. The system may give an ephemeral port to any other socket
 /// whenever the server is not bound to it.
@@ -18,8 +19,14 @@ pub fn reserve_port() -> u16 {
     let pairs = PORTS.step_by(2);
     let first = std::process::id() as usize * 101 % pairs.len();
     let (reservation, port) = (pairs.clone().skip(first).chain(pairs.take(first)))
-        .find_map(|even| Some((bind(even)?, bind(even + 1).map(|_| even + 1)?)))
+        .find_map(|even| Some((bind(even)?, is_free(even + 1).then_some(even + 1)?)))
         .expect("there are free ports");
     RESERVATIONS.lock().expect("pushing does not panic").push(reservation);
     port
+}
+
+/// Binds without listening. A child process that is just starting shares the socket, and a listener would block the port.
+fn is_free(port: u16) -> bool {
+    let socket = TcpSocket::new_v4().expect("a socket");
+    socket.set_reuseaddr(true).and_then(|()| socket.bind((Ipv4Addr::LOCALHOST, port).into())).is_ok()
 }

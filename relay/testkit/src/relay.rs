@@ -3,6 +3,8 @@
 use crate::cli::wordraft_binary;
 use crate::cluster::Cluster;
 use crate::http::Http;
+use crate::machine::token;
+use crate::port::reserve_port;
 use crate::process::{Process, port_in};
 use crate::wait::{PATIENCE, until};
 use std::path::{Path, PathBuf};
@@ -19,13 +21,21 @@ pub struct TestRelay {
 }
 
 impl TestRelay {
-    /// A relay with `nodes` hosted nodes and a room `lobby`, ready: with any nodes, they have a leader.
+    /// A relay with `nodes` hosted nodes and a room `lobby`, ready: with any nodes, they have a leader and their final level.
     pub async fn start(nodes: usize) -> TestRelay {
         TestRelay::start_with(nodes, &[]).await
     }
 
     pub async fn start_with(nodes: usize, arguments: &[&str]) -> TestRelay {
-        TestRelay::start_program(&wordraft_binary(), nodes, arguments).await
+        let relay = TestRelay::start_program(&wordraft_binary(), nodes, arguments).await;
+        if nodes > 0 {
+            let room = match relay.secret() {
+                Some(secret) => Http::with_token(&relay.room().url(""), &token(secret.trim())),
+                None => relay.room(),
+            };
+            Cluster::new(room).see_final_level().await;
+        }
+        relay
     }
 
     /// Starts another binary, such as an earlier release.
@@ -37,8 +47,10 @@ impl TestRelay {
     pub async fn start_in(data: TempDir, program: &Path, nodes: usize, arguments: &[&str]) -> TestRelay {
         let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
         let program = program.to_owned();
-        let mut process = launch(&program, &data, nodes, &arguments, 0);
-        let port = process.logged("a link", port_in).await;
+        // Another socket could take an ephemeral port while the relay restarts.
+        let port = reserve_port();
+        let mut process = launch(&program, &data, nodes, &arguments, port);
+        process.logged("a link", port_in).await;
         let mut relay = TestRelay { process, data, arguments, nodes, port, program };
         relay.ready().await;
         relay
@@ -101,6 +113,11 @@ impl TestRelay {
 
     pub fn cluster(&self) -> Cluster {
         Cluster::new(self.room())
+    }
+
+    fn secret(&self) -> Option<String> {
+        let named = self.arguments.iter().skip_while(|argument| *argument != "--secret-file").nth(1);
+        std::fs::read_to_string(named.map_or_else(|| self.data().join("relay/secret"), PathBuf::from)).ok()
     }
 
     /// Waits for readiness, or only for liveness if the relay hosts no nodes.

@@ -8,6 +8,7 @@ mod tab;
 pub use tab::{Scheme, Screen, Tab};
 
 use crate::process::Process;
+use crate::wait::{PATIENCE, until};
 use fantoccini::error::CmdError;
 use fantoccini::wd::{Capabilities, WebDriverCompatibleCommand, WindowHandle};
 use fantoccini::{Client, ClientBuilder};
@@ -90,6 +91,7 @@ impl Browser {
     }
 
     async fn launch(excluded_switches: &[&str], preferences: Value, switch: Option<String>) -> Browser {
+        require_page("index.html");
         let profile = tempfile::tempdir().expect("a directory for a test can be made");
         let mut command = Command::new(program("CHROMEDRIVER", &["chromedriver"]));
         // Given port 0, it picks one for IPv6, and exits if that is taken for IPv4.
@@ -102,6 +104,7 @@ impl Browser {
 
     /// Firefox has neither the console log nor the DevTools protocol that some methods use.
     pub async fn start_firefox() -> Browser {
+        require_page("index.html");
         let profile = tempfile::tempdir().expect("a directory for a test can be made");
         let (mut command, port) =
             (Command::new(program("GECKODRIVER", &["geckodriver"])), crate::reserve_port());
@@ -142,6 +145,17 @@ impl Browser {
         client.goto(url).await.unwrap_or_else(|error| panic!("{url} does not open: {error}"));
         drop(client);
         Tab::new(Arc::clone(&self.session), window)
+    }
+
+    /// The tab that `action` opens, such as a click on a link with `target=_blank`.
+    pub async fn opened_by(&self, action: impl Future<Output = ()>) -> Tab {
+        let windows = async || self.session.client.lock().await.windows().await.expect("a list of windows");
+        let before = windows().await;
+        action.await;
+        let window = until("a new tab", PATIENCE, async || {
+            windows().await.into_iter().find(|window| !before.contains(window)).ok_or("none")
+        });
+        Tab::new(Arc::clone(&self.session), window.await)
     }
 
     /// What all tabs and their workers wrote to the console since the last call.
@@ -227,10 +241,19 @@ fn program(variable: &str, names: &[&str]) -> PathBuf {
         let path = std::env::var_os("PATH").unwrap_or_default();
         std::env::split_paths(&path).map(|directory| directory.join(name)).find(|path| path.is_file())
     };
+    let suite = if variable.starts_with("CHROM") { "" } else { " firefox" };
     let named = std::env::var_os(variable).map(PathBuf::from);
     named
         .or_else(|| names.iter().find_map(on_path))
-        .unwrap_or_else(|| panic!("there is no {} on PATH. `cargo xtask test` installs it", names[0]))
+        .unwrap_or_else(|| panic!("there is no {} on PATH. `cargo xtask test{suite}` installs it", names[0]))
+}
+
+/// Fails at once if this file of the page has not been built, instead of waiting for an element that never appears.
+/// Release builds embed the page.
+pub fn require_page(file: &str) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dist").join(file);
+    let is_embedded = !crate::wordraft_binary().ends_with("debug/wordraft");
+    assert!(is_embedded || path.exists(), "dist/{file} is missing. `cargo xtask page` builds it");
 }
 
 /// `ChromeDriver was started successfully on port 39813.`

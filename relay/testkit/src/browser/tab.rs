@@ -1,8 +1,8 @@
 //! Drives and inspects one browser tab.
 
 use super::Session;
+use crate::screenshots;
 use crate::wait::{PATIENCE, until};
-use crate::{screenshots, target};
 use fantoccini::Locator;
 use fantoccini::elements::Element;
 use fantoccini::error::CmdError;
@@ -15,6 +15,9 @@ use std::time::Duration;
 /// The default window size.
 const WIDTH: u32 = 1280;
 const HEIGHT: u32 = 900;
+
+/// The variable with the path of `axe.min.js`.
+const AXE: &str = "AXE";
 
 pub struct Tab {
     session: Arc<Session>,
@@ -252,10 +255,8 @@ impl Tab {
 
     /// The accessibility violations that axe-core finds on the page.
     pub async fn barriers(&self) -> Vec<String> {
-        let path = target().join("tools/axe/node_modules/axe-core/axe.min.js");
-        let axe = std::fs::read_to_string(&path).unwrap_or_else(|error| {
-            panic!("{}: {error}. `npm install --prefix target/tools/axe axe-core` brings it", path.display())
-        });
+        let path = std::env::var(AXE).expect("AXE names axe.min.js: `cargo xtask test browser` sets it");
+        let axe = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{AXE}={path}: {error}"));
         let script = format!(
             "{axe};
             const told = ({{ id, nodes }}) => nodes.map((node) => `${{id}}: ${{node.html}} ${{node.failureSummary}}`);
@@ -265,8 +266,12 @@ impl Tab {
         serde_json::from_value(self.run(&script).await).expect("a list of texts")
     }
 
-    /// Checks accessibility in both themes and on both screens, and saves screenshots.
+    /// Checks accessibility in both themes and on both screens, and saves screenshots. Without `AXE`, it only saves one.
     pub async fn has_no_barriers(&self, state: &str) {
+        if std::env::var_os(AXE).is_none() {
+            self.screenshot(state).await;
+            return;
+        }
         let mut found = Vec::new();
         for screen in [Screen::Phone, Screen::Desktop] {
             self.set_screen(screen).await;
@@ -280,6 +285,23 @@ impl Tab {
             assert_eq!(self.run(is_wide).await, false, "{state} is wider than a {screen:?}");
         }
         assert!(found.is_empty(), "{state}\n{}", found.join("\n"));
+    }
+
+    /// While this is on, timers of a second or more that the page starts do not fire, so that what is shown only briefly
+    /// stays. Workers are not affected.
+    pub async fn hold_timers(&self, is_held: bool) {
+        // Timeouts and intervals share their ids, so the page can cancel a timeout that has become an interval.
+        let script = "if (window.holdsTimers === undefined) {
+                const [timeout, interval] = [setTimeout, setInterval];
+                window.setInterval = (run, ms) => interval(() => (ms >= 1000 && holdsTimers) || run(), ms);
+                window.setTimeout = (run, ms, ...rest) => {
+                    if (!(ms >= 1000)) return timeout(run, ms, ...rest);
+                    const id = setInterval(() => { clearInterval(id); run(...rest); }, ms);
+                    return id;
+                };
+            }
+            window.holdsTimers = arguments[0];";
+        self.run_with(script, vec![json!(is_held)]).await;
     }
 
     /// Selects an option of a `<select>`.
