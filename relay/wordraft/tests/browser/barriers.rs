@@ -5,6 +5,7 @@ use testkit::cluster::PATIENCE;
 use testkit::{Browser, TestRelay};
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn nothing_on_any_page_keeps_people_out() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "correct-horse").unwrap();

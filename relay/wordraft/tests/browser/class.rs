@@ -30,6 +30,7 @@ fn print(what: &str, mut times: Vec<Duration>) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn everybody_brings_a_text_and_asks_about_all() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start().await;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Instant;
 use testkit::browser::{Scheme, Screen};
 use testkit::cluster::{PATIENCE, members};
-use testkit::{Browser, Cluster, Tab, TestNode, TestRelay, Text, until};
+use testkit::{Browser, Cluster, Gate, Hold, Tab, TestNode, TestRelay, Text, until};
 
 const THREE_VOTERS: &str = "document.querySelector('#cluster-sentence')?.dataset.voters == 3";
 
@@ -17,8 +17,8 @@ struct Member {
 }
 
 impl Member {
-    async fn join(browser: &Browser, relay: &TestRelay) -> Member {
-        Member::of(browser.open(&relay.link()).await).await
+    async fn join(browser: &Browser, link: &str) -> Member {
+        Member::of(browser.open(link).await).await
     }
 
     async fn of(tab: Tab) -> Member {
@@ -70,12 +70,19 @@ impl Member {
     }
 }
 
-async fn members_in(browser: &Browser, relay: &TestRelay, tabs: usize) -> Vec<Member> {
+async fn members_in(browser: &Browser, link: &str, tabs: usize) -> Vec<Member> {
     let mut members = Vec::new();
     for _ in 0..tabs {
-        members.push(Member::join(browser, relay).await);
+        members.push(Member::join(browser, link).await);
     }
     members
+}
+
+/// Tabs that are opened through this gate cannot load their counting workers, so a count stays running until it opens.
+async fn gate_for_counts(relay: &TestRelay) -> Gate {
+    let gate = Gate::start(relay.port()).await;
+    gate.hold(Hold::Requests("GET /counter"));
+    gate
 }
 
 /// How many bytes of a result were counted by members of a kind.
@@ -108,13 +115,14 @@ async fn take_pictures(tab: &Tab, name: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn tabs_and_servers_count_a_text_together() {
     let relay = TestRelay::start(3).await;
     let _server = TestNode::start(&relay.link(), "Outpost");
     let cluster = relay.cluster();
     cluster.see_member("Outpost").await;
     let browser = Browser::start().await;
-    let tabs = members_in(&browser, &relay, 3).await;
+    let tabs = members_in(&browser, &relay.link(), 3).await;
     // Four servers anchor the quorum, so all three tabs may vote.
     let view = cluster.see_voters(7).await;
     assert!(tabs.iter().all(|tab| members(&view).iter().any(|member| member["node"] == tab.node)));
@@ -167,10 +175,11 @@ async fn tabs_and_servers_count_a_text_together() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_count_ends_although_nobody_looks_at_any_tab() {
     let relay = TestRelay::start(0).await;
-    let browser = Browser::start_throttled().await;
-    let tabs = members_in(&browser, &relay, 3).await;
+    let (gate, browser) = (gate_for_counts(&relay).await, Browser::start_throttled().await);
+    let tabs = members_in(&browser, &gate.link(), 3).await;
     tabs[0].tab.until(THREE_VOTERS, PATIENCE).await;
     let text = Text::generate(20_000_000, 5);
     tabs[0].drop_text(&text).await;
@@ -179,24 +188,32 @@ async fn a_count_ends_although_nobody_looks_at_any_tab() {
         tab.tab.set_hidden(true).await;
         tab.tab.until("document.visibilityState === 'hidden'", PATIENCE).await;
     }
+    gate.reached().await;
+    gate.open();
     for tab in &tabs {
         tab.assert_shows(&job, &text).await;
     }
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn tabs_alone_survive_their_leader_and_find_everything_again() {
     let relay = TestRelay::start(0).await;
-    let browser = Browser::start().await;
-    let mut tabs = members_in(&browser, &relay, 3).await;
+    let (gate, browser) = (gate_for_counts(&relay).await, Browser::start().await);
+    let mut tabs = members_in(&browser, &gate.link(), 3).await;
     tabs[0].tab.until(THREE_VOTERS, PATIENCE).await;
-    let text = Text::generate(20_000_000, 2);
-    let leader = tabs[0].leader().await;
-    let at = tabs.iter().position(|tab| leader == tab.node).expect("a tab leads");
+    let text = Text::generate(5_000_000, 2);
+    tabs[1].drop_text(&text).await;
+    let job = tabs[1].job("running").await;
+    gate.reached().await;
+    let at = until("a tab that leads", PATIENCE, async || {
+        let leader = tabs[1].leader().await;
+        tabs.iter().position(|tab| leader == tab.node).ok_or(leader)
+    });
+    let at = at.await;
     let lost = tabs.remove(at);
-    tabs[0].drop_text(&text).await;
-    let job = tabs[0].job("running").await;
     lost.tab.close().await;
+    gate.open();
     for tab in &tabs {
         tab.assert_shows(&job, &text).await;
         assert_ne!(tab.leader().await, lost.node, "another tab leads");
@@ -206,7 +223,7 @@ async fn tabs_alone_survive_their_leader_and_find_everything_again() {
     for tab in tabs {
         tab.tab.close().await;
     }
-    for tab in members_in(&browser, &relay, 3).await {
+    for tab in members_in(&browser, &gate.link(), 3).await {
         tab.assert_shows(&job, &text).await;
         tab.tab.element("#documents .name").await;
         assert!(tab.downloaded_csv().await == text.csv(), "the table after all tabs were closed");
@@ -215,12 +232,13 @@ async fn tabs_alone_survive_their_leader_and_find_everything_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_leading_tab_that_is_about_to_go_hands_over() {
     let relay = TestRelay::start(3).await;
     let cluster = relay.cluster();
     let browser = Browser::start().await;
-    let tab = Member::join(&browser, &relay).await;
-    let other = Member::join(&browser, &relay).await;
+    let tab = Member::join(&browser, &relay.link()).await;
+    let other = Member::join(&browser, &relay.link()).await;
     cluster.see_voters(5).await;
     // It is visible, connected and well: nothing but its own word takes leadership from it.
     for [goes, is_back] in [
@@ -260,10 +278,11 @@ const NOTE_TIMES: &str = "
     }).observe(document, { subtree: true, childList: true, attributes: true });";
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_lost_majority_is_explained_to_whoever_is_left() {
     let relay = TestRelay::start(0).await;
     let browser = Browser::start().await;
-    let mut tabs = members_in(&browser, &relay, 3).await;
+    let mut tabs = members_in(&browser, &relay.link(), 3).await;
     tabs[0].tab.until(THREE_VOTERS, PATIENCE).await;
     let gone: Vec<String> = tabs.iter().skip(1).map(|tab| tab.name.clone()).collect();
     let top = "return document.querySelector('main').getBoundingClientRect().top";
@@ -290,7 +309,7 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
     newcomer.until(&gone.iter().map(is_named).collect::<Vec<_>>().join(" && "), PATIENCE).await;
     newcomer.close().await;
     // A new tab takes up what a closed one left, so it is that voter again.
-    let returned = Member::join(&browser, &relay).await;
+    let returned = Member::join(&browser, &relay.link()).await;
     assert_eq!(Some(&returned.name), gone.last());
     left.tab.until("!document.querySelector('#trouble')", PATIENCE).await;
 
@@ -301,16 +320,15 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_job_outlives_the_relay() {
     let mut relay = TestRelay::start(3).await;
     let cluster = relay.cluster();
     let _server = TestNode::start(&relay.link(), "Outpost");
     cluster.see_member("Outpost").await;
     let browser = Browser::start().await;
-    let tabs = members_in(&browser, &relay, 2).await;
-    let text = Text::generate(50_000_000, 3);
-    tabs[0].drop_text(&text).await;
-    let job = tabs[0].job("running").await;
+    let tabs = members_in(&browser, &relay.link(), 2).await;
+    let (job, text) = running_count(&cluster, &tabs[0], 3).await;
     relay.kill();
     tabs[0].tab.until("document.querySelector('#connection.waiting')", PATIENCE).await;
     tabs[0].tab.screenshot("relay-gone").await;
@@ -331,19 +349,18 @@ fn rounds() -> u64 {
 
 /// In the middle of each count, its leader is killed, a tab is closed, another is loaded again, and a node joins.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn nobody_notices_who_comes_and_goes() {
     let relay = TestRelay::start(3).await;
     let cluster = relay.cluster();
     println!("the cluster can be watched at {}", relay.link());
     let mut server = TestNode::start(&relay.link(), "Outpost");
     let browser = Browser::start().await;
-    let mut tabs = members_in(&browser, &relay, 3).await;
+    let mut tabs = members_in(&browser, &relay.link(), 3).await;
     for round in 1..=rounds() {
-        let text = Text::generate(50_000_000, 100 + round);
         let leader = cluster.see_member("Outpost").await;
         cluster.make_leader(&leader).await;
-        tabs[0].drop_text(&text).await;
-        let job = running_job(&cluster, &text).await;
+        let (job, text) = running_count(&cluster, &tabs[0], 100 * round).await;
 
         server.kill();
         let closed = tabs.pop().expect("three tabs");
@@ -359,19 +376,34 @@ async fn nobody_notices_who_comes_and_goes() {
 
         joined.stop().await;
         server.restart();
-        tabs.push(Member::join(&browser, &relay).await);
+        tabs.push(Member::join(&browser, &relay.link()).await);
     }
     assert_no_errors(&browser).await;
 }
 
+/// Drops a text, and returns its job while that runs. Servers cannot be held at a gate, so if they have finished before the test
+/// sees the job, it drops another text.
+async fn running_count(cluster: &Cluster, tab: &Member, first_seed: u64) -> (String, Text) {
+    for seed in first_seed..first_seed + 10 {
+        let text = Text::generate(50_000_000, seed);
+        tab.drop_text(&text).await;
+        let job = job_of(cluster, &text).await;
+        if job["state"] == "running" {
+            return (job["id"].as_str().expect("an id is a text").to_owned(), text);
+        }
+        assert_eq!(job["state"], "done", "{job}");
+    }
+    panic!("ten counts ended before they could be disturbed");
+}
+
 /// The job over a text that was just dropped, as soon as the cluster knows it.
-async fn running_job(cluster: &Cluster, text: &Text) -> String {
+async fn job_of(cluster: &Cluster, text: &Text) -> Value {
     let documents = |list: &Value| -> Option<String> {
         let mut documents = list["documents"].as_array()?.iter();
         let document = documents.find(|document| document["name"] == text.name())?;
         Some(document["id"].as_str()?.to_owned())
     };
-    until("the job to run", PATIENCE, async || {
+    until("the job", PATIENCE, async || {
         let list = |path: &'static str| async move {
             cluster.room().get(path).await.map(|answer| answer.json()).map_err(|error| error.to_string())
         };
@@ -379,8 +411,7 @@ async fn running_job(cluster: &Cluster, text: &Text) -> String {
         let jobs = list("jobs").await?;
         let mut jobs = jobs["jobs"].as_array().ok_or("no list")?.iter();
         let job = jobs.find(|job| job["documents"][0] == document).ok_or("no job yet")?;
-        assert_eq!(job["state"], "running", "the job was over before it could be disturbed");
-        Ok::<_, String>(job["id"].as_str().ok_or("no id")?.to_owned())
+        Ok::<_, String>(job.clone())
     })
     .await
 }

@@ -154,6 +154,7 @@ fn median(mut figures: Vec<f64>) -> f64 {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_counting_worker_comes_to_the_partials_of_native_code() {
     let rounds = std::env::var("ROUNDS").map_or(1, |rounds| rounds.parse().expect("a number"));
     let directory = tempfile::tempdir().unwrap();

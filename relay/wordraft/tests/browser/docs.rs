@@ -5,6 +5,7 @@ use testkit::cluster::PATIENCE;
 use testkit::{Browser, TestRelay};
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_route_is_tried_with_the_token_of_the_room() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "correct horse").unwrap();

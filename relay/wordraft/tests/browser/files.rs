@@ -16,6 +16,7 @@ async fn counted(tab: &Tab, words: u64) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn what_is_dropped_is_read_by_what_it_is() {
     let folder = tempfile::tempdir().unwrap();
     everyday::write(folder.path());
@@ -27,7 +28,6 @@ async fn what_is_dropped_is_read_by_what_it_is() {
     let local: serde_json::Value = serde_json::from_slice(&local.stdout).unwrap();
 
     let relay = TestRelay::start(1).await;
-    relay.cluster().see("the second level", |view| view["level"].as_u64() >= Some(2)).await;
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
@@ -66,6 +66,7 @@ async fn what_is_dropped_is_read_by_what_it_is() {
 
 /// Only a dictionary tells the words apart, and each tab loads it when it gets a part of the text.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn tabs_count_a_text_without_spaces() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("school.txt");
@@ -79,6 +80,7 @@ async fn tabs_count_a_text_without_spaces() {
     for tab in &tabs {
         tab.joined().await;
     }
+    relay.cluster().see_final_level().await;
     tabs[0].drop_files("#drop", &[&path]).await;
     for tab in &tabs {
         let total = "return document.querySelector('#total-words').textContent.replaceAll(',', '')";
@@ -88,6 +90,7 @@ async fn tabs_count_a_text_without_spaces() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn each_message_of_a_mailbox_is_a_text_with_fields() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("letters.mbox");
@@ -98,7 +101,6 @@ async fn each_message_of_a_mailbox_is_a_text_with_fields() {
     };
     std::fs::write(&path, message("anna", "warm bread") + &message("ben", "cold water, please")).unwrap();
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
-    relay.cluster().see("a level with fields", |view| view["level"].as_u64() >= Some(3)).await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     tab.drop_files("#drop", &[&path]).await;

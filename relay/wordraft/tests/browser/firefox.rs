@@ -6,6 +6,7 @@ use testkit::{Browser, TestRelay};
 const RELOADS: usize = 50;
 
 #[tokio::test]
+#[ignore = "needs Firefox: cargo xtask test firefox"]
 async fn a_tab_counts_and_answers_and_stays_the_same_member_through_reloads() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start_firefox().await;

@@ -19,6 +19,7 @@ async fn see_texts(tab: &Tab, names: &[&str]) {
 
 /// The moments are spread evenly over the time in which a room of two tabs comes about.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_file_dropped_at_any_moment_is_listed_and_counted_in_both_tabs() {
     const FIRST_TIME: Duration = Duration::from_secs(5);
     const GOLDEN_RATIO: f64 = 0.618_034;
@@ -54,6 +55,7 @@ async fn a_file_dropped_at_any_moment_is_listed_and_counted_in_both_tabs() {
 
 /// Nobody else has what a visitor's browser keeps, so the room must not wait for it.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_room_that_somebody_tried_alone_and_left_admits_the_next_visitor() {
     let relay = TestRelay::start(0).await;
     let (first, next) = (Browser::start().await, Browser::start().await);
@@ -71,6 +73,7 @@ async fn a_room_that_somebody_tried_alone_and_left_admits_the_next_visitor() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let relay = TestRelay::start(1).await;
     for name in ["diary", "essay", "letter"] {
@@ -89,6 +92,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let lists = "document.querySelector('#concordance')?.innerText.includes";
     other.until(&format!("{lists}('letter')"), PATIENCE).await;
 
+    tab.hold_timers(true).await;
     // Leaving the page ends the wait, and makes the browser ask first.
     tab.click(".name[title=letter]").await;
     tab.click("[aria-label='Delete letter']").await;
@@ -112,6 +116,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     tab.click(".name[title=diary]").await;
     tab.click("[aria-label='Delete diary']").await;
     tab.screenshot("deleting").await;
+    tab.hold_timers(false).await;
     for tab in [&tab, &other] {
         tab.load_cluster_view().await;
         tab.until("document.querySelector('#timeline').textContent.includes('deleted diary')", PATIENCE)
@@ -133,6 +138,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn back_shows_the_previous_answer_on_the_same_page() {
     let relay = TestRelay::start(1).await;
     relay.room().post("documents?name=garden", "a rose by the sea").await.unwrap().ok();
@@ -166,6 +172,7 @@ async fn back_shows_the_previous_answer_on_the_same_page() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn a_reloaded_tab_is_the_same_member() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start().await;

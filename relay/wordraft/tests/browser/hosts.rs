@@ -11,6 +11,7 @@ use testkit::{Browser, Cluster, Http, Process, Text, wordraft};
 const NOTHING_SURVIVES: &str = "nothing here survives";
 
 #[test]
+#[ignore = "needs Chromium and user namespaces: cargo xtask test operations"]
 fn what_tabs_without_a_disk_know_outlives_them_on_servers() {
     if !is_inside() {
         return run_inside(what_tabs_without_a_disk_know_outlives_them_on_servers);

@@ -8,6 +8,7 @@ async fn see(tab: &Tab, selector: &str, text: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();

@@ -17,6 +17,7 @@ const RIGHT: &str = "\u{e014}";
 const PAGE_DOWN: &str = "\u{e00f}";
 
 fn address(relay: &TestRelay, rest: &str) -> String {
+    testkit::browser::require_page("lab");
     format!("http://127.0.0.1:{}/lab{rest}", relay.port())
 }
 
@@ -31,6 +32,7 @@ async fn hand_in_link(tab: &Tab) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn each_lesson_is_handed_in_with_the_fingerprint_of_the_native_run() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let tab = browser.open(&address(&relay, "")).await;
@@ -59,6 +61,7 @@ async fn each_lesson_is_handed_in_with_the_fingerprint_of_the_native_run() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_wrong_prediction_plays_the_run_in_which_it_is_right() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let tab = browser.open(&address(&relay, "")).await;
@@ -86,6 +89,7 @@ async fn a_wrong_prediction_plays_the_run_in_which_it_is_right() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_stale_read_is_built_by_hand_and_the_past_is_changed() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let tab = browser.open(&address(&relay, "#servers.5")).await;
@@ -114,6 +118,7 @@ async fn a_stale_read_is_built_by_hand_and_the_past_is_changed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let tab = browser.open(&address(&relay, "")).await;
@@ -144,6 +149,7 @@ async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
     let directory = tempfile::tempdir().unwrap();
     let files = ["heron", "otter"].map(|name| directory.path().join(format!("{name}.recording")));
@@ -173,6 +179,7 @@ async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
     let relay = TestRelay::start(0).await;
     let origin = testkit::Http::new(&format!("http://127.0.0.1:{}", relay.port()));
@@ -205,6 +212,7 @@ async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_scene_plays_in_a_frame_of_another_origin_without_taking_the_focus() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let directory = tempfile::tempdir().unwrap();
@@ -233,6 +241,7 @@ async fn class(relay: &mut TestRelay, browser: &Browser, size: usize) -> (Vec<Ta
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_class_cuts_off_its_leader_and_plays_the_election_again() {
     let directory = tempfile::tempdir().unwrap();
     let secret = directory.path().join("secret");

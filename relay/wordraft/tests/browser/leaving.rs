@@ -40,6 +40,7 @@ fn files_with(folder: &Path, words: &[&str]) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_shared_computer_knows_only_the_address_of_the_relay() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "quagga-trombone").unwrap();
@@ -89,6 +90,7 @@ async fn a_shared_computer_knows_only_the_address_of_the_relay() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn whoever_leaves_deletes_what_is_stored_there() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "correct-horse").unwrap();
@@ -118,6 +120,7 @@ async fn whoever_leaves_deletes_what_is_stored_there() {
 
 /// `ROUNDS=50 TABS=30` for a whole class.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn pupils_whose_browser_is_closed_stop_nothing() {
     let number_in = |variable: &str, default: u32| {
         std::env::var(variable).ok().and_then(|number| number.parse().ok()).unwrap_or(default)

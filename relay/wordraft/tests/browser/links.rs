@@ -24,6 +24,7 @@ async fn scanned(tab: &Tab, index: usize) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn one_link_contributes_and_the_other_is_view_only() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "correct-horse").unwrap();
@@ -45,10 +46,12 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     // As on a page that came without TLS.
     tab.run("Object.defineProperty(navigator, 'clipboard', { value: undefined })").await;
     let button = "[aria-label$='view-only link']";
+    tab.hold_timers(true).await;
     tab.click(button).await;
     tab.until(&format!("document.querySelector(\"{button}\").textContent == 'Copied'"), PATIENCE).await;
     tab.until(&format!("document.activeElement.matches(\"#invite[open] {button}\")"), PATIENCE).await;
     tab.screenshot("links").await;
+    tab.hold_timers(false).await;
 
     let watching = browser.open(&watch.replace(PUBLIC, &here)).await;
     watching.load_cluster_view().await;

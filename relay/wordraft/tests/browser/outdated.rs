@@ -10,6 +10,7 @@ use testkit::Browser;
 const REFUSED: &str = "document.querySelector('#refused')?.textContent.includes('reload the page')";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_page_that_is_too_old_is_loaded_anew_once() {
     let relay = TestRelay::start(0).await;
     let browser = Browser::start().await;

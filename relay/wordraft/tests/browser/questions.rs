@@ -4,7 +4,7 @@ use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
 use serde_json::json;
 use testkit::cluster::PATIENCE;
-use testkit::{Browser, Cluster, Http, Tab, TestRelay};
+use testkit::{Browser, Http, Tab, TestRelay};
 
 async fn asked(tab: &Tab, phrase: &str) {
     tab.element("#phrase").await;
@@ -14,6 +14,7 @@ async fn asked(tab: &Tab, phrase: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn every_view_answers_and_a_link_shows_the_same() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
@@ -71,8 +72,6 @@ async fn every_view_answers_and_a_link_shows_the_same() {
 
 /// Three texts of three years.
 async fn store(room: &Http) {
-    // Fields and word rules depend on the level, which a new cluster takes a moment to raise.
-    Cluster::new(room.clone()).see("level 4", |view| view["level"].as_u64() >= Some(4)).await;
     let texts = [
         ("voyage", "1815", "The old ship left, and the deep sea was calm. ".repeat(30)),
         ("garden", "1820", "A rose is a rose; roses are red. The sea is far. ".repeat(40)),
@@ -89,6 +88,7 @@ async fn store(room: &Http) {
 const ROWS: &str = "[...document.querySelectorAll('#phrases tbody th')].map((phrase) => phrase.innerText)";
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn phrases_are_counted_once_searched_and_asked_about() {
     let relay = TestRelay::start(1).await;
     store(&relay.room()).await;
@@ -122,6 +122,7 @@ async fn phrases_are_counted_once_searched_and_asked_about() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn answers_stay_while_the_relay_is_away() {
     let mut relay = TestRelay::start(1).await;
     store(&relay.room()).await;
@@ -143,10 +144,10 @@ async fn answers_stay_while_the_relay_is_away() {
 
 /// The word list goes by the rules that somebody chose where texts come in, and so does its link.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn words_are_listed_by_ones_own_rules() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
-    Cluster::new(room.clone()).see("level 3", |view| view["level"].as_u64() >= Some(3)).await;
     for (name, text) in [("lettre", "L’école, une école de 1815"), ("essai", "Ecole de musique")] {
         room.post(&format!("documents?name={name}"), text).await.unwrap().ok();
     }
@@ -175,6 +176,7 @@ async fn words_are_listed_by_ones_own_rules() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "correct-horse").unwrap();
@@ -209,6 +211,7 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn trends_and_variety_have_plots_with_tables_behind_them() {
     let relay = TestRelay::start(1).await;
     store(&relay.room()).await;
@@ -240,10 +243,10 @@ async fn trends_and_variety_have_plots_with_tables_behind_them() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn texts_are_described_chosen_and_compared_by_group() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
-    Cluster::new(room.clone()).see("level 3", |view| view["level"].as_u64() >= Some(3)).await;
     let texts = [("voyage", "the deep sea "), ("island", "a far sea "), ("garden", "a red rose by the sea ")];
     for (name, text) in texts {
         room.post(&format!("documents?name={name}"), text.repeat(20)).await.unwrap().ok();
@@ -305,6 +308,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn stop_words_are_hidden_until_somebody_shows_them() {
     let relay = TestRelay::start(1).await;
     store(&relay.room()).await;
@@ -333,6 +337,7 @@ async fn stop_words_are_hidden_until_somebody_shows_them() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn given_words_are_tabulated_by_text_and_by_year() {
     let relay = TestRelay::start(1).await;
     store(&relay.room()).await;

@@ -5,6 +5,7 @@ use testkit::cluster::PATIENCE;
 use testkit::{Browser, TestRelay, Text, wordraft};
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn a_tabs_recording_gives_the_same_bytes_natively() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("tab.recording");

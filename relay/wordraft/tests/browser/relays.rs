@@ -13,6 +13,7 @@ async fn put(tab: &Tab, key: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_page_keeps_working_when_its_machine_is_dead() {
     let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
     machines[0].room().post("documents?name=garden", "a rose by the sea").await.unwrap().ok();
@@ -63,6 +64,7 @@ async fn add_files_without_workers(tab: &Tab) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_tab_with_tls_moves_to_another_relay() {
     let mut machines = [(); 3].map(|()| Machine::local());
     let link = machines[0].start_with_tls().await;

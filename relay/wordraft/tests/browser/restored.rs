@@ -6,6 +6,7 @@ use testkit::wait::{PATIENCE, until};
 use testkit::{Browser, TestRelay, wordraft};
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn an_open_tab_joins_the_restored_cluster_by_itself() {
     let mut relay = TestRelay::start(1).await;
     let browser = Browser::start().await;
@@ -36,6 +37,7 @@ async fn an_open_tab_joins_the_restored_cluster_by_itself() {
 
 /// Two phones, and the one that leaves had the only vote.
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn tabs_without_a_disk_go_on_when_the_first_of_them_is_closed() {
     let relay = TestRelay::start(0).await;
     let browser = Browser::start_without_disk().await;

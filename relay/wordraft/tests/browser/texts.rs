@@ -9,13 +9,13 @@ const CELLS: &str = "[...document.querySelectorAll('#documents input')].map((cel
 const WORDS: &str = "[...document.querySelectorAll('#most-frequent tbody th')].map((word) => word.innerText)";
 
 async fn open(browser: &Browser, relay: &TestRelay) -> Tab {
-    relay.cluster().see("fields", |view| view["level"].as_u64() >= Some(3)).await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     tab
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     let folder = tempfile::tempdir().unwrap();
     let write = |(name, seas): (&str, usize)| {
@@ -78,6 +78,7 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_new_room_answers_questions_and_only_browsers_are_its_members() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = browser.open(&relay.link().replace("lobby", "other")).await;
@@ -92,6 +93,7 @@ async fn a_new_room_answers_questions_and_only_browsers_are_its_members() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_text_added_twice_is_listed_once_and_its_bars_become_a_picture() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("rose.txt");
@@ -118,6 +120,7 @@ async fn a_text_added_twice_is_listed_once_and_its_bars_become_a_picture() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn files_are_taken_before_the_application_has_loaded() {
     const BOXES: &str =
         "return ['h2', '.lede', '.drop', '.drop h3', '.drop .quiet', 'strong'].map((part) => {
@@ -149,6 +152,7 @@ async fn files_are_taken_before_the_application_has_loaded() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_draft_survives_the_first_text_of_another_member() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = open(&browser, &relay).await;
@@ -162,9 +166,9 @@ async fn a_draft_survives_the_first_text_of_another_member() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn the_example_answers_questions_without_its_common_words() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
-    relay.cluster().see("authors", |view| view["level"].as_u64() >= Some(4)).await;
     let tab = open(&browser, &relay).await;
     tab.click("#example-trend").await;
     let heading = tab.text("#trend .asked").await;
@@ -204,6 +208,7 @@ async fn the_example_answers_questions_without_its_common_words() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_room_in_memory_starts_over_with_answers_about_its_new_texts() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start_without_disk().await);
     let link = relay.link().replace("lobby", "other");
@@ -222,10 +227,10 @@ async fn a_room_in_memory_starts_over_with_answers_about_its_new_texts() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn people_see_their_own_count_and_who_deleted_their_text() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = open(&browser, &relay).await;
-    relay.cluster().see("authors", |view| view["level"].as_u64() >= Some(4)).await;
     tab.click("#paste").await;
     tab.type_into("#pasted", "my own essay").await;
     tab.click(".paste button").await;

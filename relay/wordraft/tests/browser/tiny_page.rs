@@ -61,6 +61,7 @@ async fn serve() -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn tabs_of_a_browser_share_storage_and_locks_and_die_alone() {
     let url = serve().await;
     let browser = Browser::start().await;
@@ -88,6 +89,7 @@ async fn tabs_of_a_browser_share_storage_and_locks_and_die_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_test_does_in_a_tab_what_people_do() {
     let url = serve().await;
     let browser = Browser::start().await;
@@ -108,6 +110,7 @@ async fn a_test_does_in_a_tab_what_people_do() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn pictures_are_taken_in_dark_and_on_a_phone() {
     let url = serve().await;
     let browser = Browser::start().await;
@@ -126,6 +129,7 @@ async fn pictures_are_taken_in_dark_and_on_a_phone() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_tab_is_hidden_and_shown_without_the_others() {
     let url = serve().await;
     let browser = Browser::start_throttled().await;
@@ -139,6 +143,7 @@ async fn a_tab_is_hidden_and_shown_without_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_frozen_page_stands_still_until_it_is_thawed() {
     let url = serve().await;
     let browser = Browser::start().await;
@@ -150,6 +155,7 @@ async fn a_frozen_page_stands_still_until_it_is_thawed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn no_process_outlives_its_browser() {
     let url = serve().await;
     let browser = Browser::start().await;
@@ -171,6 +177,7 @@ fn processes_with(argument: &str) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_click_reaches_a_button_that_moves_and_nothing_else() {
     let browser = Browser::start().await;
     let tab = browser.open(&serve().await).await;

@@ -13,6 +13,7 @@ const LINE: Quality =
 const STORED: &str = "(document.querySelector('.progress progress[value]')?.value ?? 0)";
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_tab_goes_on_with_its_text_when_the_relay_is_back() {
     let mut relay = TestRelay::start(1).await;
     let line = SlowLine::start(relay.port(), LINE).await;

@@ -25,6 +25,7 @@ async fn every_nasty_text_gives_the_reference_s_table() {
 
 /// No chunk can be cut inside of it, so it travels over several.
 #[tokio::test]
+#[ignore = "counts a word of 10 MB on a cluster: cargo xtask test rounds"]
 async fn a_word_longer_than_any_chunk_is_one_word() {
     let relay = TestRelay::start(3).await;
     let mut text = b"a ".to_vec();

@@ -71,6 +71,7 @@ fn a_large_text_in_many_scripts_gives_the_reference_s_table() {
 
 /// On plain text everybody agrees about what a word is.
 #[test]
+#[ignore = "needs wc: cargo xtask test operations"]
 fn plain_text_has_as_many_words_as_wc_says() {
     let text = "It was the best of times,\nit was the worst of times...\n".repeat(5_000);
     let mut wc = Command::new("wc").arg("-w").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

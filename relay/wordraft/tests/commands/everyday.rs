@@ -1,7 +1,7 @@
 //! Files as people have them: a web page, an old encoding, an archive, a picture.
 
 use std::path::Path;
-use testkit::archive::pack;
+use testkit::archive::{tar, xz};
 
 pub const PAGE: &str =
     "<!doctype html><title>Bread</title><script>let hidden = 1;</script><p>The bakery&rsquo;s bread</p>";
@@ -20,12 +20,8 @@ pub fn in_windows_1251(text: &str) -> Vec<u8> {
 
 /// Puts one of each into a folder.
 pub fn write(folder: &Path) {
-    let inner = folder.join("inner");
-    std::fs::create_dir(&inner).unwrap();
-    std::fs::write(inner.join("one.txt"), "one in an archive").unwrap();
-    std::fs::write(inner.join("two.htm"), PAGE).unwrap();
-    pack(&inner, &folder.join("texts.tar.xz"));
-    std::fs::remove_dir_all(&inner).unwrap();
+    let archive = xz(&tar(&[("one.txt", b"one in an archive"), ("two.htm", PAGE.as_bytes())]));
+    std::fs::write(folder.join("texts.tar.xz"), archive).unwrap();
     std::fs::write(folder.join("page.html"), PAGE).unwrap();
     std::fs::write(folder.join("russian.txt"), in_windows_1251(RUSSIAN)).unwrap();
     std::fs::write(folder.join("picture.png"), PICTURE).unwrap();

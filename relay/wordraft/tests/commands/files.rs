@@ -1,9 +1,8 @@
 //! Files as people have them: read to the same words on the command line, over HTTP, and on the cluster.
 
 use crate::everyday::{self, PAGE, PICTURE, RUSSIAN, in_windows_1251};
-use node::program::Level;
 use serde_json::{Value, json};
-use testkit::archive::pack;
+use testkit::archive::{tar, xz};
 use testkit::{TestRelay, wordraft};
 
 fn words(report: &Value) -> Vec<(String, u64)> {
@@ -12,13 +11,6 @@ fn words(report: &Value) -> Vec<(String, u64)> {
     let mut words: Vec<(String, u64)> = top.iter().map(word).collect();
     words.sort();
     words
-}
-
-/// With a cluster in which all have said that they know the mode `words`.
-async fn start() -> TestRelay {
-    let relay = TestRelay::start(1).await;
-    relay.cluster().see("the second level", |view| view["level"].as_u64() >= Some(2)).await;
-    relay
 }
 
 #[tokio::test]
@@ -41,7 +33,7 @@ async fn a_folder_of_files_has_the_same_words_everywhere() {
     }
     assert!(!found.iter().any(|(word, _)| word == "hidden"));
 
-    let relay = start().await;
+    let relay = TestRelay::start(1).await;
     let link = relay.link();
     let cluster = wordraft(&["count", "--relay", &link, "--json", "--top", "100", path], b"").await;
     assert_eq!(cluster.code, Some(1), "{}", cluster.stderr);
@@ -55,7 +47,6 @@ async fn characters_are_the_same_locally_and_on_the_cluster() {
     std::fs::write(folder.path().join("unix.txt"), "Café au lait,\nto\u{a0}go\n").unwrap();
     std::fs::write(folder.path().join("windows.txt"), "\u{feff}Café au lait,\r\nto\u{a0}go\r\n").unwrap();
     let relay = TestRelay::start(1).await;
-    relay.cluster().see("the newest level", |view| view["level"] == Level::NEWEST.get()).await;
     let (path, link) = (folder.path().to_str().unwrap(), relay.link());
     for place in [&["--local"][..], &["--relay", &link]] {
         let count =
@@ -79,7 +70,7 @@ async fn a_table_leaves_in_the_form_that_its_name_asks_for() {
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     let text = path("text.txt");
     std::fs::write(&text, "=1+1 007 TRUE café, =1+1\n").unwrap();
-    let relay = start().await;
+    let relay = TestRelay::start(1).await;
     let link = relay.link();
     for place in [&["--local"][..], &["--relay", &link]] {
         let write = async |name: &str| {
@@ -120,7 +111,7 @@ async fn a_table_leaves_in_the_form_that_its_name_asks_for() {
 
 #[tokio::test]
 async fn a_body_is_read_by_what_it_is_unless_it_is_to_be_taken_as_it_comes() {
-    let relay = start().await;
+    let relay = TestRelay::start(1).await;
     let room = relay.room();
     let post = async |path: &str, body: &[u8]| room.post(path, body.to_vec()).await.unwrap();
 
@@ -145,11 +136,8 @@ async fn a_body_is_read_by_what_it_is_unless_it_is_to_be_taken_as_it_comes() {
     let report = post("count", PAGE.as_bytes()).await.ok().json();
     assert_eq!((&report["total"], &report["mode"]), (&json!(3), &json!("words")));
 
-    let (folder, archive) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
-    std::fs::write(folder.path().join("page.html"), PAGE).unwrap();
-    std::fs::write(folder.path().join("picture.png"), PICTURE).unwrap();
-    pack(folder.path(), archive.path());
-    let report = post("count", &std::fs::read(archive.path()).unwrap()).await.ok().json();
+    let archive = xz(&tar(&[("page.html", PAGE.as_bytes()), ("picture.png", PICTURE)]));
+    let report = post("count", &archive).await.ok().json();
     assert_eq!((&report["total"], report["refused"].as_array().map(Vec::len)), (&json!(3), Some(1)));
     assert!(report["refused"][0]["name"].as_str().unwrap().ends_with("picture.png"), "{report}");
 }
@@ -164,8 +152,6 @@ async fn each_row_of_a_table_may_be_a_text_of_its_own() {
     let rows: String = (0..300).map(row).collect();
     std::fs::write(&table, format!("year,letter,remark\n{rows}")).unwrap();
     let relay = TestRelay::start(3).await;
-    let newest = Level::NEWEST.get();
-    relay.cluster().see("a cluster that knows fields", |view| view["level"] == newest).await;
     let link = relay.link();
     let add = ["documents", "add", table.to_str().unwrap(), "--column", "letter", "--rows", "--relay", &link];
     let added = wordraft(&add, b"").await;
@@ -198,7 +184,7 @@ async fn each_row_of_a_table_may_be_a_text_of_its_own() {
 
 #[tokio::test]
 async fn cells_of_a_table_are_words_of_their_own() {
-    let (folder, relay) = (tempfile::tempdir().unwrap(), start().await);
+    let (folder, relay) = (tempfile::tempdir().unwrap(), TestRelay::start(1).await);
     let (table, link) = (folder.path().join("table.csv"), relay.link());
     std::fs::write(&table, "id,year,text\n1,1990,\"1,000 ships\"\n").unwrap();
     for place in [&["--local"][..], &["--relay", &link]] {

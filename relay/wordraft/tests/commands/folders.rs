@@ -1,6 +1,5 @@
 //! Folders as people keep them, and the records, fields and order of their texts: the same locally and on a cluster.
 
-use node::program::Level;
 use serde_json::Value;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
@@ -20,7 +19,6 @@ impl Folder {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, content).unwrap();
         }
-        relay.cluster().see("the newest level", |view| view["level"] == Level::NEWEST.get()).await;
         Folder { files, relay }
     }
 

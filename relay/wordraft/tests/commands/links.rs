@@ -1,13 +1,11 @@
 //! Links that give less than the room's own, made and used on the command line.
 
-use node::program::Level;
 use serde_json::Value;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
-use std::time::Duration;
-use testkit::Network;
 use testkit::network::{is_inside, run_inside};
+use testkit::{Network, TestRelay};
 
 /// Ends with the test.
 struct Relay {
@@ -57,25 +55,19 @@ fn is_refused(link: &str, arguments: &[&str], code: i32, said: &str) {
     assert!(stderr.contains(said), "{arguments:?}: {stderr}");
 }
 
-#[test]
-fn a_view_only_link_reads_and_changes_nothing() {
+#[tokio::test]
+async fn a_view_only_link_reads_and_changes_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
     std::fs::write(path("secret"), "open sesame").unwrap();
     std::fs::write(path("text"), "one two two").unwrap();
-    let relay = start(&directory.path().join("relay"), "127.0.0.1:0", &["--secret-file", &path("secret")]);
-    // Texts of earlier levels have no author.
-    let newest = format!(r#""level":{},"#, Level::NEWEST.get());
-    let is_newest = |_| {
-        std::thread::sleep(Duration::from_millis(50));
-        works(&relay.link, &["status", "--json"]).contains(&newest)
-    };
-    assert!((0..200).any(is_newest), "an unused cluster goes to the newest level at once");
-    works(&relay.link, &["count", &path("text")]);
-    let jobs: Value = serde_json::from_str(&works(&relay.link, &["jobs", "ls", "--json"])).unwrap();
+    let relay = TestRelay::start_with(1, &["--secret-file", &path("secret")]).await;
+    let link = format!("{}#open%20sesame", relay.link());
+    works(&link, &["count", &path("text")]);
+    let jobs: Value = serde_json::from_str(&works(&link, &["jobs", "ls", "--json"])).unwrap();
     let job = jobs["jobs"][0]["id"].as_str().unwrap();
 
-    let watch = works(&relay.link, &["link", "--watch", "--until", "1d"]);
+    let watch = works(&link, &["link", "--watch", "--until", "1d"]);
     assert!(watch.contains("/r/lobby#watch.2") && !watch.contains("sesame"), "{watch}");
     for reading in [
         &["status"][..],
@@ -104,7 +96,7 @@ fn a_view_only_link_reads_and_changes_nothing() {
     }
     is_refused(&watch, &["link", "--watch"], 4, "ask a person who has the room's secret");
 
-    let contribute = works(&relay.link, &["link", "--contribute"]);
+    let contribute = works(&link, &["link", "--contribute"]);
     let at_home = |home: &str, arguments: &[&str]| {
         let mut command = wordraft(&contribute);
         let output =
@@ -112,22 +104,23 @@ fn a_view_only_link_reads_and_changes_nothing() {
         (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
     };
     assert_eq!(at_home("ada", &["documents", "add", "--name", "essay", &path("text")]).0, Some(0));
-    let listed = works(&relay.link, &["documents", "ls", "--json"]);
+    let listed = works(&link, &["documents", "ls", "--json"]);
     assert!(listed.contains(r#""added_by":"ada""#), "{listed}");
     let (code, said) = at_home("bob", &["documents", "rm", "essay"]);
     assert!(code == Some(4) && said.contains("only what was added"), "{said}");
     assert_eq!(at_home("ada", &["documents", "rm", "essay"]).0, Some(0));
     is_refused(&contribute, &["kv", "put", "k", "v"], 4, "this link is for contributing");
 
-    let join = works(&relay.link, &["link", "--until", "1d"]);
+    let join = works(&link, &["link", "--until", "1d"]);
     assert!(join.contains("/r/lobby#join.2"), "{join}");
     works(&join, &["kv", "put", "k", "v"]);
     let node = ["node", "--data", &path("node"), "--http", "127.0.0.1:0"];
     is_refused(&join, &node, 2, "use the link with the room's secret");
-    is_refused(&relay.link, &["link", "--until", "2020-01-01T00:00Z"], 2, "is in the past");
+    is_refused(&link, &["link", "--until", "2020-01-01T00:00Z"], 2, "is in the past");
 }
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn a_new_secret_withdraws_all_links() {
     if !is_inside() {
         return run_inside(a_new_secret_withdraws_all_links);

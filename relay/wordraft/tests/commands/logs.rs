@@ -150,6 +150,7 @@ fn with_clock(relay: &TestRelay, data: &Path, clock: &Path) -> Process {
 
 /// Should it lead, keys would expire too early.
 #[tokio::test]
+#[ignore = "needs libfaketime: cargo xtask test operations"]
 async fn a_clock_that_is_a_day_ahead_is_reported_while_its_node_follows() {
     let relay = TestRelay::start(1).await;
     let disk = tempfile::tempdir().unwrap();
@@ -166,6 +167,7 @@ async fn a_clock_that_is_a_day_ahead_is_reported_while_its_node_follows() {
 }
 
 #[tokio::test]
+#[ignore = "needs libfaketime: cargo xtask test operations"]
 async fn a_node_goes_on_logging_when_its_clock_is_set() {
     let relay = TestRelay::start(3).await;
     let disk = tempfile::tempdir().unwrap();

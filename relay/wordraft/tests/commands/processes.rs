@@ -2,12 +2,14 @@
 
 #![cfg(unix)]
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
+use testkit::cluster::has_final_level;
 
 /// Longer than anything here takes on a busy machine: a test that waits for so long has failed.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -44,14 +46,9 @@ impl Process {
         self.started["link"].as_str().unwrap()
     }
 
-    fn signal(&self, name: &str) {
-        let sent = Command::new("kill").args([name, &self.child.id().to_string()]).status().unwrap();
-        assert!(sent.success());
-    }
-
     /// Asks it to end, and returns the code with which it does.
-    fn stop(mut self, signal: &str) -> Option<i32> {
-        self.signal(signal);
+    fn stop(mut self, signal: Signal) -> Option<i32> {
+        kill_process(Pid::from_child(&self.child), signal).unwrap();
         self.child.wait().unwrap().code()
     }
 
@@ -84,7 +81,11 @@ impl Process {
     }
 
     fn until_healthy(&self, voters: u64) -> Value {
-        self.until(|status| status["quorum"]["healthy"] == true && status["quorum"]["voters"] == voters)
+        self.until(|status| {
+            status["quorum"]["healthy"] == true
+                && status["quorum"]["voters"] == voters
+                && has_final_level(status)
+        })
     }
 }
 
@@ -126,7 +127,7 @@ fn a_relay_shows_its_cluster_and_ends_cleanly() {
     assert!(table.contains(leader["name"].as_str().unwrap()) && table.contains("can lose 1"), "{table}");
     assert_eq!(relay.json(&["documents", "ls"])["documents"], Value::Array(Vec::new()));
     assert_eq!(relay.json(&["jobs", "ls"])["jobs"], Value::Array(Vec::new()));
-    assert_eq!(relay.stop("-TERM"), Some(0));
+    assert_eq!(relay.stop(Signal::TERM), Some(0));
 }
 
 #[test]
@@ -167,7 +168,7 @@ fn a_second_relay_in_the_same_place_is_refused() {
     let same_data = ["relay", "--nodes", "0", "--listen", "127.0.0.1:0", "--data", data];
     check_fails(&relay.run(&same_data), 5, "in use by another process");
     check_fails(&relay.run(&["status"]), 3, "wordraft node");
-    assert_eq!(relay.stop("-INT"), Some(0));
+    assert_eq!(relay.stop(Signal::INT), Some(0));
 }
 
 #[test]
@@ -223,7 +224,7 @@ fn a_node_joins_and_answers_http_too() {
     assert_eq!(seen["node"], node.started["node"], "the node itself answers");
     let page = redirect_of(&format!("{address}/r/lobby"));
     assert_eq!(page, relay.link(), "a tab needs the relay");
-    assert_eq!(node.stop("-TERM"), Some(0));
+    assert_eq!(node.stop(Signal::TERM), Some(0));
 }
 
 #[test]
@@ -352,28 +353,4 @@ fn a_text_comes_through_a_pipe_or_in_one_request() {
     );
     let nothing = relay.json(&["count", "/dev/null"]);
     assert_eq!((&nothing["total"], &nothing["max"]), (&0.into(), &Value::Null));
-}
-
-#[test]
-fn whoever_interrupts_a_count_leaves_no_job_running() {
-    let directory = tempfile::tempdir().unwrap();
-    let relay = Process::relay(&directory.path().join("relay"), "1", &[]);
-    relay.until_healthy(1);
-    let file = directory.path().join("text.txt");
-    sample(&file, "60MB");
-    let child = Command::new(env!("CARGO_BIN_EXE_wordraft"))
-        .args(["count", "--forget", "--relay", relay.link(), file.to_str().unwrap()])
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
-    let count = Process { child, started: Value::Null };
-    let start = Instant::now();
-    let jobs = || relay.json(&["jobs", "ls"])["jobs"].clone();
-    while jobs() == Value::Array(Vec::new()) {
-        assert!(start.elapsed() < PATIENCE, "no job");
-    }
-    assert_eq!(count.stop("-INT"), Some(130));
-    assert_eq!(jobs()[0]["state"], "cancelled");
-    assert_eq!(relay.json(&["documents", "ls"])["documents"], Value::Array(Vec::new()), "as --forget asked");
 }

@@ -1,6 +1,5 @@
 //! `wordraft words`, `find`, `collocates`, `dispersion` and `variety`: files here and texts on a cluster give the same answers.
 
-use node::program::Level;
 use serde_json::{Value, json};
 use std::path::Path;
 use testkit::{Finished, TestRelay, wordraft};
@@ -65,6 +64,7 @@ async fn files_and_stored_texts_give_the_same_answers() {
 
 /// More words than a page has, and more texts than a URL can name.
 #[tokio::test]
+#[ignore = "uploads 3,100 texts: cargo xtask test rounds"]
 async fn a_long_word_list_of_many_texts_is_exported_page_by_page() {
     const WORDS: usize = 3_100 * 35;
     let (folder, relay) = (tempfile::tempdir().unwrap(), TestRelay::start(1).await);
@@ -75,7 +75,6 @@ async fn a_long_word_list_of_many_texts_is_exported_page_by_page() {
             (35 * text..35 * (text + 1)).chain([text]).map(|word| format!("w{word} ")).collect();
         std::fs::write(path(&format!("texts/{text}.txt")), words).unwrap();
     }
-    relay.cluster().see("the newest level", |view| view["level"] == Level::NEWEST.get()).await;
     let export = async |file: &str, how: &[&str]| {
         let common = ["words", "--relay", &relay.link(), "--output", &path(file)];
         wordraft(&[&common, how].concat(), b"").await.output();
@@ -107,8 +106,6 @@ async fn texts_are_described_and_chosen_by_what_is_said_about_them() {
         ["Text;Author;Year", "novels/emma.txt;Jane Austen;1815", "novels/ulysses.txt;James Joyce;1922"];
     std::fs::write(&table, rows.join("\r\n")).unwrap();
     let relay = TestRelay::start(1).await;
-    let newest = Level::NEWEST.get();
-    relay.cluster().see("a cluster that knows fields", |view| view["level"] == newest).await;
     let ask =
         async |arguments: &[&str]| wordraft(&[arguments, &["--relay", &relay.link()]].concat(), b"").await;
     let [novels, news] = ["novels", "news"].map(|name| folder.path().join(name).display().to_string());
@@ -163,8 +160,6 @@ async fn stored_texts_are_described_read_counted_and_deleted_by_their_names_and_
         std::fs::write(path, text).unwrap();
     }
     let relay = TestRelay::start(1).await;
-    let newest = Level::NEWEST.get();
-    relay.cluster().see("a cluster that knows fields", |view| view["level"] == newest).await;
     let link = relay.link();
     let ask = async |arguments: &[&str]| {
         let asked = wordraft(&[arguments, &["--relay", &link]].concat(), b"").await;

@@ -3,7 +3,8 @@
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
-use testkit::{Finished, Process, TestNode, TestRelay, Text, wordraft};
+use testkit::cluster::members;
+use testkit::{Finished, TestNode, TestRelay, Text, wordraft};
 
 async fn replay(file: &Path, more: &[&str]) -> Finished {
     let file = file.to_str().expect("a path in plain letters");
@@ -22,6 +23,11 @@ async fn a_killed_nodes_recording_gives_the_same_bytes_again() {
     let path = text.path().to_str().unwrap();
     let counted = wordraft(&["count", "--relay", &relay.link(), "--json", path], b"").await.json();
     assert_eq!(counted["total"], text.total, "{counted}");
+    // The count may have ended before this follower has applied its last entry.
+    let applied =
+        |view: &Value| members(view).iter().map(|member| member["applied"].as_u64()).collect::<Vec<_>>();
+    let end = applied(&relay.cluster().see("the count's last entry", |_| true).await).into_iter().max();
+    relay.cluster().see("that all have applied it", |view| applied(view).into_iter().min() >= end).await;
     node.kill();
 
     let told = replay(&file, &[]).await.output();
@@ -95,9 +101,10 @@ async fn a_full_recording_ends_and_its_node_goes_on() {
     let relay = TestRelay::start(1).await;
     let record = ["--record", file.to_str().unwrap(), "--record-limit", "20kB"];
     let mut node = TestNode::start_with(&relay.link(), "Brief Heron", &record);
-    let process: &mut Process = node.process();
-    process.logged("the end of the recording", |line| line.contains("size limit").then_some(())).await;
     relay.cluster().see_member("Brief Heron").await;
+    // An idle node would take many seconds to fill it.
+    relay.cluster().put("filler", &"x".repeat(20_000)).await;
+    node.process().logged("the end of the recording", |line| line.contains("size limit").then_some(())).await;
     let text = Text::generate(100 << 10, 3);
     let path = text.path().to_str().unwrap();
     let counted = wordraft(&["count", "--relay", &relay.link(), "--json", path], b"").await.json();

@@ -68,6 +68,7 @@ fn install_provider() {
 }
 
 #[tokio::test]
+#[ignore = "needs Pebble: cargo xtask test operations"]
 async fn a_relay_gets_a_certificate_once() {
     install_provider();
     let site = Site::new();
@@ -104,6 +105,7 @@ async fn a_relay_gets_a_certificate_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs Pebble: cargo xtask test operations"]
 async fn an_order_goes_on_after_a_restart() {
     install_provider();
     let site = Site::new();
@@ -124,6 +126,7 @@ async fn an_order_goes_on_after_a_restart() {
 }
 
 #[tokio::test]
+#[ignore = "needs Pebble: cargo xtask test operations"]
 async fn a_certificate_is_renewed_while_the_relay_runs() {
     install_provider();
     let site = Site::new();
@@ -135,6 +138,7 @@ async fn a_certificate_is_renewed_while_the_relay_runs() {
 }
 
 #[tokio::test]
+#[ignore = "needs Pebble: cargo xtask test operations"]
 async fn a_relay_without_a_certificate_says_why_and_goes_on() {
     install_provider();
     let site = Site::new();

@@ -73,6 +73,7 @@ impl Project {
 }
 
 #[tokio::test]
+#[ignore = "needs openapi-python-client: cargo xtask test api"]
 async fn a_generated_python_client_works() {
     let project = Project::new(3).await;
     let generate = "openapi-python-client generate --path openapi.json --config python.yaml --meta none \
@@ -83,6 +84,7 @@ async fn a_generated_python_client_works() {
 }
 
 #[tokio::test]
+#[ignore = "needs openapi-typescript: cargo xtask test api"]
 async fn a_generated_typescript_client_works() {
     let project = Project::new(1).await;
     std::os::unix::fs::symlink(tools().join("node_modules"), project.folder.path().join("node_modules"))
@@ -93,6 +95,7 @@ async fn a_generated_typescript_client_works() {
 }
 
 #[tokio::test]
+#[ignore = "needs OpenAPI Generator and R: cargo xtask test api"]
 async fn a_generated_r_client_works() {
     let project = Project::new(1).await;
     let generate = "openapi-generator-cli generate --generator-name r --input-spec openapi.json --config r.yaml \

@@ -1,21 +1,20 @@
 //! A count that is cancelled occupies nobody any more, however long its tasks are.
 
-use base::ids::{DocumentId, Hash, JobId, RoomName};
+use crate::kit;
+use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
 use bytes::Bytes;
 use node::api::{ErrorCode, Reply, Request};
 use node::compute::{self, Blocks, Function, TaskOutput};
 use node::state_machine::{Job, JobKind, JobOptions, JobState, Retention};
 use node::{BlockName, ComputeError, NodeConfig};
-use server::driver::{
-    ComputePool, DataDirectory, Launch, NodeHandle, RelayAddress, RunTask, Way, cores, launch,
-};
-use std::sync::Arc;
+use server::driver::{NodeHandle, RunTask};
+use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use testkit::cluster::PATIENCE;
-use testkit::{TestRelay, until};
+use testkit::{Gate, Hold, Process, TestRelay, Text, until, wordraft_binary};
 use words::Mode;
 
 /// `ROUNDS=100 cargo test -p wordraft --test servers cancel:: -- --nocapture` prints how long it takes until all members are free.
@@ -56,28 +55,8 @@ fn reduce_for_ever(
 }
 
 async fn start(relay: &TestRelay, run_task: RunTask) -> (NodeHandle, TempDir) {
-    let data = tempfile::tempdir().expect("a directory for a test can be made");
-    let origin = format!("http://127.0.0.1:{}", relay.port());
-    let node = launch(Launch {
-        directory: DataDirectory::open(data.path()).expect("a directory of its own"),
-        way: Way::Remote(RelayAddress {
-            origin,
-            others: Vec::new(),
-            room: RoomName::default(),
-            token: None,
-            authority: None,
-        }),
-        name: None,
-        http: None,
-        domain: None,
-        threads: cores(),
-        pool: Arc::new(ComputePool::with(cores(), run_task).expect("threads")),
-        record: None,
-        voter: true,
-        config: NodeConfig::default(),
-        observer: false,
-    });
-    (node.await.expect("a node that starts"), data)
+    let address = kit::address(&format!("http://127.0.0.1:{}", relay.port()));
+    kit::member(address, NodeConfig::default(), run_task).await
 }
 
 async fn add(node: &NodeHandle, text: String) -> DocumentId {
@@ -149,14 +128,33 @@ async fn a_cancelled_count_frees_all_members_in_the_middle_of_their_tasks() {
     }
 }
 
+const UNTIL_CANCELLED: RunTask = |_, inputs, blocks, _| loop {
+    blocks.read(inputs[0])?;
+    std::thread::sleep(Duration::from_millis(1));
+};
+
+#[tokio::test]
+async fn an_interrupted_command_leaves_no_job_running() {
+    let relay = TestRelay::start(0).await;
+    let _node = start(&relay, UNTIL_CANCELLED).await;
+    relay.cluster().see_voters(1).await;
+    let (gate, text) = (Gate::start(relay.port()).await, Text::generate(1000, 1));
+    // The command knows its job once it asks for the job's events.
+    gate.hold(Hold::Requests("GET /api/v1/rooms/lobby/jobs/"));
+    let mut command = Command::new(wordraft_binary());
+    command.args(["count", "--forget", "--relay", &gate.link()]).arg(text.path());
+    let mut count = Process::start("count", command);
+    gate.reached().await;
+    assert_eq!(count.stop().await.code(), Some(130));
+    let list = async |name: &str| relay.room().get(name).await.unwrap().ok().json()[name].clone();
+    assert_eq!(list("jobs").await[0]["state"], "cancelled");
+    assert_eq!(list("documents").await, serde_json::json!([]), "as --forget asked");
+}
+
 #[tokio::test]
 async fn deleting_a_text_cancels_the_count_of_a_question_but_no_other() {
-    let until_cancelled: RunTask = |_, inputs, blocks, _| loop {
-        blocks.read(inputs[0])?;
-        std::thread::sleep(Duration::from_millis(1));
-    };
     let relay = TestRelay::start(0).await;
-    let (node, _data) = start(&relay, until_cancelled).await;
+    let (node, _data) = start(&relay, UNTIL_CANCELLED).await;
     let text = add(&node, "a text".to_owned()).await;
     let options = JobOptions { mode: Mode::Unicode, top: 1, verify: 1 };
     let implicit = Job::common_id(&[text].into(), options.mode, JobKind::Words);

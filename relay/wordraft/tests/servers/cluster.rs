@@ -4,13 +4,16 @@ use crate::kit::{self, PATIENCE, TestRelay};
 use base::ids::{DocumentId, Hash, JobId};
 use base::rng::Rng;
 use node::NodeConfig;
-use node::api::{ClusterView, Event, Reply, Request, RoleView};
+use node::api::{ClusterView, Reply, Request, RoleView};
+use node::compute;
 use node::state_machine::{JobKind, JobOptions, JobResult, JobState, Retention};
 use node::wire::session::Profile;
-use server::driver::{NodeHandle, NodeOptions, RelayAddress, start_node};
+use server::driver::{NodeHandle, NodeOptions, RelayAddress, RunTask, start_node};
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
+use testkit::until;
 use tokio::time::timeout;
 use words::{Chunker, Mode};
 
@@ -265,34 +268,41 @@ async fn a_text_is_stored_and_counted_by_hosted_nodes_and_a_guest() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_count_survives_the_leader() {
-    let relay = TestRelay::start_with(3, |options, _| options.config = small_tasks()).await;
-    let home = tempfile::tempdir().unwrap();
-    let guest = join(relay.address(), home.path()).await;
-    let view = see(&guest, "four members", |view| view.members.len() == 4 && voters(view) == 3).await;
-    let (text, reference) = text_of(12 << 20);
-    let document = upload(&guest, &text).await;
-
-    let nodes = &relay.relay.nodes;
-    let survivor = nodes.iter().find(|node| Some(node.id()) != view.leader).unwrap();
-    let mut events = survivor.events();
-    let job = submit(survivor, document).await;
-    let under_way = async {
-        loop {
-            if let Ok(Event::Progress(jobs)) = events.recv().await
-                && jobs.iter().any(|progress| progress.job == job && progress.tasks_done > 0)
-            {
-                return;
-            }
+    static STARTED: AtomicUsize = AtomicUsize::new(0);
+    static IS_OPEN: AtomicBool = AtomicBool::new(false);
+    let hold_all_but_the_first: RunTask = |function, inputs, blocks, clock| {
+        let is_first = STARTED.fetch_add(1, Ordering::SeqCst) == 0;
+        while !is_first && !IS_OPEN.load(Ordering::SeqCst) {
+            std::thread::sleep(Duration::from_millis(10));
         }
+        compute::run(function, inputs, blocks, clock)
     };
-    // On a fast machine it may be over before anybody has seen it begin.
-    let _ = timeout(Duration::from_secs(10), under_way).await;
-    let view = see(survivor, "a leader", |view| view.leader.is_some()).await;
-    let leader = nodes.iter().chain([&guest]).find(|node| Some(node.id()) == view.leader).unwrap();
-    leader.shutdown().await;
+    let relay = TestRelay::start(0).await;
+    let mut members = Vec::new();
+    for _ in 0..3 {
+        members.push(kit::member(relay.address(), small_tasks(), hold_all_but_the_first).await);
+    }
+    let first = &members[0].0;
+    see(first, "three voters", |view| voters(view) == 3 && view.quorum.healthy).await;
+    let (text, reference) = text_of(6 << 20);
+    let job = submit(first, upload(first, &text).await).await;
+    until("a task that is held", PATIENCE, async || match STARTED.load(Ordering::SeqCst) {
+        started @ ..2 => Err(started),
+        _ => Ok(()),
+    })
+    .await;
 
-    let survivor = nodes.iter().find(|node| !node.has_ended()).unwrap();
-    assert_exact(&result_of(survivor, job).await, &reference);
-    guest.shutdown().await;
+    let view = see(first, "a leader", |view| view.leader.is_some()).await;
+    members.sort_by_key(|(node, _)| Some(node.id()) != view.leader);
+    let open = async {
+        see(&members[1].0, "another leader", |now| now.leader.is_some() && now.leader != view.leader).await;
+        IS_OPEN.store(true, Ordering::SeqCst);
+    };
+    // A shutdown ends only when the node's tasks do.
+    tokio::join!(members[0].0.shutdown(), open);
+    assert_exact(&result_of(&members[1].0, job).await, &reference);
+    for (node, _) in &members[1..] {
+        node.shutdown().await;
+    }
     relay.relay.shutdown().await;
 }

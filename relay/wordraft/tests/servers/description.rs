@@ -6,6 +6,7 @@ use testkit::TestRelay;
 use tokio::process::Command;
 
 #[tokio::test]
+#[ignore = "needs Schemathesis: cargo xtask test api"]
 async fn answers_are_those_of_the_description() {
     let relay = TestRelay::start(3).await;
     relay.cluster().see_voters(3).await;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use testkit::cli::wordraft_binary;
 use testkit::cluster::PATIENCE;
-use testkit::{TestRelay, until};
+use testkit::{TestRelay, archive, until};
 
 /// So many that the index has several pages.
 const TEXTS: usize = 400;
@@ -29,18 +29,14 @@ fn on_failing_disk(folder: &Path, trigger: &Path) -> PathBuf {
     program
 }
 
-fn archive_of_texts(folder: &Path) -> Vec<u8> {
-    let (texts, archive) = (folder.join("texts"), folder.join("texts.tar"));
-    fs::create_dir(&texts).expect("a folder");
-    for number in 0..TEXTS {
-        fs::write(texts.join(format!("{number}.txt")), format!("alpha beta text {number}")).expect("a text");
-    }
-    let packed = Command::new("tar").arg("-cf").arg(&archive).arg("-C").arg(&texts).arg(".").status();
-    assert!(packed.expect("tar is installed").success());
-    fs::read(archive).expect("the archive")
+fn archive_of_texts() -> Vec<u8> {
+    let texts: Vec<String> = (0..TEXTS).map(|number| format!("alpha beta text {number}")).collect();
+    let files = texts.iter().enumerate().map(|(number, text)| (format!("{number}.txt"), text.as_bytes()));
+    archive::tar(&files.collect::<Vec<_>>())
 }
 
 #[tokio::test]
+#[ignore = "needs a C compiler: cargo xtask test operations"]
 async fn texts_survive_a_failed_sync_and_a_power_failure() {
     let folder = tempfile::tempdir().expect("a directory for a test can be made");
     let trigger = folder.path().join("fail");
@@ -49,7 +45,7 @@ async fn texts_survive_a_failed_sync_and_a_power_failure() {
     let mut relay = TestRelay::start_in(data, &program, 1, &[]).await;
     let room = relay.room();
     let add = async |name: &str, text: Vec<u8>| room.post(&format!("documents?name={name}"), text).await;
-    let added = add("texts.tar", archive_of_texts(folder.path())).await.expect("an answer");
+    let added = add("texts.tar", archive_of_texts()).await.expect("an answer");
     assert_eq!(added.status, 201, "{}", added.text());
 
     fs::write(&trigger, "").expect("a file");

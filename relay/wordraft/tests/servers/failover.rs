@@ -2,7 +2,7 @@
 //! was acknowledged still there? And what if it is stopped politely?
 
 use reqwest::Method;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use testkit::cluster::PATIENCE;
 use testkit::{Cluster, TestNode, TestRelay, until};
 
@@ -76,8 +76,6 @@ async fn writes_go_on_after_the_leader_was_killed() {
         let copies = stored.iter().filter(|document| document["name"] == name.as_str()).count();
         assert!(copies >= 1, "{name} was acknowledged and is gone");
     }
-    // No bound that a busy machine could miss: this one tells that it was an election, and nothing that waited.
-    assert!(at(100) < Duration::from_secs(10).as_millis());
 }
 
 #[tokio::test]

@@ -108,13 +108,13 @@ async fn whoever_has_nothing_to_lose_joins_as_a_new_member() {
     relay.cluster().see_member("Attic").await;
 }
 
-/// No file of the relay's may grow over 2 MB, as if its disk were full.
+/// No file of the relay's may grow over 2 MB (4096 blocks), as if its disk were full.
 #[tokio::test]
 async fn a_relay_whose_own_node_has_stopped_answers_through_the_others_and_says_why() {
     let data = tempfile::tempdir().unwrap();
-    let mut command = Command::new("bash");
+    let mut command = Command::new("sh");
     let script =
-        "trap '' XFSZ; ulimit -f 2048; exec \"$0\" relay --listen 127.0.0.1:0 --nodes 1 --data \"$1\"";
+        "trap '' XFSZ; ulimit -f 4096; exec \"$0\" relay --listen 127.0.0.1:0 --nodes 1 --data \"$1\"";
     command.args(["-c", script]).arg(wordraft_binary()).arg(data.path()).env("NO_COLOR", "1");
     let mut relay = Process::start("relay", command);
     let origin = format!("http://127.0.0.1:{}", relay.logged("a link", port_in).await);

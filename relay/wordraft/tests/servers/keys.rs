@@ -118,9 +118,15 @@ async fn a_key_with_a_time_to_live_goes_by_itself_and_a_watch_tells() {
     let room = relay.room();
     let mut stream = Stream::open(&room, "kv?watch=true&values=true&prefix=k", None).await;
     assert_eq!(stream.next().await.0, "watching");
-    room.put("kv/other", "v").await.unwrap().ok();
+    room.put("kv/other?ttl=1h", "v").await.unwrap().ok();
     room.put("kv/k?ttl=1s", "v").await.unwrap().ok();
-    assert_eq!(room.get("kv/k").await.unwrap().headers["wordraft-ttl"], "1");
+    let seconds_left = async |path: &str| {
+        let answer = room.get(path).await.unwrap();
+        (answer.status != 404)
+            .then(|| answer.headers["wordraft-ttl"].to_str().unwrap().parse::<u64>().unwrap())
+    };
+    assert!(matches!(seconds_left("kv/k").await, Some(1) | None), "rounded up, unless it has expired");
+    assert!(matches!(seconds_left("kv/other").await, Some(3000..=3600)));
     let (name, id, data) = stream.next().await;
     assert_eq!((name.as_str(), id.as_str(), &data["value"]), ("put", "2", &"v".into()));
     assert_eq!(stream.next().await.0, "expire");
@@ -230,7 +236,7 @@ async fn keys_on_the_command_line() {
     assert_eq!(kv(&["cas", "a/ü", "1", "two"], b"").await.output(), "3\n");
     assert_eq!(kv(&["cas", "new", "absent", "v", "--ttl", "5m"], b"").await.output(), "4\n");
     let mut row = kv(&["get", "a/ü", "--json", "--stale"], b"").await.json();
-    // A new cluster has no authors until its level is known.
+    // The author is the user who runs the test.
     row.as_object_mut().unwrap().remove("changed_by");
     assert_eq!(row, serde_json::json!({"key": "a/ü", "version": 3, "bytes": 3, "value": "two"}));
     let check = |finished: Finished, code: i32, said: &str| {
@@ -241,7 +247,7 @@ async fn keys_on_the_command_line() {
     check(kv(&["get", "nothing"], b"").await, 5, "no such key");
     check(kv(&["delete", "a/ü", "--if-version", "1"], b"").await, 5, "version 3");
     check(kv(&["cas", "a/ü", "x", "three"], b"").await, 2, "absent");
-    check(kv(&["put", "a/ü"], b"").await, 2, "--file");
+    check(kv(&["put", "a/ü"], b"").await, 2, "<VALUE>");
     check(kv(&["put", "..", "v"], b"").await, 2, "choose another");
     check(kv(&["put", "a/ü", "v", "--ttl", "soon"], b"").await, 2, "30s");
     let list = kv(&["ls", "a/"], b"").await.output();

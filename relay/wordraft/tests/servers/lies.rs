@@ -16,12 +16,13 @@ use testkit::{Cluster, Process, TestNode, TestRelay, Text, wordraft};
 /// Where this is set to a name and the address of a relay, this very test is a liar there.
 const LIAR: &str = "WORDRAFT_TEST_LIAR";
 
-/// `ROUNDS=100 cargo test -p wordraft --test servers lies:: -- --nocapture` counts 200 texts.
+/// `ROUNDS=100 cargo test -p wordraft --test servers lies:: -- --ignored --nocapture` counts 200 texts.
 fn rounds() -> usize {
     std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(2)
 }
 
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn liars_get_no_word_into_a_verified_count_and_are_named() {
     if let Ok(liar) = std::env::var(LIAR) {
         let (name, relay) = liar.split_once(' ').expect("a name and an address");
@@ -67,7 +68,12 @@ type Liar = (Process, TempDir);
 fn start_liar(relay: &TestRelay, name: &str) -> Liar {
     let data = tempfile::tempdir().expect("a directory for a test can be made");
     let mut command = Command::new(std::env::current_exe().expect("a running test has a path"));
-    command.args(["--nocapture", "--exact", "lies::liars_get_no_word_into_a_verified_count_and_are_named"]);
+    command.args([
+        "--nocapture",
+        "--include-ignored",
+        "--exact",
+        "lies::liars_get_no_word_into_a_verified_count_and_are_named",
+    ]);
     command.current_dir(data.path()).env(LIAR, format!("{name} http://127.0.0.1:{}", relay.port()));
     (Process::start(name, command), data)
 }

@@ -68,6 +68,7 @@ impl Disk {
 }
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn nodes_find_the_only_relay_and_find_it_again() {
     if !is_inside() {
         return run_inside(nodes_find_the_only_relay_and_find_it_again);
@@ -98,6 +99,7 @@ fn nodes_find_the_only_relay_and_find_it_again() {
 }
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn nodes_use_the_tls_of_the_relay_that_they_find() {
     if !is_inside() {
         return run_inside(nodes_use_the_tls_of_the_relay_that_they_find);
@@ -117,6 +119,7 @@ fn nodes_use_the_tls_of_the_relay_that_they_find() {
 }
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn the_relays_of_one_cluster_are_no_choice() {
     if !is_inside() {
         return run_inside(the_relays_of_one_cluster_are_no_choice);
@@ -137,6 +140,7 @@ fn the_relays_of_one_cluster_are_no_choice() {
 }
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn of_several_relays_one_is_chosen() {
     if !is_inside() {
         return run_inside(of_several_relays_one_is_chosen);

@@ -1,18 +1,13 @@
 //! Clients of memcached, against the nodes of a relay.
 
-use base::ids::RoomName;
-use node::NodeConfig;
+use crate::kit::{PATIENCE, TestRelay};
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Condition;
-use server::host::{self, RelayOptions, RunningRelay};
+use server::host::RunningRelay;
 use std::net::SocketAddr;
-use std::time::Duration;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
-
-/// Longer than anything here takes on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Client(BufReader<TcpStream>);
 
@@ -35,44 +30,13 @@ impl Client {
         self.send(format!("{command}\r\n").as_bytes()).await;
         self.line().await
     }
-
-    /// Until all members have said that they know how.
-    async fn ask_until_known(&mut self, command: &str) -> String {
-        loop {
-            let answer = self.ask(command).await;
-            if !answer.starts_with("SERVER_ERROR") {
-                return answer;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    }
 }
 
 async fn start(nodes: usize) -> (RunningRelay, SocketAddr, TempDir) {
-    let directory = tempfile::tempdir().unwrap();
-    let loopback = "127.0.0.1:0".parse().unwrap();
-    let options = RelayOptions {
-        join: Default::default(),
-        listen: loopback,
-        nodes: Some(nodes),
-        data: Some(directory.path().to_owned()),
-        room: RoomName::default(),
-        secret_file: None,
-        new_secret: false,
-        public_url: None,
-        tls: None,
-        memcached: Some(loopback),
-        chaos: false,
-        domain: None,
-        threads: Some(1),
-        config: NodeConfig::default(),
-    };
-    let relay = host::start(options).await.unwrap();
+    let loopback = "127.0.0.1:0".parse().ok();
+    let TestRelay { relay, directory } =
+        TestRelay::start_with(nodes, |options, _| options.memcached = loopback).await;
     let address = relay.memcached.unwrap();
-    // Each connection is another node's.
-    for _ in 0..nodes {
-        Client::connect(address).await.ask_until_known("set ready 0 0 0\r\n").await;
-    }
     (relay, address, directory)
 }
 

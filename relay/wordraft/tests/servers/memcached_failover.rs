@@ -7,7 +7,8 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use testkit::{TestNode, TestRelay};
+use testkit::cluster::PATIENCE;
+use testkit::{TestNode, TestRelay, until};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 
@@ -16,10 +17,13 @@ const CLIENTS: u32 = 8;
 const COUNTERS: u64 = 2;
 const REGISTERS: u64 = 3;
 
+/// The answers that the clients get before each kill, and again before the restart.
+const ANSWERS: usize = 500;
+
 /// Whoever is not answered for so long turns to another server, and will never know.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// `ROUNDS=30 cargo test -p wordraft --test servers memcached_failover:: -- --nocapture` takes five minutes.
+/// `ROUNDS=30 cargo test -p wordraft --test servers memcached_failover:: -- --ignored --nocapture` kills 30 leaders.
 fn rounds() -> usize {
     std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(2)
 }
@@ -40,6 +44,7 @@ struct Client {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn counts_and_swaps_are_one_history_while_leaders_die() {
     let relay = TestRelay::start(0).await;
     let arguments = ["--http", "127.0.0.1:0", "--memcached", "127.0.0.1:0"];
@@ -60,14 +65,14 @@ async fn counts_and_swaps_are_one_history_while_leaders_die() {
     });
     let clients: Vec<_> = (0..CLIENTS).map(|number| tokio::spawn(work(common.clone(), number))).collect();
     for round in 0..rounds() {
-        tokio::time::sleep(Duration::from_secs(5)).await;
+        common.see_progress().await;
         let view = clusters[round % NAMES.len()].see_voters(NAMES.len()).await;
         let leader = testkit::cluster::members(&view).iter().find(|member| member["role"] == "leader");
         let name = leader.and_then(|leader| leader["name"].as_str()).expect("a healthy quorum has a leader");
         let at = NAMES.iter().position(|other| name == *other).expect("one of ours");
         servers[at].kill();
         println!("round {round}: {name} killed after {} operations", common.history.lock().unwrap().len());
-        tokio::time::sleep(Duration::from_secs(5)).await;
+        common.see_progress().await;
         servers[at].restart();
         clusters[at] = servers[at].cluster().await;
         let listener = listener(&mut servers[at]).await;
@@ -78,11 +83,25 @@ async fn counts_and_swaps_are_one_history_while_leaders_die() {
         client.await.expect("no client panics");
     }
     let history = std::mem::take(&mut *common.history.lock().unwrap());
-    let answered = history.iter().filter(|operation| operation.answered.is_some()).count();
+    let answered = answered(&history);
     let longest = *common.longest.lock().unwrap();
     println!("{answered} of {} operations were answered, the slowest after {longest:?}", history.len());
-    assert!(answered > 100 * rounds(), "hardly anybody was answered");
     check(&history).unwrap_or_else(|violation| panic!("{violation}"));
+}
+
+fn answered(history: &[Operation]) -> usize {
+    history.iter().filter(|operation| operation.answered.is_some()).count()
+}
+
+impl Common {
+    async fn see_progress(&self) {
+        let before = answered(&self.history.lock().unwrap());
+        until("more answers", PATIENCE, async || match answered(&self.history.lock().unwrap()) - before {
+            ANSWERS.. => Ok(()),
+            few => Err(few),
+        })
+        .await;
+    }
 }
 
 async fn listener(server: &mut TestNode) -> SocketAddr {

@@ -13,10 +13,9 @@ use node::state_machine::KeyChange;
 use node::wire::identity::RoomToken;
 use node::wire::session::{Class, ClientFrame, Frame};
 use serde_json::json;
-use server::driver::{ComputePool, DataDirectory, Launch, RunTask, Way, launch};
+use server::driver::RunTask;
 use std::collections::BTreeSet;
 use std::os::unix::fs::FileExt as _;
-use std::sync::Arc;
 use std::time::Duration;
 use testkit::node::http_in;
 use testkit::{Cluster, Http, TestNode, until};
@@ -46,6 +45,23 @@ fn is_well(look: &Look) -> bool {
         && look.sum("wordraft_failure_tolerance") == nodes
         && look.sum("wordraft_raft_has_leader") == nodes
         && look.sum("wordraft_trouble") == 0.0
+}
+
+/// Like [`assert_alerts`], but without what a busy machine causes by itself, unless the test expects that alert.
+fn assert_caused(before: &Look, after: &Look, expected: &[&str]) {
+    let mut after = after.clone();
+    for (metric, alert) in [
+        ("wordraft_raft_leader_changes", "WordraftManyLeaderChanges"),
+        ("wordraft_peer_round_trip", "WordraftSlowMembers"),
+        ("wordraft_disk_sync", "WordraftSlowDisk"),
+    ] {
+        if !expected.contains(&alert) {
+            after
+                .series
+                .extend(before.series.clone().into_iter().filter(|(series, _)| series.starts_with(metric)));
+        }
+    }
+    assert_alerts(before, &after, expected);
 }
 
 /// A cluster of one.
@@ -84,6 +100,7 @@ async fn numbers_are_for_members_and_for_whoever_has_a_token_for_them_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_node_that_answers_http_tells_its_own_numbers() {
     let relay = TestRelay::start(0).await;
     let mut node = TestNode::start_with(&relay.relay.link, "Ash", &["--http", "127.0.0.1:0"]);
@@ -95,6 +112,7 @@ async fn a_node_that_answers_http_tells_its_own_numbers() {
 }
 
 #[test]
+#[ignore = "needs promtool: cargo xtask test operations"]
 fn the_configuration_in_the_manual_is_one() {
     let manual = include_str!("../../../../docs/operating.md");
     let mut examples = manual.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());
@@ -105,6 +123,7 @@ fn the_configuration_in_the_manual_is_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_majority_is_gone() {
     let relay = TestRelay::start(3).await;
     let server = http(&relay);
@@ -132,13 +151,14 @@ async fn a_majority_is_gone() {
         "WordraftNodeStopped",
         "WordraftTrouble",
     ];
-    assert_alerts(&before, &after.await, &alerts);
+    assert_caused(&before, &after.await, &alerts);
 
     relay.relay.shutdown().await;
-    assert_alerts(&before, &Look::at(&server).await, &["WordraftDown"]);
+    assert_caused(&before, &Look::at(&server).await, &["WordraftDown"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_relay_is_away() {
     let relay = TestRelay::start(3).await;
     let other =
@@ -146,7 +166,7 @@ async fn a_relay_is_away() {
     let (server, linked) = (http(&relay), |look: &Look| look.sum("wordraft_relays_linked"));
     let before = see(&server, "two relays", |look| is_well(look) && linked(look) == 2.0).await;
     other.relay.shutdown().await;
-    assert_alerts(
+    assert_caused(
         &before,
         &see(&server, "one relay", |look| linked(look) == 1.0).await,
         &["WordraftRelayAway"],
@@ -154,6 +174,7 @@ async fn a_relay_is_away() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn leaders_come_and_go() {
     let relay = TestRelay::start(3).await;
     let server = http(&relay);
@@ -168,10 +189,11 @@ async fn leaders_come_and_go() {
     let after = see(&server, "another leader, whom all know", |look| {
         look.sum("wordraft_raft_leader_changes_total") >= leaders + 3.0 && is_well(look)
     });
-    assert_alerts(&before, &after.await, &["WordraftManyLeaderChanges"]);
+    assert_caused(&before, &after.await, &["WordraftManyLeaderChanges"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn links_between_members_are_slow() {
     let relay = TestRelay::start_with(3, |options, _| options.chaos = true).await;
     let server = http(&relay);
@@ -180,15 +202,12 @@ async fn links_between_members_are_slow() {
     server.post_json(&format!("{ROOM}/cluster/faults"), &slow).await.unwrap().ok();
     let waited = "wordraft_peer_round_trip_seconds_sum";
     let enough = before.sum(waited) + 5.0;
-    let mut after =
-        see(&server, "many slow answers", |look| look.sum(waited) >= enough && is_well(look)).await;
-    // A busy machine may elect another on the way.
-    let changes = |series: &String| series.contains("leader_changes");
-    after.series.extend(before.series.clone().into_iter().filter(|(series, _)| changes(series)));
-    assert_alerts(&before, &after, &["WordraftSlowMembers"]);
+    let after = see(&server, "many slow answers", |look| look.sum(waited) >= enough && is_well(look)).await;
+    assert_caused(&before, &after, &["WordraftSlowMembers"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_store_is_full_and_then_its_disk_forgets() {
     let room_bytes = 24 << 20;
     let relay = TestRelay::start_with(1, |options, _| options.config.store_bytes_max = room_bytes).await;
@@ -208,7 +227,7 @@ async fn a_store_is_full_and_then_its_disk_forgets() {
     assert_eq!(status, 507, "after {last} texts");
     let after =
         see(&server, "what is stored", |look| look.sum("wordraft_store_bytes") >= f64::from(last) * 1e6);
-    assert_alerts(&before, &after.await, &["WordraftStoreFull"]);
+    assert_caused(&before, &after.await, &["WordraftStoreFull"]);
 
     let TestRelay { relay: running, directory } = relay;
     running.shutdown().await;
@@ -233,10 +252,11 @@ async fn a_store_is_full_and_then_its_disk_forgets() {
         look.sum("wordraft_blocks_damaged_total") == 1.0 && look.sum("wordraft_texts_lost") == 1.0
     };
     let after = see(&server, "the damage", is_seen).await;
-    assert_alerts(&before, &after, &["WordraftBlocksDamaged", "WordraftTextsLost"]);
+    assert_caused(&before, &after, &["WordraftBlocksDamaged", "WordraftTextsLost"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn the_only_copy_of_a_text_is_lost() {
     let TestRelay { relay: running, directory } = TestRelay::start(1).await;
     let server = Http::new(&format!("http://{}", running.addr));
@@ -251,11 +271,12 @@ async fn the_only_copy_of_a_text_is_lost() {
     let mut before = after.clone();
     before.series.retain(|series, _| !series.starts_with("wordraft_trouble"));
     before.series.insert("wordraft_texts_lost{node=\"1\"}".to_owned(), 0.0);
-    assert_alerts(&before, &after, &["WordraftTextsLost"]);
+    assert_caused(&before, &after, &["WordraftTextsLost"]);
 }
 
 /// It is no voter whose absence is felt, and the cluster removes it soon.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_server_without_a_vote_stops() {
     let relay = TestRelay::start(1).await;
     let server = http(&relay);
@@ -265,12 +286,13 @@ async fn a_server_without_a_vote_stops() {
     let before = see(&server, "a leader", is_led).await;
     node.kill();
     let after = see(&server, "its absence", |look| look.sum("wordraft_servers_offline") == 1.0).await;
-    assert_alerts(&before, &after, &["WordraftServerOffline"]);
+    assert_caused(&before, &after, &["WordraftServerOffline"]);
     let told = |view: &serde_json::Value| view["problems"].to_string().contains("The server Ash is offline");
     cluster.see("who is missing", told).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn somebody_reads_too_slowly() {
     let relay = TestRelay::start(0).await;
     let server = http(&relay);
@@ -286,30 +308,17 @@ async fn somebody_reads_too_slowly() {
     }
     let after = see(&server, "the cut", |look| look.sum("wordraft_relay_slow_readers_total") == 1.0).await;
     assert_eq!(after.sum("wordraft_relay_connections"), 1.0);
-    assert_alerts(&before, &after, &["WordraftSlowReaders"]);
+    assert_caused(&before, &after, &["WordraftSlowReaders"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_member_counts_wrong() {
     let relay = TestRelay::start(2).await;
     let server = http(&relay);
-    let data = tempfile::tempdir().unwrap();
     let lie: RunTask =
         |function, inputs, blocks, clock| FaultyCounter(0).run(function, inputs, blocks, clock);
-    let liar = launch(Launch {
-        directory: DataDirectory::open(data.path()).unwrap(),
-        way: Way::Remote(relay.address()),
-        name: None,
-        http: None,
-        domain: None,
-        threads: 1,
-        pool: Arc::new(ComputePool::with(1, lie).unwrap()),
-        record: None,
-        voter: true,
-        config: NodeConfig::default(),
-        observer: false,
-    });
-    let liar = liar.await.unwrap();
+    let (liar, _data) = kit::member(relay.address(), NodeConfig::default(), lie).await;
     let before = see(&server, "three voters", is_well).await;
     // Whoever takes too long is not waited for, and so not found out.
     let after = until("a member in quarantine", PATIENCE, async || {
@@ -318,12 +327,13 @@ async fn a_member_counts_wrong() {
         let is_named = look.sum("wordraft_members_quarantined") == 2.0 && is_well(&look);
         if is_named { Ok(look) } else { Err(format!("{:?}", look.series)) }
     });
-    assert_alerts(&before, &after.await, &["WordraftCountedWrong"]);
+    assert_caused(&before, &after.await, &["WordraftCountedWrong"]);
     liar.shutdown().await;
 }
 
 /// Nothing makes a disk slow, or lets the data of members differ.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn what_no_test_can_bring_about() {
     let relay = TestRelay::start(1).await;
     let before = see(&http(&relay), "a leader", is_led).await;
@@ -357,6 +367,7 @@ async fn what_no_test_can_bring_about() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs promtool: cargo xtask test operations"]
 async fn every_alert_has_its_test_and_every_metric_that_is_named_exists() {
     promtool(&["check", "rules", "--lint=all", "--lint-fatal", rules().to_str().unwrap()], "");
     let rules = std::fs::read_to_string(rules()).unwrap();

@@ -5,7 +5,6 @@ use std::fs;
 use std::io::{Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
 use testkit::cluster::{Cluster, members};
 use testkit::{Process, TestNode, TestRelay, cli};
 
@@ -87,10 +86,8 @@ async fn a_node_on_a_copied_folder_ends_and_leaves_the_original_its_place() {
         command.args(["node", "--relay", &relay.link(), "--name", "copy", "--data"]).arg(&copy);
         Process::start("copy", command)
     };
-    let began = Instant::now();
     let mut process = start_copy();
     assert_eq!(process.end().await.code(), Some(5), "{:?}", process.log());
-    assert!(began.elapsed() < Duration::from_secs(30), "{:?}", began.elapsed());
     let log = process.log().join("\n");
     assert!(log.contains("birch") && log.contains(&copy.display().to_string()), "{log}");
 

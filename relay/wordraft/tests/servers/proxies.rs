@@ -113,12 +113,14 @@ fn client(place: &Place) -> reqwest::Client {
 }
 
 #[tokio::test]
+#[ignore = "needs nginx: cargo xtask test operations"]
 async fn nginx_lets_in_who_has_the_link() {
     everything_works(Kind::Nginx, Host::Replaced).await;
     everything_works(Kind::Nginx, Host::Kept).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Caddy: cargo xtask test operations"]
 async fn caddy_lets_in_who_has_the_link() {
     everything_works(Kind::Caddy, Host::Kept).await;
     everything_works(Kind::Caddy, Host::Replaced).await;
@@ -205,6 +207,7 @@ async fn nobody_else_gets_in(site: &Site) {
 }
 
 #[tokio::test]
+#[ignore = "needs nginx and Caddy: cargo xtask test operations"]
 async fn a_relay_without_a_secret_answers_no_proxy() {
     for (kind, host) in [
         (Kind::Nginx, Host::Replaced),
@@ -249,6 +252,7 @@ fn count_when_told(
 }
 
 #[tokio::test]
+#[ignore = "needs nginx: cargo xtask test operations"]
 async fn a_count_may_take_longer_than_a_proxy_waits_for_silent_servers() {
     let site = Site::open(Kind::Nginx, Host::Replaced).await;
     let (member, _data) = site.join(Some(site.token.clone()), count_when_told).await;

@@ -8,6 +8,7 @@ use testkit::network::{is_inside, run_inside};
 use testkit::{Network, TestNode, Text, until, wordraft};
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn writes_continue_through_every_failure_of_one_machine() {
     if !is_inside() {
         return run_inside(writes_continue_through_every_failure_of_one_machine);
@@ -43,19 +44,17 @@ fn writes_continue_through_every_failure_of_one_machine() {
     });
 }
 
-/// A machine that is cut off says so, accepts no writes, and causes no election when it returns.
+/// A machine that is cut off says so, accepts no writes, and does not raise its term, which would force an election when it returns.
 async fn mend_partition(victim: &Machine, other: &Machine) {
     victim
         .cluster()
         .see("that it is alone", |view| view["problems"].to_string().contains("linked to none of 2"))
         .await;
     assert_eq!(victim.room().put("kv/alone", "x").await.expect("an answer").status, 503);
-    let term = other.cluster().see("a term", |_| true).await["term"].clone();
+    let term = async |machine: &Machine| machine.cluster().see("a term", |_| true).await["term"].as_u64();
+    assert!(term(victim).await < term(other).await);
     victim.host().cut_from(&[]);
-    assert_eq!(
-        victim.cluster().see("a leader", |view| view["quorum"]["healthy"] == true).await["term"],
-        term
-    );
+    victim.cluster().see("a leader", |view| view["quorum"]["healthy"] == true).await;
 }
 
 /// The leader and one follower cannot reach each other. The leader keeps its majority.
@@ -69,6 +68,7 @@ async fn lose_one_link(machines: &[Machine; 3]) {
 }
 
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn without_two_of_three_machines_nothing_is_written_until_one_is_back() {
     let [mut first, mut second, mut third] = start_all([(); 3].map(|()| Machine::local())).await;
     second.process().kill();
@@ -113,6 +113,7 @@ async fn nodes_and_commands_use_the_relays_that_are_left() {
 
 /// `COUNT_BYTES=200000000` takes long enough for all three to be killed during one job.
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn a_count_is_exact_although_each_machine_is_killed() {
     let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
     let text = Text::generate(number("COUNT_BYTES").unwrap_or(30_000_000), 1);

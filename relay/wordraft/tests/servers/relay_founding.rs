@@ -24,11 +24,13 @@ async fn start_together(named: [&[usize]; 3]) {
 }
 
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn machines_that_name_each_other_in_a_ring_found_one_cluster() {
     start_together([&[1], &[2], &[0]]).await;
 }
 
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn machines_that_name_the_first_found_one_cluster() {
     start_together([&[0], &[0], &[0]]).await;
 }
@@ -40,6 +42,7 @@ async fn machines_with_the_same_list_found_one_cluster() {
 
 /// As behind a forwarded port without hairpin NAT.
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn machines_that_cannot_reach_their_own_address_found_one_cluster() {
     if !is_inside() {
         return run_inside(machines_that_cannot_reach_their_own_address_found_one_cluster);
@@ -53,6 +56,7 @@ fn machines_that_cannot_reach_their_own_address_found_one_cluster() {
 }
 
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn a_machine_with_an_empty_disk_founds_nothing_while_the_others_are_silent() {
     let [mut lost, mut second, mut third] = start_all([(); 3].map(|()| Machine::local())).await;
     second.process().pause();

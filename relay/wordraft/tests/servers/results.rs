@@ -1,6 +1,5 @@
 //! Results of counts on a small store: they make way for new ones, and go with their texts.
 
-use node::program::Level;
 use serde_json::{Value, json};
 use testkit::{Cluster, TestRelay, wordraft};
 
@@ -27,7 +26,6 @@ async fn count(cluster: &Cluster, documents: [&String; 2]) -> String {
 async fn counts_fill_no_store_and_deleted_texts_take_their_results_along() {
     let relay = TestRelay::start_with(1, &["--store-max", "8MB"]).await;
     let cluster = relay.cluster();
-    cluster.see("the newest level", |view| view["level"] == Level::NEWEST.get()).await;
     let mut texts = Vec::new();
     for number in 0..5 {
         texts.push(add(&cluster, number).await);

@@ -1,7 +1,6 @@
 //! What keeps a relay or a node from starting, in words that help.
 
 use crate::kit::{self, TestRelay, options};
-use base::ids::RoomName;
 use node::NodeConfig;
 use node::api::{Reply, Request, RoleView};
 use node::wire::identity::RoomToken;
@@ -11,7 +10,7 @@ use server::driver::{
     Connection, DataError, NodeEnd, NodeHandle, NodeOptions, RelayAddress, StartError, start_node,
 };
 use server::host::{self, HostError};
-use testkit::until;
+use testkit::{reserve_port, until};
 
 fn node_options(relay: RelayAddress, directory: &std::path::Path) -> NodeOptions {
     NodeOptions {
@@ -58,13 +57,7 @@ async fn a_damaged_store_is_named() {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("node.key"), [1; 32]).unwrap();
     std::fs::write(directory.path().join("log.journal"), vec![b'#'; 100_000]).unwrap();
-    let relay = RelayAddress {
-        origin: "http://127.0.0.1:9".to_owned(),
-        others: Vec::new(),
-        room: RoomName::default(),
-        token: None,
-        authority: None,
-    };
+    let relay = kit::address(&format!("http://127.0.0.1:{}", reserve_port()));
     let error = start_node(node_options(relay, directory.path())).await.expect_err("a damaged log");
     assert!(matches!(error, StartError::Data(DataError::DamagedLog { .. })), "{error}");
     assert!(error.to_string().contains("log.journal"), "{error}");
@@ -89,17 +82,9 @@ async fn a_wrong_secret_ends_the_node() {
 
 #[tokio::test]
 async fn a_node_without_a_relay_keeps_trying_and_says_why() {
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let addr = port.local_addr().unwrap();
-    drop(port);
+    let addr = std::net::SocketAddr::from(([127, 0, 0, 1], reserve_port()));
     let directory = tempfile::tempdir().unwrap();
-    let address = RelayAddress {
-        origin: format!("http://{addr}"),
-        others: Vec::new(),
-        room: RoomName::default(),
-        token: None,
-        authority: None,
-    };
+    let address = kit::address(&format!("http://{addr}"));
     let node = start_node(node_options(address, directory.path())).await.unwrap();
     let mut connection = node.connection();
     let trouble =

@@ -179,6 +179,9 @@ async fn a_byte_that_turned_into_another_on_a_disk_is_never_given_out_and_is_rep
     let mut servers = servers(&relay, &[]).await;
     let text = text(1, 3_000_000);
     let id = add(&servers[0].cluster, "text", text.clone()).await.expect("room for a text");
+    // The last copy may be written after the text is acknowledged.
+    let has_text = |member: &Value| member["bytes"].as_u64() >= Some(text.len() as u64);
+    servers[0].cluster.see("three copies", |view| members(view).iter().all(has_text)).await;
     for server in &mut servers[1..] {
         server.process.stop().await;
         let path = server.process.data().join("blocks.data");
@@ -214,6 +217,7 @@ async fn a_byte_that_turned_into_another_on_a_disk_is_never_given_out_and_is_rep
 const DISK_BYTES: u64 = 112 << 20;
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
     if !is_inside() {
         return run_inside(full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room);

@@ -85,6 +85,7 @@ fn launch_relay(address: Ipv4Addr, port: u16, nodes: usize, folder: &Path) -> Pr
 }
 
 #[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
 fn any_of_three_hosts_may_be_lost() {
     if !is_inside() {
         return run_inside(any_of_three_hosts_may_be_lost);
