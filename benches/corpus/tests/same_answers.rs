@@ -1,23 +1,21 @@
-//! Others find the same in a corpus. It takes programs that are there already: what `cargo xtask test` has built, and the packages that
-//! `cargo xtask bench corpus` has fetched.
+//! Checks that the benchmark's peers find the same answers in a corpus. It installs them from PyPI, as the benchmark does.
 
 use corpus::question::{Peer, Question};
 use corpus::{answer, texts};
 use others::packages::quietly;
 use others::python::Python;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 #[test]
+#[ignore = "needs DuckDB and NLTK: cargo xtask bench corpus"]
 fn everybody_has_the_same_answers() {
     let room = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let target = room.parent().unwrap();
     let (wordraft, python) = (target.join("debug/wordraft"), Python::new(&target.join("bench-peers")));
-    let peers: Vec<Peer> = Peer::ALL
-        .into_iter()
-        .filter(|peer| peer.packages().iter().all(|package| python.has(*package)))
-        .collect();
-    if !wordraft.is_file() || peers.is_empty() {
-        return eprintln!("left out: there is no program, or nobody to compare it with");
+    let wordraft = std::env::var_os("WORDRAFT").map_or(wordraft, PathBuf::from);
+    assert!(wordraft.is_file(), "{} is missing: `cargo build` makes it", wordraft.display());
+    for package in Peer::ALL.iter().flat_map(|peer| peer.packages()) {
+        python.ensure_package(*package).unwrap();
     }
     let source: String = (0..30_000u32)
         .map(|n| match n % 211 {
@@ -34,7 +32,7 @@ fn everybody_has_the_same_answers() {
     for question in Question::ALL {
         let printed = quietly(&mut question.command(&wordraft, &corpus)).unwrap();
         let ours = question.answer(&String::from_utf8(printed).unwrap()).unwrap();
-        for peer in &peers {
+        for peer in Peer::ALL {
             let printed = quietly(&mut peer.command(&python, question, &corpus, room)).unwrap();
             let (theirs, _) = answer::told(&String::from_utf8(printed).unwrap()).unwrap();
             answer::check(&ours, &theirs).unwrap_or_else(|error| panic!("{peer:?}, {question:?}: {error:#}"));
