@@ -3,9 +3,8 @@
 mod brute_force;
 mod store;
 
-use linearizability::{Answer, Condition, Moment, Operation, Request, Unproven, check};
+use linearizability::{Answer, Condition, Moment, Operation, Request, Unproven, check, check_within};
 use proptest::prelude::*;
-use std::time::Instant;
 
 fn operation(client: u32, called_at: Moment, request: Request) -> Operation {
     Operation { client, key: "k".into(), called_at, request, answered: None }
@@ -222,18 +221,14 @@ proptest! {
 }
 
 #[test]
-fn ten_thousand_operations_of_sixteen_clients_take_no_time() {
+fn ten_thousand_operations_of_sixteen_clients_take_few_steps() {
+    const STEPS_MAX: usize = 100_000;
     for seed in 0..4 {
         let history = store::history(seed, &store::Shape::large());
         assert_eq!(history.len(), 10_000);
-        let begin = Instant::now();
-        assert_eq!(check(&history), Ok(()));
-        let accepted = begin.elapsed();
-        let begin = Instant::now();
+        assert_eq!(check_within(&history, STEPS_MAX), Ok(()));
         let wrong = store::history(seed, &store::Shape { errs: true, ..store::Shape::large() });
-        let judged = check(&wrong);
+        let judged = check_within(&wrong, STEPS_MAX);
         assert!(matches!(judged, Err(Unproven::Violation(_))), "{judged:?}");
-        eprintln!("seed {seed}: accepted in {accepted:?}, refused in {:?}", begin.elapsed());
-        assert!(begin.elapsed().as_secs() < 20 && accepted.as_secs() < 20);
     }
 }

@@ -224,11 +224,13 @@ async fn a_file_that_is_too_long_is_refused_at_once() {
 #[tokio::test]
 async fn an_archive_that_broke_off_may_be_sent_again_under_its_key() {
     let server = Server::start().await;
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("a.txt"), "one two").unwrap();
-    std::fs::write(folder.path().join("b.txt"), long_text()).unwrap();
-    let mut tar = std::process::Command::new("tar");
-    let archive = tar.args(["-cf", "-", "a.txt", "b.txt"]).current_dir(&folder).output().unwrap().stdout;
+    let mut archive = tar::Builder::new(Vec::new());
+    for (name, text) in [("a.txt", b"one two".to_vec()), ("b.txt", long_text().into())] {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(text.len() as u64);
+        archive.append_data(&mut header, name, text.as_slice()).unwrap();
+    }
+    let archive = archive.into_inner().unwrap();
     let half = archive[..archive.len() / 2].to_vec();
     let range = format!("bytes 0-{}/{}", half.len() - 1, half.len());
     assert_eq!(error_of(put(&server, "a", &range, half.clone()).await).await.1, "unreadable_file");
