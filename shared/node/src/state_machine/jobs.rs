@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use words::{Mode, NgramLength};
 
+const SLOW_PREFIX: &[u8; 6] = b"slowly";
+
 /// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
@@ -64,6 +66,17 @@ impl Job {
     pub fn is_common(&self) -> bool {
         let documents = self.documents.iter().copied().collect();
         self.id == Job::common_id(&documents, self.options.mode, self.kind)
+    }
+
+    /// Makes the id of a job that the leader slows down, so that people can watch it. Earlier programs run it at full speed.
+    pub fn slow_id(random: [u8; 4]) -> JobId {
+        let bytes = [SLOW_PREFIX.as_slice(), &random].concat();
+        JobId::from_bytes(std::array::from_fn(|at| bytes[at]))
+    }
+
+    /// Whether the job has a [`Job::slow_id`].
+    pub fn is_slow(&self) -> bool {
+        self.id.as_bytes().starts_with(SLOW_PREFIX)
     }
 }
 

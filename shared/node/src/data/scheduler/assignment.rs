@@ -1,6 +1,7 @@
 //! Pure functions that match waiting tasks with workers, preferring cached results and local data.
 
 use super::run::Run;
+use super::slow;
 use crate::data::blocks::holdings::HolderMap;
 use crate::data::blocks::placement::{self, Rank};
 use crate::wire::peer::Manifest;
@@ -180,8 +181,10 @@ fn suitability(
 ) -> impl Ord + use<> {
     let blocks = local.get(&node).copied().unwrap_or_default();
     let key = run.slice(task).map(|slice| placement::weight(slice.key, node));
+    let is_cached = is_cached(run, map, task, node);
     (
-        is_cached(run, map, task, node),
+        run.job.is_slow().then(|| slow::turn(run, task, node, worker.rank, is_cached)),
+        is_cached,
         !worker.is_full,
         blocks,
         worker.rank != Rank::HiddenTab,

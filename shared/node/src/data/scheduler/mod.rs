@@ -6,6 +6,7 @@
 mod assignment;
 mod ranges;
 mod run;
+mod slow;
 #[cfg(test)]
 mod tests;
 mod votes;
@@ -78,7 +79,14 @@ impl Scheduler {
     pub fn add(&mut self, context: &mut Context<'_>, id: JobId, cut: Result<Cut, CutError>) {
         let Some(job) = context.state.jobs.get(&id).filter(|_| !self.runs.contains_key(&id)) else { return };
         match cut {
-            Ok(cut) => _ = self.runs.insert(id, Run::new(job.clone(), cut)),
+            Ok(cut) => {
+                let mut run = Run::new(job.clone(), cut);
+                if job.is_slow() {
+                    slow::delay_tasks(&mut run, context);
+                    self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
+                }
+                self.runs.insert(id, run);
+            }
             Err(error) => context.submit(Command::FailJob { id, reason: error.to_string() }, None),
         }
         self.awake = true;

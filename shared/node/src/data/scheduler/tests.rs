@@ -2,6 +2,7 @@ use super::*;
 use crate::api::{Event, Happening, What};
 use crate::compute::Landmark;
 use crate::contract::BlockName;
+use crate::state_machine::Job;
 use crate::testing::desk::{Desk, node};
 use base::ids::{DocumentId, Hash};
 use words::{Summary, Totals, is_landmark};
@@ -450,4 +451,60 @@ fn tables_of_partials_that_are_not_believed_any_more_are_no_results() {
     assert_eq!(story.submitted(), [Command::Quarantine { node: node(1), job: jobs[0] }]);
     let counted: Vec<u32> = story.scheduler.progress().iter().map(|job| job.tasks_done).collect();
     assert_eq!(counted, [0, 0]);
+}
+
+impl Story {
+    /// Takes over a slow job with 25 tasks, one for each second. The first call submits it. Only node 1 has the text.
+    fn lead_slow_job(&mut self) -> JobId {
+        let (id, document) = (Job::slow_id([0; 4]), DocumentId::from_bytes([1; 10]));
+        if !self.desk.context().state.jobs.contains_key(&id) {
+            let (_, other) = self.desk.job(1, 25);
+            let options = self.desk.context().state.jobs[&other].options;
+            self.desk.apply(Command::SubmitJob { id, documents: vec![document], options });
+            self.hold(document, 25, &[1]);
+        }
+        self.scheduler = Scheduler::default();
+        let mut context = self.desk.context();
+        let cut = crate::data::tasks::cut(context.state, &context.state.jobs[&id], context.config.task_bytes);
+        self.scheduler.add(&mut context, id, cut);
+        id
+    }
+
+    /// Completes the tasks that are due, and returns the worker of each.
+    fn count_due(&mut self) -> BTreeMap<u32, u8> {
+        let mut workers = BTreeMap::new();
+        while let given @ [_, ..] = self.give().as_slice() {
+            for order in given {
+                workers.insert(order.1.task, order.0);
+                self.counted(*order);
+            }
+        }
+        workers
+    }
+}
+
+#[test]
+fn a_slow_job_goes_to_each_member_in_turn_whoever_has_its_blocks_or_partials() {
+    let mut story = Story::new();
+    let job = story.lead_slow_job();
+    (0..25).for_each(|task| story.map.add(node(1), Manifest::Partials(job), task));
+    let mut shares = [0; 4];
+    for second in 0..8 {
+        let counted = story.count_due();
+        assert_eq!(counted.keys().collect::<Vec<_>>(), [&second]);
+        shares[usize::from(counted[&second])] += 1;
+        story.pass(1);
+    }
+    assert_eq!(shares, [2; 4]);
+}
+
+#[test]
+fn a_new_leader_keeps_the_schedule_of_a_slow_job_and_uses_its_partials() {
+    let mut story = Story::new();
+    let job = story.lead_slow_job();
+    story.pass(5);
+    (0..2).for_each(|task| story.map.add(node(3), Manifest::Partials(job), task));
+    story.lead_slow_job();
+    let counted = story.count_due();
+    assert_eq!((counted.len(), counted[&0], counted[&1]), (6, 3, 3));
 }
