@@ -3,6 +3,7 @@
 
 pub mod bridge;
 pub mod counter;
+mod example;
 mod failure;
 pub mod files;
 pub mod page;

@@ -6,6 +6,7 @@ use super::super::controller::Controller;
 use super::super::place::RoomAddress;
 use super::super::reading::BroughtFile;
 use super::super::rules::use_mode;
+use crate::example::{ExampleText, parse};
 use node::state_machine::TextFields;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::JsFuture;
@@ -70,21 +71,12 @@ async fn load() -> Result<String, JsValue> {
     JsFuture::from(response.text()?).await?.as_string().filter(|_| response.ok()).ok_or(JsValue::NULL)
 }
 
-/// Each text follows a line `=== Title | Author | Year`.
-fn parse(example: &str) -> impl Iterator<Item = (&str, TextFields, &str)> {
-    example.split("=== ").filter_map(|text| {
-        let (head, text) = text.split_once('\n')?;
-        let [title, author, year] = head.trim().split(" | ").collect::<Vec<_>>()[..] else { return None };
-        let fields =
-            [("author", author), ("year", year)].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        Some((title, fields.into(), text.trim()))
-    })
-}
-
 impl Controller {
     async fn open_example(&self, example: &str, question: Option<Question>, mode: words::Mode) {
-        let texts = parse(example).map(|(title, fields, text)| {
-            (BroughtFile::of(&format!("Invented example/{title}"), text.as_bytes()), fields)
+        let texts = parse(example).map(|ExampleText { title, author, year, text }| {
+            let fields =
+                [("author", author), ("year", year)].map(|(name, value)| (name.to_owned(), value.to_owned()));
+            (BroughtFile::of(&format!("Invented example/{title}"), text.as_bytes()), TextFields::from(fields))
         });
         let (files, fields) = texts.unzip();
         self.count_with_fields(files, fields, mode).await;
@@ -100,8 +92,7 @@ mod tests {
     #[wasm_bindgen_test]
     fn the_example_is_what_the_page_promises() {
         let example = include_str!("../../../example.txt");
-        let authors: std::collections::BTreeSet<_> =
-            parse(example).map(|(_, fields, _)| fields["author"].clone()).collect();
+        let authors: std::collections::BTreeSet<_> = parse(example).map(|text| text.author).collect();
         assert_eq!((parse(example).count(), authors.len()), (30, 6));
         for [left, right] in HITS {
             assert!(example.contains(&format!("{left} light {right}")), "{left} light {right}");
