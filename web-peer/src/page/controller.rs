@@ -221,8 +221,8 @@ impl Controller {
         });
     }
 
-    /// Submits an n-gram job. Members that submit the same `id` share one job.
-    pub async fn count_phrases(
+    /// Submits a job without showing it. Members that submit the same `id` share one job.
+    pub async fn submit_job(
         &self,
         id: Option<JobId>,
         documents: Vec<DocumentId>,
@@ -267,6 +267,11 @@ impl Controller {
 
     pub fn transfer(&self, to: NodeId) {
         self.send(Request::Transfer { to: Some(to) });
+    }
+
+    /// Lets a member vote without a trial period.
+    pub fn choose_voter(&self, node: NodeId) {
+        self.send(Request::SetPolicy { node, policy: Some(MemberPolicy::Voter) });
     }
 
     pub fn pardon(&self, node: NodeId) {

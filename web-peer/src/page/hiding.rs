@@ -21,6 +21,9 @@ const KEY: &str = "wordraft hidden words";
 const MATCHES_MIN: u64 = 12;
 const SAMPLED: usize = 50;
 
+/// The same for a count from the command line, whose summary has only the first ten words.
+const SHORT_MATCHES_MIN: u64 = 8;
+
 thread_local! {
     static REMEMBERED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
@@ -84,20 +87,25 @@ pub struct ProviderProps {
     pub children: Html,
 }
 
-/// The language of the largest count: the one with the most stop words among its most frequent words.
+/// The language of the largest count: the one with the most stop words among its most frequent words. The generated words
+/// of a slow count are in no language.
 #[hook]
 fn use_language(model: &Model) -> Option<String> {
     let results = model.jobs.values().filter_map(|job| match &job.state {
-        JobState::Done(result) if job.kind == JobKind::Words => Some(&result.summary),
+        JobState::Done(result) if job.kind == JobKind::Words && !job.is_slow() => Some(&result.summary),
         _ => None,
     });
-    let top = results.max_by_key(|summary| summary.totals.total).into_iter().flat_map(|summary| &summary.top);
+    let largest = results.max_by_key(|summary| summary.totals.total);
+    let top = largest.into_iter().flat_map(|summary| &summary.top);
     let words: Vec<&str> = top.take(SAMPLED).filter_map(|word| str::from_utf8(&word.prefix).ok()).collect();
     let path = format!("stop-words?{}", parameters(&[("words", &words.join(" "))]));
+    let is_cut_short = words.len() < MATCHES_MIN as usize
+        && largest.is_some_and(|summary| summary.totals.unique >= SAMPLED as u64);
+    let matches_min = if is_cut_short { SHORT_MATCHES_MIN } else { MATCHES_MIN };
     let (_, answer) =
-        use_latest::<Lists>(if words.len() < MATCHES_MIN as usize { String::new() } else { path })?;
+        use_latest::<Lists>(if words.len() < matches_min as usize { String::new() } else { path })?;
     let best = answer.as_ref().as_ref().ok()?.languages.iter().max_by_key(|list| list.matches)?;
-    (best.matches >= MATCHES_MIN).then(|| best.name.clone())
+    (best.matches >= matches_min).then(|| best.name.clone())
 }
 
 /// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' language.

@@ -56,7 +56,7 @@ pub struct Model {
     pub common: BTreeSet<JobId>,
     /// The progress of running jobs.
     pub progress: BTreeMap<JobId, Rc<JobProgress>>,
-    /// The newest first.
+    /// The last to arrive comes first.
     pub happenings: VecDeque<Happening>,
     /// The number of events so far, including those that were dropped.
     pub happened: usize,
@@ -224,7 +224,8 @@ impl Model {
     pub fn shown_job(&self) -> Option<&Rc<Job>> {
         let is_shown = |job: &&Rc<Job>| !self.went_with_its_text(job);
         (self.selected.and_then(|id| self.jobs.get(&id)).filter(is_shown)).or_else(|| {
-            let ordered = self.jobs.values().filter(is_shown).filter(|job| !self.common.contains(&job.id));
+            let is_explicit = |job: &&Rc<Job>| !self.common.contains(&job.id) && !job.is_slow();
+            let ordered = self.jobs.values().filter(is_shown).filter(is_explicit);
             let is_own = |job: &Job| job.by.as_ref().is_some_and(|by| self.is_me(by.id));
             ordered.max_by_key(|job| (is_own(job), job.submitted_at, job.id))
         })
@@ -350,9 +351,15 @@ impl Model {
         let texts = match (job.documents.len(), folder.name()) {
             (0 | 1, _) => name,
             (count, Some(folder)) => format!("{folder}, {count} texts"),
+            (count @ 3.., None) if self.is_of_all_texts(job) => format!("All {count} texts"),
             (count, None) => format!("{name} and {} more", count - 1),
         };
         job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
+    }
+
+    fn is_of_all_texts(&self, job: &Job) -> bool {
+        let (texts, counted) = (self.texts(), job.documents.iter().copied().collect::<BTreeSet<_>>());
+        texts.len() == job.documents.len() && texts.iter().all(|text| counted.contains(&text.id))
     }
 
     fn notice(&mut self, notice: Notice) {
@@ -405,6 +412,7 @@ impl Model {
                 self.notes.remove(&id);
                 self.fields.remove(&id);
             }
+            Event::Happened(Happening { what: What::LevelRaised { .. }, .. }) if self.is_new_cluster() => {}
             Event::Happened(happening) => {
                 self.note_deletion(&happening.what);
                 self.happened += 1;
@@ -418,6 +426,17 @@ impl Model {
             }
             Event::Fatal(message) => self.end(End::Failed(message)),
         }
+    }
+
+    /// A new cluster steps through all protocol levels before it stores anything, which is not an upgrade.
+    fn is_new_cluster(&self) -> bool {
+        let is_history = |happening: &Happening| {
+            matches!(
+                happening.what,
+                What::DocumentAdded { .. } | What::KeysChanged { .. } | What::LeaderLost { .. }
+            )
+        };
+        self.documents.is_empty() && self.jobs.is_empty() && !self.happenings.iter().any(is_history)
     }
 
     fn set_cluster(&mut self, view: ClusterView) {

@@ -29,6 +29,9 @@ const RELOADED_KEY: &str = "wordraft reloaded";
 /// Local storage: see [`change_closed_slots`].
 const CLOSED_SLOTS_KEY: &str = "wordraft closed slots";
 
+/// In the address of a tab that asks to lead.
+const LEAD_FLAG: &str = "lead";
+
 thread_local! {
     static VOTES: Cell<bool> = const { Cell::new(false) };
 }
@@ -58,8 +61,7 @@ impl RoomAddress {
             Some(room) => room.parse().map_err(|error| format!("{error}"))?,
             None => RoomName::default(),
         };
-        let record = text(location.search())?.trim_start_matches('?').split('&').any(|word| word == "record");
-        let fragment = link::fragment();
+        let (record, fragment) = (has_flag("record"), link::fragment());
         Ok(RoomAddress { origin: text(location.origin())?, room, record, fragment })
     }
 
@@ -119,6 +121,11 @@ impl RoomAddress {
         let number = (js_sys::Math::random() * 1000.0) as u32;
         let room = format!("{}-{number}", name.replace(' ', "-"));
         self.invitation().is_none().then(|| self.address_of(&self.relay(), &room).link(self.pass()))
+    }
+
+    /// The view *Cluster* of this room, for a tab that asks to lead: see [`take_request_to_lead`].
+    pub fn link_to_leading_tab(&self) -> String {
+        self.address_of(&self.relay(), &format!("{}/cluster?{LEAD_FLAG}", self.room)).link(self.pass())
     }
 
     /// The addresses to share, best first. The page's own is known to work, and wins unless it is loopback or the relay
@@ -215,6 +222,22 @@ impl Address {
     pub fn is_of_this_machine(&self) -> bool {
         is_loopback(self.host())
     }
+}
+
+fn has_flag(flag: &str) -> bool {
+    let search = window().and_then(|window| window.location().search().ok()).unwrap_or_default();
+    search.trim_start_matches('?').split('&').any(|word| word == flag)
+}
+
+/// Whether this tab was opened in order to lead. The address then forgets it, so that a reload causes no election.
+pub fn take_request_to_lead() -> bool {
+    let Some(window) = window().filter(|_| has_flag(LEAD_FLAG)) else { return false };
+    let (path, hash) = (window.location().pathname(), window.location().hash());
+    let address = path.unwrap_or_default() + &hash.unwrap_or_default();
+    let _shown = window
+        .history()
+        .and_then(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&address)));
+    true
 }
 
 pub fn permission() -> Permission {

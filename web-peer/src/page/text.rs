@@ -157,7 +157,7 @@ pub fn storage(storage: &StorageView) -> String {
 
 pub fn mode(mode: Mode) -> &'static str {
     match mode {
-        _ if mode != mode.current() => "the word rules of wordraft 0.2",
+        _ if mode != mode.current() => "the earlier word rules",
         Mode::Words => "standard word rules",
         Mode::WordsWith(_) => "word rules with options",
         Mode::Unicode => "words by Unicode’s rules",

@@ -15,15 +15,12 @@ use node::state_machine::{Retention, TextFields};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use words::Mode;
-use words::sample::{Sample, SampleOptions};
 use yew::platform::spawn_local;
 
 const UPLOADS_AT_ONCE: usize = 4;
 
 /// Small uploads mostly wait for round trips and syncs, which concurrent uploads share.
 const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
-
-const SAMPLE_BYTES: u64 = 5_000_000;
 
 /// Retry for five minutes, as uploads do, to outlast a restart of the relay.
 const ATTEMPTS_MAX: u32 = 600;
@@ -71,14 +68,6 @@ impl Controller {
         });
         self.set_fields(described.filter(|(_, fields)| !fields.is_empty()).collect()).await;
         self.count_taken(files, taken, mode).await;
-    }
-
-    /// Counts generated words, as a speed test.
-    pub fn count_sample(&self, mode: Mode) {
-        let mut text = Vec::new();
-        Sample::new(SampleOptions { bytes: SAMPLE_BYTES, ..SampleOptions::default() })
-            .fill(&mut text, SAMPLE_BYTES as usize);
-        self.count(vec![BroughtFile::of("speed test.txt", &text)], mode);
     }
 
     /// Reads the files again, the uncertain ones in `encoding`. Discards the earlier texts and job.

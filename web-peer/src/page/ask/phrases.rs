@@ -64,7 +64,7 @@ pub fn Phrases(props: &Props) -> Html {
                 let id = is_first.then(|| Job::common_id(&documents, mode, kind));
                 spawn_local(async move {
                     let documents = documents.into_iter().collect();
-                    trouble.set(controller.count_phrases(id, documents, (mode, kind)).await.err());
+                    trouble.set(controller.submit_job(id, documents, (mode, kind)).await.err());
                 });
             }
         }

@@ -3,6 +3,8 @@
 
 mod diagram;
 mod election;
+mod experiment;
+mod slow_count;
 mod table;
 mod timeline;
 
@@ -13,10 +15,8 @@ use super::controller::Controller;
 use super::delay::use_lasting;
 use super::format::{self, count, plural};
 use super::model::Model;
-use super::navigation::{View, ViewLink, use_new_room};
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
-use super::rules::use_mode;
 use super::text;
 use crate::bridge::Connection;
 use election::{Election, Replay};
@@ -46,7 +46,7 @@ pub struct Props {
 #[component]
 pub fn Cluster(props: &Props) -> Html {
     let controller = use_context::<Controller>().expect("the page provides its controller");
-    let (model, step, mode) = (&props.model, use_state_eq(|| None::<usize>), use_mode());
+    let (model, step) = (&props.model, use_state_eq(|| None::<usize>));
     let standing = RoomAddress::here().map(|place| text::standing(model, &place)).unwrap_or_default();
     // Rows that arrive while the tab joins would push everything else down.
     let has_waited = use_lasting(true, JOINING_MS);
@@ -77,13 +77,13 @@ pub fn Cluster(props: &Props) -> Html {
             </li>
         }
     };
-    let speed_test = {
-        let controller = controller.clone();
-        move |()| controller.count_sample(*mode)
-    };
     html! {
         <>
             { headline(model, view) }
+            if !place::only_watches() {
+                <experiment::Experiment model={model.clone()} />
+            }
+            <slow_count::Parts model={model.clone()} />
             <div class="columns-of-voters">
                 <div>{ "Voting members" }{ term("voting members", VOTERS) }</div>
                 <div class="doing">{ drawn.map(|_| "Last election, from left to right") }</div>
@@ -103,7 +103,7 @@ pub fn Cluster(props: &Props) -> Html {
                 <span>{ "– not there yet" }</span>
             </p>
             <Replay {election} {step} />
-            <Experiment has_servers={voters.iter().any(|voter| voter.kind != Kind::Tab)} />
+            <experiment::Majority has_servers={voters.iter().any(|voter| voter.kind != Kind::Tab)} />
             <div id="helpers">
                 <h3>{ match others.len() as u64 {
                     0 => "All members that are online are listed above".to_owned(),
@@ -115,39 +115,9 @@ pub fn Cluster(props: &Props) -> Html {
             <details id="cluster-details">
                 <summary>{ "Details: progress, storage, versions" }</summary>
                 <table::Members model={model.clone()} />
-                if !place::only_watches() {
-                    <p>
-                        <ViewLink id="speed-test" to={View::Texts} on_open={speed_test}>{ "Run a speed test" }</ViewLink>
-                        <span class="quiet">{ " It adds 5 MB of generated words to the texts, and counts them." }</span>
-                    </p>
-                }
             </details>
             <timeline::Timeline model={model.clone()} />
         </>
-    }
-}
-
-#[derive(PartialEq, Properties)]
-struct ExperimentProps {
-    has_servers: bool,
-}
-
-/// Says how to cause an election, and the loss of the majority.
-#[component]
-fn Experiment(props: &ExperimentProps) -> Html {
-    let new_room = use_new_room();
-    html! {
-        <p id="experiment" class="quiet">
-            if !props.has_servers {
-                { "To see an election, close the leader’s tab, which has ★ in its title. A closing tab hands over first, and the \
-                    cluster soon stops counting on its vote. To lose the majority, close all tabs but one." }
-            } else if let Some(new_room) = new_room {
-                { "Servers vote in this room: to see an election, choose “Make leader”. To close voters yourself, open " }
-                <a href={new_room} target="_blank">{ "a new room in which only browsers vote" }</a>{ "." }
-            } else {
-                { "Servers vote in this room. An election appears here when their leader stops or hands over." }
-            }
-        </p>
     }
 }
 

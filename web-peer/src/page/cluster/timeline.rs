@@ -29,7 +29,7 @@ pub fn Timeline(props: &Props) -> Html {
         <div class="happened">
             <h3>{ "What happened" }</h3>
             <ol id="timeline">
-                { for lines(model).take(shown).map(|line| html! {
+                { for by_time(model).into_iter().take(shown).map(|line| html! {
                     <li key={line.number} class={line.class}>
                         <time>{ format::clock(line.happening.at) }</time>
                         <span>{ line.text }</span>
@@ -69,6 +69,15 @@ struct Line<'a> {
     happening: &'a Happening,
     class: &'static str,
     text: String,
+}
+
+/// Events do not arrive in order of time: a new member first reports the present, and then reads the past from the log.
+fn by_time(model: &Model) -> Vec<Line<'_>> {
+    let mut sorted: Vec<Line<'_>> = Vec::new();
+    for line in lines(model) {
+        sorted.insert(sorted.partition_point(|newer| newer.happening.at >= line.happening.at), line);
+    }
+    sorted
 }
 
 fn lines(model: &Model) -> impl Iterator<Item = Line<'_>> {
@@ -202,5 +211,34 @@ fn describe(model: &Model, what: &What) -> String {
                 model.name_of(*node)
             )
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::super::model::Action;
+    use super::*;
+    use crate::bridge::Notice;
+    use base::time::Time;
+    use node::api::Event;
+    use node::program::Level;
+    use std::rc::Rc;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn events_are_in_order_of_time_and_only_a_used_cluster_upgrades() {
+        let events = [
+            (9, What::QuorumLost),
+            (9, What::QuorumRestored),
+            (1, What::LevelRaised { level: Level::PROGRAMS }),
+            (2, What::KeysChanged { put: 1, deleted: 0, by: None }),
+            (3, What::LevelRaised { level: Level::SEQUENCES }),
+        ];
+        let actions = events.clone().map(|(at, what)| {
+            Notice::Event(Event::Happened(Happening { at: Time::from_millis(at), what })).into()
+        });
+        let model = Rc::new(Model::default()).reduce(Action::Batch(actions.into()));
+        let shown: Vec<&What> = by_time(&model).iter().map(|line| &line.happening.what).collect();
+        assert_eq!(shown, [1, 0, 4, 3].map(|at| &events[at].1));
     }
 }

@@ -138,7 +138,7 @@ fn Row(props: &RowProps) -> Html {
         <tbody class={open.then_some("open")}>
             <tr>
                 <th scope="row">
-                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ with_ending(&folder.shorten(&document.name)) }</button>
+                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ with_ending(title_in(&folder.shorten(&document.name), fields)) }</button>
                 </th>
                 { for columns.iter().map(cell) }
             </tr>
@@ -159,6 +159,15 @@ fn Row(props: &RowProps) -> Html {
                 </td>
             </tr>
         </tbody>
+    }
+}
+
+/// The title in a name such as `1870 Orrock - Fourpence Owing.txt`, if the columns next to it show the rest.
+fn title_in<'a>(name: &'a str, fields: &TextFields) -> &'a str {
+    let is_shown = |start: &str| start.split(' ').all(|part| fields.values().any(|value| value == part));
+    match name.split_once(" - ") {
+        Some((start, title)) if is_shown(start) => title.strip_suffix(".txt").unwrap_or(title),
+        _ => name,
     }
 }
 

@@ -1,0 +1,100 @@
+//! The controls with which a visitor causes an election in the middle of a count.
+//!
+//! Browsers open one tab per click, which is enough with a relay's three servers: two tabs make five voters. The new tab asks to lead
+//! by itself, because it is the visible one, and a hidden leader would hand over.
+
+use super::super::controller::Controller;
+use super::super::navigation::use_new_room;
+use super::super::place::{self, RoomAddress};
+use super::super::text;
+use super::{Props, slow_count, votes};
+use node::api::{MemberView, RoleView};
+use node::wire::invitation::Permission;
+use node::wire::session::{Eligibility, Kind};
+use node::{NoVote, VotingStatus};
+use yew::prelude::*;
+
+#[component]
+pub fn Experiment(Props { model }: &Props) -> Html {
+    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let view = model.cluster.as_deref();
+    let me = view.and_then(|view| view.members.iter().find(|member| model.is_me(member.node)));
+    // No tab votes by invitation, or without a disk next to members that have one.
+    let may_vote = place::permission() == Permission::Manage
+        && view
+            .zip(me)
+            .is_some_and(|(view, me)| VotingStatus::of(me, view) != VotingStatus::Helps(NoVote::NoDisk));
+    let on_trial = me.filter(|me| may_vote && is_on_trial(me)).map(|me| me.node);
+    let wants_to_lead = use_state_eq(place::take_request_to_lead);
+    let voter = me.filter(|me| votes(me) && model.leader().is_some()).map(|me| me.node);
+    use_effect_with((on_trial, voter), {
+        let (controller, wants_to_lead) = (controller.clone(), wants_to_lead.clone());
+        move |&states| match states {
+            _ if !*wants_to_lead => {}
+            (Some(me), _) => controller.choose_voter(me),
+            (_, Some(me)) => {
+                wants_to_lead.set(false);
+                controller.transfer(me);
+            }
+            _ => {}
+        }
+    });
+    let (Some(view), Some(me), Ok(place)) = (view, me, RoomAddress::here()) else { return Html::default() };
+    let hint = match VotingStatus::of(me, view) {
+        VotingStatus::Leads if view.quorum.can_lose > 0 => {
+            "This tab leads. Start the count, then close this tab: the others elect a leader and finish it."
+                .to_owned()
+        }
+        _ if model.leader().is_some_and(|leader| leader.kind == Kind::Tab) && view.quorum.can_lose > 0 => {
+            "To see an election, close the leader’s tab, which has ★ in its title.".to_owned()
+        }
+        VotingStatus::Helps(NoVote::New) if *wants_to_lead => {
+            "This tab is catching up. Then it votes, and leads.".to_owned()
+        }
+        VotingStatus::Helps(NoVote::TooFew) if *wants_to_lead => {
+            "Voting needs three members. Open one more tab.".to_owned()
+        }
+        VotingStatus::Helps(_) if *wants_to_lead => text::standing(model, &place),
+        _ if may_vote => "The new tab takes the lead. Close it during a count to see an election.".to_owned(),
+        _ => "An election appears here when the leader stops or hands over.".to_owned(),
+    };
+    let skip_trial = move |_: MouseEvent| on_trial.into_iter().for_each(|me| controller.choose_voter(me));
+    html! {
+        <div id="experiment" class="choices">
+            if may_vote {
+                <a id="open-voter" class="button" href={place.link_to_leading_tab()} target="_blank" onclick={skip_trial}>{ "Open a voting tab" }</a>
+            }
+            <slow_count::Start model={model.clone()} />
+            <p class="quiet">{ hint }</p>
+        </div>
+    }
+}
+
+/// In a room with a secret, a tab votes only after minutes or hours, unless a manager chooses it.
+fn is_on_trial(member: &MemberView) -> bool {
+    member.role == RoleView::Learner
+        && member.eligibility == Some(Eligibility::AfterTrial)
+        && member.policy.is_none()
+}
+
+#[derive(PartialEq, Properties)]
+pub struct MajorityProps {
+    pub has_servers: bool,
+}
+
+/// Says how to cause the loss of the majority.
+#[component]
+pub fn Majority(props: &MajorityProps) -> Html {
+    let new_room = use_new_room();
+    html! {
+        <p id="majority" class="quiet">
+            if !props.has_servers {
+                { "A closing tab hands over first, and the cluster soon stops counting on its vote. To lose the majority, close all \
+                    tabs but one." }
+            } else if let Some(new_room) = new_room {
+                { "Servers vote in this room. To lose the majority by closing tabs, open " }
+                <a href={new_room} target="_blank">{ "a new room in which only browsers vote" }</a>{ "." }
+            }
+        </p>
+    }
+}
