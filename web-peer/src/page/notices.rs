@@ -4,6 +4,7 @@ use super::controller::Controller;
 use super::delay::use_lasting;
 use super::model::{Model, Problem};
 use super::navigation::use_new_room;
+use super::place::{self, RoomAddress};
 use super::relays::Moved;
 use super::{format, text};
 use crate::bridge::Connection;
@@ -26,7 +27,7 @@ pub struct Props {
 pub fn Notices(props: &Props) -> Html {
     let Model { cluster, connection, end, problems, relays, .. } = &*props.model;
     let is_refused = matches!(connection, Some(Connection::Refused { .. }));
-    // The header says when this page is disconnected.
+    // `NoRelay` says when this page is disconnected.
     let is_cut_off = |view: &&Rc<ClusterView>| view.trouble_code == Some(TroubleCode::NotConnected);
     let view = cluster.as_ref().filter(|view| end.is_none() && !is_refused && !is_cut_off(view));
     let trouble = view.filter(|view| view.trouble.is_some());
@@ -40,6 +41,7 @@ pub fn Notices(props: &Props) -> Html {
             if let Some(relays) = relays.clone().filter(|_| end.is_none()) {
                 <Moved {relays} />
             }
+            <NoRelay model={props.model.clone()} />
             if let Some(view) = trouble.filter(|_| is_troubled) {
                 <Trouble view={view.clone()} />
             } else if let Some(warning) = warning.filter(|warning| is_warned && read.as_ref() != Some(warning)) {
@@ -49,6 +51,33 @@ pub fn Notices(props: &Props) -> Html {
                 </div>
             }
         </aside>
+    }
+}
+
+/// Says that no relay answers. A page from this machine that has never reached one was served by a development server, so its
+/// reader can start one.
+#[component]
+fn NoRelay(Props { model }: &Props) -> Html {
+    let was_connected = use_mut_ref(|| false);
+    *was_connected.borrow_mut() |= model.connection == Some(Connection::Connected);
+    // A tab also waits if its node does not start.
+    let is_trying = (model.me.is_some() || place::only_watches())
+        && model.end.is_none()
+        && matches!(model.connection, Some(Connection::Connecting | Connection::Waiting { .. }));
+    if !use_lasting(is_trying, SHOWN_AFTER_MS) {
+        return Html::default();
+    }
+    let is_local = RoomAddress::here().is_ok_and(|place| place.at(&place.origin).is_of_this_machine());
+    html! {
+        <div class="trouble" id="no-relay">
+            <p>
+                <strong>{ "No relay answers. " }</strong>
+                if is_local && !*was_connected.borrow() {
+                    { "Start one with " }<code>{ "cargo xtask run" }</code>{ " or " }<code>{ "wordraft relay" }</code>{ ". " }
+                }
+                { "This page connects as soon as one does." }
+            </p>
+        </div>
     }
 }
 
