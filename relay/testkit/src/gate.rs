@@ -11,7 +11,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-/// What does not reach the relay until the gate opens.
+/// The traffic that waits until the gate opens.
 #[derive(Clone, Copy)]
 pub enum Hold {
     /// The requests that start with this text, such as `GET /counter`.
