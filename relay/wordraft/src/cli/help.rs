@@ -60,7 +60,7 @@ fn list_examples(command: &Command, examples: &[Example]) -> StyledStr {
     format!("{}\n{}", heading(command, "Examples"), listed.join("\n\n")).into()
 }
 
-/// Clap has one heading for all commands, so each group is laid out as a program of its own.
+/// Clap has one heading for all commands, so each group is laid out as a separate program.
 fn template(program: &Command) -> String {
     let mut program = program.clone();
     program.build();

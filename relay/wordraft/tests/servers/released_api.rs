@@ -80,7 +80,7 @@ fn types(schema: &Value) -> Vec<&str> {
     }
 }
 
-/// What restricts a client depends on the direction: a required field in a request, an optional one in a response.
+/// Restrictions depend on the direction: a required field in a request, an optional one in a response.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Direction {
     Request,
@@ -177,7 +177,7 @@ impl<'a> Lister<'a> {
         lines
     }
 
-    /// What identifies a variant, such as an event.
+    /// The field that identifies a variant, such as the name of an event.
     fn tag(&self, variant: &'a Value) -> Option<String> {
         members(&variant["properties"]).find_map(|(name, field)| match items(&self.resolve(field)["enum"]) {
             [value] => Some(format!(" with {name} {value}")),
