@@ -1,16 +1,31 @@
-//! Installs Debian packages, if apt-get is available and we have root or passwordless sudo.
+//! Installs Debian packages. Outside CI, it asks first.
 
-use crate::workspace::{Workspace, check, note, output_of};
+use crate::workspace::{Workspace, check, note};
 use anyhow::{Context as _, bail};
+use std::fmt;
+use std::io::{self, IsTerminal as _};
 use std::path::Path;
 use std::process::Command;
 
-/// `size` is the approximate download size, for the progress message.
+/// The user has not agreed to this command. Tests that need its packages are skipped.
+#[derive(Debug)]
+pub struct Declined(pub String);
+
+impl fmt::Display for Declined {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        write!(formatter, "run `sudo {}` yourself, or add --yes to allow it", self.0)
+    }
+}
+
+impl std::error::Error for Declined {}
+
+/// `size` is the approximate download size.
 pub fn install(workspace: &Workspace, packages: &[&str], size: &str) -> anyhow::Result<()> {
-    let is_root = may_install(workspace)?;
-    note(&format!("apt-get install {} ({size}, once)", packages.join(" ")));
-    check(apt_get(workspace, is_root).arg("update"))?;
-    check(apt_get(workspace, is_root).args(["install", "--yes", "--no-install-recommends"]).args(packages))
+    let command = format!("apt-get install {}", packages.join(" "));
+    note(&format!("this needs system packages: {} ({size})", packages.join(" ")));
+    ask(workspace, command)?;
+    check(apt_get(workspace).arg("update"))?;
+    check(apt_get(workspace).args(["install", "--yes", "--no-install-recommends"]).args(packages))
 }
 
 /// Extracts one file, such as `usr/bin/PROGRAM`, from a package into the tools' folder. Installing the package could start a service.
@@ -28,7 +43,8 @@ pub fn extract_program(workspace: &Workspace, package: &str, path: &str, size: &
     };
     if download().is_err() {
         // The package lists may be missing or outdated.
-        check(apt_get(workspace, may_install(workspace)?).arg("update"))?;
+        ask(workspace, "apt-get update".to_owned())?;
+        check(apt_get(workspace).arg("update"))?;
         download()?;
     }
     let archive = std::fs::read_dir(&directory)?.next().context("apt-get downloaded nothing")??.path();
@@ -40,23 +56,32 @@ pub fn extract_program(workspace: &Workspace, package: &str, path: &str, size: &
     Ok(std::fs::remove_dir_all(directory)?)
 }
 
-/// Fails if we cannot install packages. Otherwise returns whether we are root.
-fn may_install(workspace: &Workspace) -> anyhow::Result<bool> {
+/// Fails unless we may run `command` as root.
+fn ask(workspace: &Workspace, command: String) -> anyhow::Result<()> {
     if workspace.which("apt-get").is_none() {
         bail!("apt-get is not available");
     }
-    let is_root = output_of(workspace.command("id").arg("-u")).as_deref() == Some("0");
-    if !is_root && output_of(workspace.command("sudo").args(["-n", "true"])).is_none() {
-        bail!("installing packages needs root, and sudo asks for a password");
+    if workspace.may_install {
+        return Ok(());
     }
-    Ok(is_root)
+    if io::stdin().is_terminal() {
+        eprint!("    Run `{command}` as root? [y/N] ");
+        let mut answer = String::new();
+        io::stdin().read_line(&mut answer)?;
+        if ["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
+            return Ok(());
+        }
+    }
+    Err(Declined(command).into())
 }
 
 /// A non-interactive apt-get that waits for other installations to finish.
-fn apt_get(workspace: &Workspace, is_root: bool) -> Command {
+fn apt_get(workspace: &Workspace) -> Command {
+    let is_root = rustix::process::geteuid().is_root();
     let mut command = workspace.command(if is_root { "env" } else { "sudo" });
     if !is_root {
-        command.args(["-n", "env"]);
+        // Without a terminal, nobody can type a password.
+        command.args((!io::stdin().is_terminal()).then_some("-n")).arg("env");
     }
     command.args(["DEBIAN_FRONTEND=noninteractive", "apt-get", "-o", "DPkg::Lock::Timeout=400", "-qq"]);
     command

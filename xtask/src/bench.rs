@@ -1,7 +1,7 @@
 //! `cargo xtask bench`: compares wordraft with other programs. The benchmarks are a separate workspace, built on demand.
 
 use crate::packages::Wheel;
-use crate::test_tools::{self, Chromium};
+use crate::test_tools;
 use crate::workspace::{Workspace, check};
 use crate::{apt, page};
 use anyhow::{Context, bail};
@@ -63,9 +63,9 @@ fn servers(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
 
 /// A cluster of tabs, with the page as it is released.
 fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    let Chromium { browser, driver } = test_tools::chromium(workspace)?;
+    let chromium = test_tools::chromium(workspace)?;
     let mut command = clusters(workspace)?;
-    check(command.arg("tabs").args(options).env("CHROMIUM", browser).env("CHROMEDRIVER", driver))
+    check(command.arg("tabs").args(options).envs(chromium.variables()))
 }
 
 fn words(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
@@ -76,7 +76,11 @@ fn words(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
 /// The harness only starts other programs, so a profile that builds quickly is enough.
 fn corpus(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let mut command = with_wordraft(workspace, &["--profile", "clients", "--package", "corpus"])?;
-    check(command.args(options).env("BENCH_TARGET", workspace.target()))
+    check(command.args(options).env("BENCH_TARGET", workspace.target()))?;
+    // The peers are installed now, which this test needs.
+    let mut test = cargo(workspace, "test");
+    test.args(["--profile", "clients", "--package", "corpus", "--test", "same_answers", "--", "--ignored"]);
+    check(test.env("WORDRAFT", program(workspace)?).env("BENCH_TARGET", workspace.target()))
 }
 
 /// Returns the command that downloads corpora, and their folder.
@@ -116,7 +120,7 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         [name, rounds] if name == "--rounds" => rounds,
         _ => bail!("the only option is --rounds N"),
     };
-    let Chromium { browser, driver } = test_tools::chromium(workspace)?;
+    let chromium = test_tools::chromium(workspace)?;
     let mut made = Vec::new();
     for corpus in TASK_CORPORA {
         let (mut words, directory) = texts(workspace)?;
@@ -125,9 +129,10 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     }
     let mut test =
         page::cargo_with_page(workspace, &["test", "--release", "--locked", "--package", "wordraft"])?;
-    test.args(["--test", "browser", "--", "--nocapture", "counter::"]).env("ROUNDS", rounds);
+    test.args(["--test", "browser", "--", "--include-ignored", "--nocapture", "counter::"])
+        .env("ROUNDS", rounds);
     test.env("TEXTS", std::env::join_paths(made)?);
-    check(test.env("CHROMIUM", browser).env("CHROMEDRIVER", driver))
+    check(test.envs(chromium.variables()))
 }
 
 fn storage(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {

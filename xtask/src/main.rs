@@ -1,10 +1,13 @@
-//! Development tasks. `cargo xtask run` sets up and starts everything; `cargo xtask test` is all that CI runs.
+//! Development tasks. `cargo xtask run` sets up and starts everything; `cargo xtask test` tests it.
 
 mod api_clients;
 mod apt;
+mod background;
 mod bench;
+mod compatibility;
 mod compilers;
 mod dist;
+mod example;
 mod fuzz;
 mod packages;
 mod page;
@@ -13,24 +16,34 @@ mod run;
 mod test;
 mod test_tools;
 mod tools;
+mod trunk;
 mod workspace;
 
 use std::process::ExitCode;
+use test::Selection;
+use wasm_build::Site;
 use workspace::Workspace;
 
 const USAGE: &str = "\
-Usage: cargo xtask COMMAND
+Usage: cargo xtask COMMAND [--yes]
 
-  run [--nodes N] [--port P]   set up what is missing, build, start a relay with nodes, count a sample, print the link
-  test                         everything that CI runs
-  ci                           the same as test
-  check                        static checks only: format, linters, documentation, dependencies
-  test-packages                only build the packages, and test them in empty folders
-  tools                        only install the Wasm target and the pinned tools
-  page                         only build the page into dist/
+Outside CI, commands ask before they install a system package. --yes allows it in advance.
+
+  run [--nodes N] [--port P]   build, start a relay with nodes, count the example, print the link
+  test                         the first tier: format, clippy, units, real processes, the main paths in Chromium
+  test --changed [COMMIT]      only what the changes since COMMIT can affect (default: uncommitted changes)
+  test SUITE...                only these slow suites; docs/testing.md lists them
+  test --all                   the first tier and all slow suites
+  test --recent --elapsed S    for CI, S seconds after its start: the slow suites that fit, most recently changed first
+  check                        static checks only: format, linters, compatibility, documentation, dependencies
+  clippy                       only clippy, for the native code and the page
+  tools                        only install the Wasm target, trunk and wasm-bindgen
+  page [--dev [--lab]]         only build the released page into dist/, or the unoptimised one, without or with its lab
+  screenshots                  take the README's pictures again
   sim [ARGS]                   run a release build of the simulator (for example: sim --seeds 1000)
   upgrade-test [--rounds N]    test a rolling upgrade from the latest release, under load
-  store COMMIT                 save small stores written by a release, for the compatibility test
+  store COMMIT                 save small samples that a release's own code writes, for the compatibility tests
+  record COMMIT                list the commands, routes and functions of the release that is checked out
   fuzz [TARGET] [--seconds N]  fuzz the decoders and the counter, ten minutes per target
   compilers                    check that builds from two compilers count alike
   bench raft [--rounds N]      the consensus core compared with raft-rs
@@ -59,8 +72,9 @@ Usage: cargo xtask COMMAND
   tag                          tag this version, with the built page in the tagged commit";
 
 fn main() -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    match dispatch(&arguments) {
+    let (yes, arguments): (Vec<_>, Vec<_>) =
+        std::env::args().skip(1).partition(|argument| argument == "--yes");
+    match dispatch(&arguments, !yes.is_empty() || workspace::is_ci()) {
         Ok(code) => code,
         Err(error) => {
             eprintln!("\nerror: {error:#}");
@@ -69,44 +83,62 @@ fn main() -> ExitCode {
     }
 }
 
-fn dispatch(arguments: &[String]) -> anyhow::Result<ExitCode> {
+fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode> {
     let Some((command, rest)) = arguments.split_first() else {
         eprintln!("{USAGE}");
         return Ok(ExitCode::from(2));
     };
-    let workspace = Workspace::find()?;
+    let workspace = Workspace::find(may_install)?;
     match command.as_str() {
         "run" => match run::Options::parse(rest) {
             Ok(options) => run::run(&workspace, &options)?,
             Err(message) => return Ok(usage_error(&message)),
         },
-        "test" | "ci" => return test::test(&workspace),
-        "check" => return test::static_checks_only(&workspace),
-        "test-packages" => return test::packages_only(&workspace),
-        test::background::CHECKS => return test::checks_in_background(&workspace),
-        test::background::WASM_AND_SIMULATOR => return test::wasm_and_simulator_in_background(&workspace),
-        "packages" => packages::build(&workspace)?,
-        "tools" => {
-            page::ensure_target(&workspace)?;
-            tools::ensure(&workspace)?;
-        }
-        "page" => {
-            page::build(&workspace)?;
-        }
+        "test" => match Selection::parse(rest) {
+            Ok(selection) => return Ok(test::test(&workspace, &selection)),
+            Err(message) => return Ok(usage_error(&message)),
+        },
+        "page" => match rest {
+            [] => drop(page::build(&workspace)?),
+            [dev] if dev == "--dev" => page::build_dev(&workspace, &[Site::Application])?,
+            [dev, lab] if dev == "--dev" && lab == "--lab" => page::build_dev(&workspace, &Site::ALL)?,
+            _ => return Ok(usage_error(&format!("page does not take \"{}\"", rest.join(" ")))),
+        },
         "sim" => workspace.cargo_run_release("simulator", "simulator", rest)?,
         "fuzz" => match fuzz::Options::parse(rest) {
             Ok(options) => fuzz::fuzz(&workspace, &options)?,
             Err(message) => return Ok(usage_error(&message)),
         },
         "store" => released::keep_store(&workspace, rest)?,
+        "record" => released::record(&workspace, rest)?,
         "upgrade-test" => released::upgrade_test(&workspace, rest)?,
-        "compilers" => compilers::compare(&workspace)?,
         "bench" if bench::bench(&workspace, rest)? => {}
-        "install" => dist::install(&workspace, rest)?,
-        "dist" => dist::dist(&workspace)?,
-        "tag" => dist::tag(&workspace)?,
-        "help" | "--help" | "-h" => println!("{USAGE}"),
         "bench" => return Ok(usage_error("unknown benchmark")),
+        "install" => dist::install(&workspace, rest)?,
+        "help" | "--help" | "-h" => println!("{USAGE}"),
+        _ if rest.is_empty() => return without_arguments(&workspace, command),
+        _ => return Ok(usage_error(&format!("unknown command or option in \"{}\"", arguments.join(" ")))),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn without_arguments(workspace: &Workspace, command: &str) -> anyhow::Result<ExitCode> {
+    match command {
+        "check" => return Ok(test::test(workspace, &Selection::Static)),
+        // Released names, which scripts may still use.
+        "ci" => return Ok(test::test(workspace, &Selection::All)),
+        "test-packages" => return dispatch(&["test", "packages"].map(str::to_owned), workspace.may_install),
+        "clippy" => test::lints::clippy(workspace)?,
+        "tools" => {
+            page::ensure_target(workspace)?;
+            tools::ensure(workspace)?;
+        }
+        "trunk-hook" => trunk::hook(workspace)?,
+        "screenshots" => test::screenshots(workspace)?,
+        "packages" => packages::build(workspace)?,
+        "compilers" => compilers::compare(workspace)?,
+        "dist" => dist::dist(workspace)?,
+        "tag" => dist::tag(workspace)?,
         unknown => return Ok(usage_error(&format!("unknown command \"{unknown}\""))),
     }
     Ok(ExitCode::SUCCESS)

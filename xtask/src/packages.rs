@@ -46,11 +46,9 @@ impl Wheel {
         let mut maturin = workspace.command(workspace.tools().join("maturin/bin/maturin"));
         maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip"]);
         if let Wheel::ForTests = self {
-            maturin.args(["--profile", "dev"]);
-            // Optimising these would more than double the build time.
-            for name in ["node", "raft", "search", "texts"] {
-                maturin.arg("--config").arg(format!("profile.dev.package.wordraft-{name}.opt-level=0"));
-            }
+            maturin.args(["--profile", "test"]);
+            // Optimising the node would double the build time.
+            maturin.args(["--config", "profile.test.package.wordraft-node.opt-level=0"]);
         }
         check(maturin.arg("--out").arg(self.folder(workspace)))?;
         step.done();

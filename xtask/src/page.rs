@@ -1,14 +1,18 @@
 //! Builds the page (Wasm modules and assets) into `dist/`, and installs the Wasm target if it is missing.
 
 use crate::apt;
-use crate::workspace::{NATIVE, Step, Workspace, check, note};
-use anyhow::{Context, bail};
-use std::collections::BTreeSet;
+use crate::workspace::{NOT_INCREMENTAL, Step, Workspace, check, note};
+use anyhow::Context;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
-use wasm_build::{DEBIAN_PACKAGES, PAGE_VARIABLE, RELEASE_PROFILE, WASM_TARGET, WasmTarget, build_modules};
+use wasm_build::{
+    DEBIAN_PACKAGES, PAGE_VARIABLE, RELEASE_PROFILE, RELEASE_TOOL, Site, WASM_TARGET, WasmTarget,
+};
+
+/// The profile of the page that `run`, the first tier of tests and trunk share.
+const DEV_PROFILE: &str = "dev";
 
 /// Finds a toolchain that compiles to Wasm, or installs one.
 pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
@@ -37,79 +41,67 @@ pub fn cargo_with_page(workspace: &Workspace, arguments: &[&str]) -> anyhow::Res
 
 /// Builds the page as it is released.
 pub fn build(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
-    build_with_profile(workspace, RELEASE_PROFILE)
+    build_sites(workspace, RELEASE_PROFILE, &Site::ALL)
 }
 
-pub fn build_with_profile(workspace: &Workspace, profile: &str) -> anyhow::Result<WasmTarget> {
+/// Builds the page without optimisation.
+pub fn build_dev(workspace: &Workspace, sites: &[Site]) -> anyhow::Result<()> {
+    build_sites(workspace, DEV_PROFILE, sites).map(drop)
+}
+
+/// Whether the unoptimised application has been built with its file worker. A preview would then be no sooner.
+pub fn has_file_worker(workspace: &Workspace) -> bool {
+    assembled(workspace, DEV_PROFILE).join("files_loader.js").is_file()
+}
+
+fn assembled(workspace: &Workspace, profile: &str) -> PathBuf {
+    workspace.target().join(format!("{profile}-files"))
+}
+
+fn build_sites(workspace: &Workspace, profile: &str, sites: &[Site]) -> anyhow::Result<WasmTarget> {
     let target = ensure_target(workspace)?;
-    fetch(workspace, &target)?;
-    let step = Step::begin("Page", "compiling the application and its workers to Wasm, into dist/");
-    let builder = std::thread::scope(|scope| {
-        // In parallel, because the last steps of the page's build leave processors idle.
-        let features = if profile == RELEASE_PROFILE { "--features=page/release" } else { "--features=" };
-        let builder =
-            scope.spawn(move || check(workspace.cargo(&["build", "--bin", "page", features]).args(NATIVE)));
-        for arguments in build_modules(profile) {
-            check(workspace.wasm_cargo(&target, &arguments).arg("--offline"))?;
-        }
-        builder.join().expect("it does not panic")
-    });
-    builder.context("the page's code could not be built")?;
-    let (modules, tool) =
-        (workspace.target().join(WASM_TARGET).join(profile), workspace.target().join("debug/page"));
-    let name = format!("{profile}-files");
-    let built = workspace.target().join(&name);
-    // The tool writes index.html last, so an interrupted run does not count.
-    let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
-    let mut inputs = sources.iter().chain([&modules, &tool]);
-    if inputs.any(|input| modified(input) >= modified(&built.join("index.html"))) {
-        check(workspace.command(&tool).arg(&modules).arg(workspace.emptied(&name)?))
-            .context("the page's files could not be assembled")?;
+    let mut tool = workspace.native(&["build", "--quiet", "--bin", "page"]);
+    check(tool.args(RELEASE_TOOL.iter().filter(|_| profile == RELEASE_PROFILE)).envs(NOT_INCREMENTAL))?;
+    let (built, dist) = (assembled(workspace, profile), workspace.root().join("dist"));
+    for site in sites {
+        let step = Step::begin("Page", &format!("compiling the {} to Wasm, into dist/", site.name()));
+        check(workspace.wasm_cargo(&target, &site.build_modules(profile)).envs(NOT_INCREMENTAL))
+            .context("the page's code could not be built")?;
+        assemble(workspace, profile, *site, &built).context("the page's files could not be assembled")?;
+        mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
+        step.done();
     }
-    let dist = workspace.root().join("dist");
-    mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
-    step.done();
     Ok(target)
+}
+
+/// Turns the compiled modules of a site into its files under `built`, unless those are up to date.
+fn assemble(workspace: &Workspace, profile: &str, site: Site, built: &Path) -> anyhow::Result<()> {
+    let modules =
+        workspace.target().join(WASM_TARGET).join(if profile == DEV_PROFILE { "debug" } else { profile });
+    let tool = workspace.target().join("debug/page");
+    let folder = if site == Site::Lab { built.join("lab") } else { built.to_owned() };
+    let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
+    let compiled = site.modules(profile).into_iter().map(|name| modules.join(name).with_extension("wasm"));
+    let mut inputs = compiled.chain(sources).chain([tool.clone()]);
+    if inputs.all(|input| modified(&input) < modified(&folder.join("index.html"))) {
+        return Ok(());
+    }
+    // The application's folder contains the lab's, which stays.
+    for file in files_in(&folder) {
+        std::fs::remove_file(file)?;
+    }
+    check(workspace.command(tool).arg(site.name()).arg(modules).arg(built))
+}
+
+fn files_in(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.map(|entry| entry.path()).filter(|path| path.is_file())
 }
 
 /// The time of the last change to a file, or to the files directly in a folder.
 fn modified(path: &Path) -> Option<SystemTime> {
-    let entries = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
-    // Cargo rewrites its dependency files on every run.
-    let entries = entries.filter(|file| file.extension().is_some_and(|extension| extension != "d"));
-    let files = entries.chain([path.to_owned()]).filter(|file| file.is_file());
+    let files = files_in(path).chain(path.is_file().then(|| path.to_owned()));
     files.filter_map(|file| file.metadata().ok()?.modified().ok()).max()
-}
-
-/// Checks that trunk, which serves the page during development, produces the same file names as [`build`].
-pub fn compare_with_trunk(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
-    let mut trunk = workspace.command("trunk");
-    target.prepare(&mut trunk);
-    let built = workspace.emptied("trunk-files")?;
-    // Trunk takes NO_COLOR=1, as many set it, for a wrong value of its option.
-    trunk.env_remove("NO_COLOR").args(["build", "--release", "--offline=true", "--locked=true", "--dist"]);
-    check(trunk.arg(&built))?;
-    let (theirs, mut ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
-    // Trunk neither compresses files nor splits the application, and the lab has its own index.html.
-    ours.retain(|name| !name.ends_with(".br") && !name.starts_with("app-") && name != "lab");
-    if theirs != ours {
-        bail!("trunk and `cargo xtask page` produce different files\n  trunk: {theirs:?}\n  page:  {ours:?}");
-    }
-    Ok(())
-}
-
-/// The file names in a folder, without their content hashes.
-fn names_in(directory: &Path) -> io::Result<BTreeSet<String>> {
-    let name = |entry: io::Result<std::fs::DirEntry>| {
-        let name = entry?.file_name().to_string_lossy().into_owned();
-        Ok(match name.split_once('-') {
-            Some((stem, rest)) => {
-                format!("{stem}{}", rest.trim_start_matches(|it: char| it.is_ascii_hexdigit()))
-            }
-            None => name,
-        })
-    };
-    std::fs::read_dir(directory)?.map(name).collect()
 }
 
 /// Makes `to` a copy of `from`. Unchanged files keep their timestamps, so that a server that embeds them is not recompiled.
@@ -124,27 +116,16 @@ fn mirror(from: &Path, to: &Path) -> io::Result<()> {
             }
         }
     }
-    for entry in std::fs::read_dir(from)? {
-        let entry = entry?;
+    // A browser that finds index.html must find its files too.
+    let mut entries = std::fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()?;
+    entries.sort_by_key(|entry| entry.file_name() == "index.html");
+    for entry in entries {
         let (source, target) = (entry.path(), to.join(entry.file_name()));
         if source.is_dir() {
             mirror(&source, &target)?;
         } else if std::fs::read(&source)? != std::fs::read(&target).unwrap_or_default() {
             std::fs::copy(&source, &target)?;
         }
-    }
-    Ok(())
-}
-
-/// Downloads all dependencies, so that later steps work offline.
-fn fetch(workspace: &Workspace, target: &WasmTarget) -> anyhow::Result<()> {
-    let native = workspace.cargo(&["fetch", "--locked"]);
-    // When it is built from source, the standard library has its own dependencies.
-    let wasm = workspace.wasm_cargo(target, &["fetch", "--locked", "--target", WASM_TARGET]);
-    for mut command in [native, wasm] {
-        check(&mut command).context(
-            "the dependencies could not be fetched. Is crates.io (or your mirror) reachable, and is Cargo.lock current?",
-        )?;
     }
     Ok(())
 }
@@ -163,7 +144,7 @@ mod tests {
             assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
             String::from_utf8_lossy(&output.stdout).contains("mutations")
         };
-        assert_eq!(build_modules(RELEASE_PROFILE).map(has_mutations), [false, true]);
+        assert_eq!(Site::ALL.map(|site| has_mutations(site.build_modules(RELEASE_PROFILE))), [false, true]);
     }
 
     #[test]

@@ -1,13 +1,14 @@
 //! Builds earlier releases from the Git history, to test upgrades and old stores.
 
-use crate::test_tools;
 use crate::workspace::{Step, Workspace, check, note};
+use crate::{compatibility, test_tools};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Stdio;
 
 /// The latest commit that counts as released.
-const LATEST: &str = "603609b";
+const LATEST: &str = "4b76708";
+const DRIVER_TEST: &str = "relay/raft-driver/tests/stores.rs";
 
 /// Repeatedly upgrades a cluster from the latest release to the working tree.
 pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
@@ -26,12 +27,12 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         .args(["--", "--include-ignored", "--nocapture", "upgrade::", "is_upgraded_to_three"])
         .env("RELEASED", released)
         .env("ROUNDS", rounds);
-    check(command.env("CHROMIUM", chromium.browser).env("CHROMEDRIVER", chromium.driver))?;
+    check(command.envs(chromium.variables()))?;
     step.done();
     Ok(())
 }
 
-/// Saves small stores written by a release, as fixtures for the compatibility test.
+/// Has a release's own code write samples of its formats, as fixtures for the compatibility tests.
 pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
     let [commit] = arguments else { bail!("store takes the commit of a release") };
     let released = program(workspace, commit)?;
@@ -40,21 +41,41 @@ pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result
         Step::begin("Stores", "texts, counts and keys, as servers and a tab of this release store them");
     for (kind, test) in [("servers", "servers"), ("tabs", "browser")] {
         let store = workspace.root().join(format!("relay/wordraft/tests/stores/{kind}/{commit}.tar.xz"));
-        let mut command = workspace.cargo(&["test", "--locked", "--package", "wordraft", "--test", test]);
-        command
-            .args(["--", "--ignored", "stores::a_store_is_made"])
-            .env("RELEASED", &released)
-            .env("STORE", &store);
-        check(command.env("CHROMIUM", &chromium.browser).env("CHROMEDRIVER", &chromium.driver))?;
+        let mut command = workspace.native(&["test", "--test", test]);
+        command.args(["--", "--ignored", "a_store_is_made"]).env("RELEASED", &released).env("STORE", &store);
+        check(command.envs(chromium.variables()))?;
         note(&store.display().to_string());
+    }
+    // These two samples are written by libraries, so their tests run in the release's own tree.
+    let source = source(workspace, commit);
+    std::fs::copy(workspace.root().join(DRIVER_TEST), source.join(DRIVER_TEST))?;
+    for (package, test, variable, sample) in [
+        ("simulator", "released", "RELEASE", format!("proofs/simulator/released/{commit}.txt")),
+        ("wordraft-raft-driver", "stores", "STORE", format!("relay/raft-driver/tests/stores/{commit}.log")),
+    ] {
+        let mut cargo =
+            workspace.cargo(&["test", "--locked", "--package", package, "--test", test, "--", "--ignored"]);
+        cargo.env_remove("CARGO_TARGET_DIR").env(variable, workspace.root().join(&sample));
+        check(cargo.current_dir(&source))?;
+        note(&sample);
     }
     step.done();
     Ok(())
 }
 
+/// Records what the release that is checked out offers to programs.
+pub fn record(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
+    let [commit] = arguments else { bail!("record takes the commit of the release that is checked out") };
+    compatibility::record(workspace, commit)
+}
+
+fn source(workspace: &Workspace, commit: &str) -> PathBuf {
+    workspace.target().join("released").join(commit)
+}
+
 /// Builds the program and page of `commit`, unless they are cached.
 fn program(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
-    let source = workspace.target().join("released").join(commit);
+    let source = source(workspace, commit);
     let program = source.join("target/release/wordraft");
     if program.is_file() {
         return Ok(program);

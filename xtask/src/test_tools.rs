@@ -1,28 +1,9 @@
 //! Finds or installs the external programs that tests need. Each function returns quickly if its tool is present.
 
 use crate::apt;
-use crate::workspace::{Step, Workspace, check, note, output_of};
+use crate::workspace::{Workspace, check, note, output_of};
 use anyhow::Context;
 use std::path::{Path, PathBuf};
-
-/// Installs all tools in advance. Errors are ignored here: the step that needs a tool tries again, and reports them.
-pub fn prefetch(workspace: &Workspace) {
-    for install in [
-        network_tools,
-        promtool,
-        faketime,
-        schemathesis,
-        axe,
-        maturin,
-        python_tools,
-        javascript_tools,
-        firefox,
-    ] {
-        let _ = install(workspace);
-    }
-    let _ = crate::api_clients::install(workspace);
-    let _ = chromium(workspace);
-}
 
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
@@ -31,21 +12,22 @@ pub struct Chromium {
     pub driver: PathBuf,
 }
 
+impl Chromium {
+    /// The variables by which the tests find the two programs.
+    pub fn variables(&self) -> [(&'static str, &Path); 2] {
+        [("CHROMIUM", &self.browser), ("CHROMEDRIVER", &self.driver)]
+    }
+}
+
 /// Finds Chromium and chromedriver, or installs them from the distribution.
 pub fn chromium(workspace: &Workspace) -> anyhow::Result<Chromium> {
     if let Some(found) = find_chromium(workspace) {
         return Ok(found);
     }
-    let step = Step::begin("Chromium", "installing the browser and its driver");
-    apt::install(workspace, &["chromium", "chromium-driver"], "a few hundred megabytes").context(
-        "Chromium and chromedriver are missing and could not be installed.\n  \
-         On Debian: sudo apt-get install chromium chromium-driver\n  \
-         Elsewhere: put `chromium` (or google-chrome) and a `chromedriver` of the same version on PATH",
-    )?;
-    let found = find_chromium(workspace)
-        .context("the packages are installed, but there is no chromium or chromedriver on PATH")?;
-    step.done();
-    Ok(found)
+    apt::install(workspace, &["chromium", "chromium-driver"], "a few hundred megabytes")
+        .context("`chromium` (or google-chrome) and a `chromedriver` of the same version are not on PATH")?;
+    find_chromium(workspace)
+        .context("the packages are installed, but there is no chromium or chromedriver on PATH")
 }
 
 fn find_chromium(workspace: &Workspace) -> Option<Chromium> {
@@ -57,14 +39,15 @@ fn find_chromium(workspace: &Workspace) -> Option<Chromium> {
 pub fn firefox(workspace: &Workspace) -> anyhow::Result<()> {
     if ["firefox", "firefox-esr"].iter().all(|name| workspace.which(name).is_none()) {
         apt::install(workspace, &["firefox-esr"], "a hundred megabytes")
-            .context("Firefox is missing and could not be installed: put `firefox` on PATH")?;
+            .context("`firefox` is not on PATH")?;
     }
     crate::tools::GECKODRIVER.ensure(workspace)
 }
 
-/// Installs axe-core, the accessibility checker, where the tests expect it: in `target/tools/axe`.
-pub fn axe(workspace: &Workspace) -> anyhow::Result<()> {
-    from_npm(workspace, "axe", &["axe-core@4.14.1"])
+/// Installs axe-core, the accessibility checker, and returns the path of its script.
+pub fn axe(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    from_npm(workspace, "axe", &["axe-core@4.14.1"])?;
+    Ok(workspace.tools().join("axe/node_modules/axe-core/axe.min.js"))
 }
 
 pub fn javascript_tools(workspace: &Workspace) -> anyhow::Result<()> {
@@ -79,7 +62,7 @@ pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
     if workspace.which("npm").is_some() {
         return Ok(());
     }
-    apt::install(workspace, &["npm"], "a few hundred megabytes").context("npm is missing: put it on PATH")
+    apt::install(workspace, &["npm"], "a few hundred megabytes").context("`npm` is not on PATH")
 }
 
 /// Installs packages into `target/tools/NAME/node_modules`.

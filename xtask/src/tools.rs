@@ -5,6 +5,7 @@
 use crate::workspace::{Step, Workspace, check, note, output_of};
 use anyhow::{Context, bail};
 use std::path::Path;
+use std::process::Command;
 
 const TRUNK: Tool = Tool {
     package: "trunk",
@@ -77,7 +78,8 @@ pub fn wasm_bindgen(workspace: &Workspace) -> anyhow::Result<()> {
 impl Tool<'_> {
     /// Installs the tool, unless this exact version is present.
     pub fn ensure(&self, workspace: &Workspace) -> anyhow::Result<()> {
-        let is_present = || self.programs.iter().all(|program| has_version(workspace, program, self.version));
+        let is_present =
+            || self.programs.iter().all(|program| has_version(&mut workspace.command(program), self.version));
         if is_present() {
             return Ok(());
         }
@@ -96,8 +98,8 @@ impl Tool<'_> {
     }
 }
 
-fn has_version(workspace: &Workspace, program: &str, version: &str) -> bool {
-    output_of(workspace.command(program).arg("--version"))
+pub fn has_version(program: &mut Command, version: &str) -> bool {
+    output_of(program.arg("--version"))
         .is_some_and(|printed| printed.split_whitespace().nth(1) == Some(version))
 }
 
@@ -152,7 +154,7 @@ fn compile(workspace: &Workspace, tool: &Tool) -> anyhow::Result<()> {
 }
 
 /// The version in Cargo.lock, so that a tool always matches its library.
-fn locked_version(root: &Path, package: &str) -> anyhow::Result<String> {
+pub fn locked_version(root: &Path, package: &str) -> anyhow::Result<String> {
     let path = root.join("Cargo.lock");
     let lock = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
     version_in_lock(&lock, package).with_context(|| format!("Cargo.lock does not contain {package}"))

@@ -7,15 +7,24 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// Selects all native packages. Commands share this selection, because another would change features and rebuild dependencies.
-pub const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-*"];
+const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-*"];
+
+/// Incremental caches make a first build a fifth slower, and take gigabytes. Only our own crates have them.
+pub const NOT_INCREMENTAL: [(&str, &str); 1] = [("CARGO_INCREMENTAL", "0")];
 
 pub struct Workspace {
     root: PathBuf,
     target: PathBuf,
+    /// Whether system packages may be installed without asking.
+    pub may_install: bool,
+}
+
+pub fn is_ci() -> bool {
+    std::env::var_os("CI").is_some_and(|value| !["", "0", "false"].map(OsString::from).contains(&value))
 }
 
 impl Workspace {
-    pub fn find() -> anyhow::Result<Workspace> {
+    pub fn find(may_install: bool) -> anyhow::Result<Workspace> {
         let here = std::env::current_dir().context("cannot read the current directory")?;
         let root = here
             .ancestors()
@@ -26,7 +35,7 @@ impl Workspace {
             Some(directory) => here.join(directory),
             None => root.join("target"),
         };
-        Ok(Workspace { root, target })
+        Ok(Workspace { root, target, may_install })
     }
 
     pub fn root(&self) -> &Path {
@@ -60,9 +69,8 @@ impl Workspace {
     pub fn command(&self, program: impl Into<OsString>) -> Command {
         let mut command = Command::new(program.into());
         command.current_dir(&self.root).env("PATH", self.search_path());
-        if std::env::var_os("CI").is_some() {
-            // Incremental caches and debug information take time and gigabytes, and CI builds only once.
-            command.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "false");
+        if is_ci() {
+            command.envs(NOT_INCREMENTAL);
         }
         for (name, _) in std::env::vars_os() {
             let private = name.to_str().is_some_and(|name| {
@@ -81,6 +89,18 @@ impl Workspace {
         let mut command = self.command(wasm_build::current_cargo());
         command.args(arguments);
         command
+    }
+
+    /// Cargo with all native packages selected. Further arguments choose the targets.
+    pub fn native(&self, arguments: &[&str]) -> Command {
+        let mut command = self.cargo(arguments);
+        command.args(NATIVE);
+        command
+    }
+
+    /// The program, as the latest build or test left it.
+    pub fn program(&self) -> PathBuf {
+        self.target.join("debug/wordraft")
     }
 
     pub fn wasm_cargo(&self, target: &wasm_build::WasmTarget, arguments: &[&str]) -> Command {
@@ -121,15 +141,33 @@ pub fn check(command: &mut Command) -> anyhow::Result<()> {
 
 /// Returns a command's standard output, or `None` if it fails.
 pub fn output_of(command: &mut Command) -> Option<String> {
-    let output = command.stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
-    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
+    printed_by(command.stderr(Stdio::null())).ok()
+}
+
+/// Returns a command's standard output, or an error with its messages.
+pub fn printed_by(command: &mut Command) -> anyhow::Result<String> {
+    let output =
+        command.stdin(Stdio::null()).output().with_context(|| format!("cannot start {}", shown(command)))?;
+    if !output.status.success() {
+        bail!(
+            "{} ended with {}\n{}",
+            shown(command),
+            output.status,
+            String::from_utf8_lossy(&output.stderr).trim()
+        );
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 /// Formats a command for display.
 pub fn shown(command: &Command) -> String {
     let program = Path::new(command.get_program()).file_name().unwrap_or(command.get_program());
     let words = std::iter::once(program).chain(command.get_args());
-    words.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")
+    let quoted = |word: &std::ffi::OsStr| match word.to_string_lossy() {
+        word if word.contains([' ', '*']) => format!("'{word}'"),
+        word => word.into_owned(),
+    };
+    words.map(quoted).collect::<Vec<_>>().join(" ")
 }
 
 /// A step of a task. Prints a heading when it begins, and its duration when it is done.
@@ -158,10 +196,8 @@ pub fn note(text: &str) {
 }
 
 pub fn seconds(duration: Duration) -> String {
-    let seconds = duration.as_secs_f64();
-    if seconds < 60.0 {
-        format!("{seconds:.1} s")
-    } else {
-        format!("{} min {:02.0} s", seconds as u64 / 60, seconds % 60.0)
+    match duration.as_secs() {
+        0..60 => format!("{:.1} s", duration.as_secs_f64()),
+        seconds => format!("{} min {:02} s", seconds / 60, seconds % 60),
     }
 }

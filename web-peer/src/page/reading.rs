@@ -12,6 +12,9 @@ use web_sys::{Blob, MessageEvent, Worker};
 
 /// The script that loads the worker for files.
 const FILES_SCRIPT: &str = "/files_loader.js";
+/// A page without `readers` is the preview of `cargo xtask run`, which builds the worker next.
+const NOT_DOWNLOADED: &str =
+    if cfg!(feature = "readers") { "the download failed" } else { "it is still being built" };
 
 const SLICE_BYTES: usize = 1 << 20;
 
@@ -161,6 +164,7 @@ fn not_loaded(name: &str, why: &str) -> RefusedFile {
     // Browsers load workers only from the page's own origin.
     match super::relays::moved_to() {
         Some(relay) => refused(name, message, &format!("open {relay}, and add the file there")),
+        None if !cfg!(feature = "readers") => refused(name, message, "add the file again in a minute"),
         None => refused(name, message, "check that the relay is reachable, and add the file again"),
     }
 }
@@ -190,7 +194,7 @@ impl Files {
         });
         let on_error = Closure::new(move |event: JsValue| {
             // Only an exception has a message.
-            let why = message_of(&event).unwrap_or_else(|| "the download failed".to_owned());
+            let why = message_of(&event).unwrap_or_else(|| NOT_DOWNLOADED.to_owned());
             let _gone = broken.unbounded_send(Err(why));
         });
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));

@@ -12,23 +12,15 @@ use index::Entry;
 use std::path::Path;
 use wasm_bindgen_cli_support::Bindgen;
 
-/// Writes the page into `out`, and the lab into its folder `lab`. Reads the compiled modules from `modules`, and everything else
-/// from the current directory.
-pub fn build(modules: &Path, out: &Path) -> anyhow::Result<()> {
-    let page = Site { modules, sources: Path::new(""), out, base: "/", split_suffix: "_split" };
-    let lab = Site {
-        modules,
-        sources: Path::new("web-peer/lab"),
-        out: &out.join("lab"),
-        base: "/lab/",
-        split_suffix: "",
-    };
-    let index = std::thread::scope(|scope| {
-        let lab = scope.spawn(|| anyhow::Ok(std::fs::write(lab.out.join("index.html"), lab.build()?)?));
-        let index = page.build();
-        lab.join().expect("it does not panic").and(index)
-    })?;
-    Ok(std::fs::write(out.join("index.html"), index)?)
+/// Writes the application into `out`. Reads the compiled modules from `modules`, and everything else from the current directory.
+pub fn application(modules: &Path, out: &Path, without: Option<&str>) -> anyhow::Result<()> {
+    Site { modules, sources: Path::new(""), out, base: "/", without, split_suffix: "_split" }.build()
+}
+
+/// Like [`application`], but writes the lab into the folder `lab` of `out`.
+pub fn lab(modules: &Path, out: &Path) -> anyhow::Result<()> {
+    let (sources, out) = (Path::new("web-peer/lab"), &out.join("lab"));
+    Site { modules, sources, out, base: "/lab/", without: None, split_suffix: "" }.build()
 }
 
 /// An `index.html`, and where its files go.
@@ -38,14 +30,16 @@ struct Site<'a> {
     out: &'a Path,
     /// The URL of `out`.
     base: &'a str,
+    /// A worker that is not compiled yet.
+    without: Option<&'a str>,
     /// A release splits the module that has the application's name with this suffix.
     #[cfg_attr(not(feature = "release"), expect(dead_code))]
     split_suffix: &'a str,
 }
 
 impl Site<'_> {
-    /// Writes the files that `index.html` needs, and returns its final text.
-    fn build(&self) -> anyhow::Result<String> {
+    /// Writes `index.html` last, so that it marks a complete folder.
+    fn build(&self) -> anyhow::Result<()> {
         std::fs::create_dir_all(self.out)?;
         let index = read(&self.sources.join("index.html"))?;
         let index = String::from_utf8(index).context("index.html is not UTF-8")?;
@@ -59,7 +53,7 @@ impl Site<'_> {
         })?;
         #[cfg(feature = "release")]
         compress::add_copies(self.out)?;
-        Ok(built)
+        Ok(std::fs::write(self.out.join("index.html"), built)?)
     }
 
     /// Builds the files for one line of `index.html`, and returns the line's replacement.
@@ -78,6 +72,7 @@ impl Site<'_> {
                 Vec::new()
             }
             Entry::Application { binary } => self.application(binary)?,
+            Entry::Worker { binary } if self.without == Some(binary) => Vec::new(),
             Entry::Worker { binary } => {
                 bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| {
                     it.no_modules(true).map(drop)

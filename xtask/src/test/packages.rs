@@ -1,27 +1,28 @@
 //! Installs the built packages in empty folders, and tests them there.
 
-use super::tally::Tally;
+use super::Run;
 use crate::packages::{self, CRATES, Wheel};
-use crate::test_tools::{self, Chromium};
+use crate::test_tools;
 use crate::workspace::{Workspace, check, output_of};
 use anyhow::ensure;
 use std::path::Path;
 use std::process::Command;
 
-pub fn test(workspace: &Workspace, tally: &mut Tally, chromium: Option<&Chromium>) {
-    let why = "the wheel, its docstrings, its types and the notebook";
-    tally.check("Python package", why, || python(workspace));
-    match chromium {
-        Some(chromium) => {
-            let why = "in Node and in Chromium, and its types";
-            tally.check("npm package", why, || javascript(workspace, chromium));
-        }
-        None => tally.skip("npm package"),
-    }
+pub const TSC: [&str; 6] = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022"];
+
+pub fn test(run: &mut Run) -> anyhow::Result<()> {
+    // The packages are tested against the program.
+    run.programs()?;
+    let Run { workspace, tally, .. } = run;
+    tally.check("Packaged crates", "they must compile by themselves", || crates(workspace));
+    tally.check("Python package", "the wheel, its docstrings and the notebook", || python(workspace));
+    tally.check("npm package", "in Node and in Chromium, and its types", || javascript(workspace));
+    Ok(())
 }
 
 /// Compiles the crates from their archives, where paths to other packages no longer work.
-pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
+fn crates(workspace: &Workspace) -> anyhow::Result<()> {
+    packages::crates(workspace)?;
     let folder = workspace.emptied("package-tests/crates")?;
     let mut manifest =
         "[workspace]\nresolver = \"3\"\nmembers = [\"wordraft-*\"]\n[patch.crates-io]\n".to_owned();
@@ -58,13 +59,13 @@ fn check_licences(workspace: &Workspace, package: &Path) -> anyhow::Result<()> {
 }
 
 fn with_program(workspace: &Workspace, mut command: Command) -> Command {
-    command.env("WORDRAFT", workspace.target().join("debug/wordraft"));
+    command.env("WORDRAFT", workspace.program());
     command
 }
 
 fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let installed = workspace.emptied("package-tests/python")?;
-    test_tools::python_tools(workspace)?;
+    Wheel::ForTests.build(workspace)?;
     Wheel::ForTests.install(workspace, &installed)?;
     check_licences(
         workspace,
@@ -78,19 +79,17 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     };
     // -S hides the test tools, so that the package cannot depend on them unnoticed.
     check(tool("python").args(["-S", "-c", "import wordraft; assert wordraft.count({'a': 'sea'})"]))?;
-    check(tool("pytest").args(["--quiet", "-p", "no:cacheprovider", "bindings/python/tests"]))?;
-    let mut mypy = tool("mypy");
-    mypy.current_dir(workspace.root().join("bindings/python")).env_remove("PYTHONPATH");
-    check(mypy.arg("--cache-dir").arg(workspace.target().join("mypy")).arg("wordraft"))
+    check(tool("pytest").args(["--quiet", "-p", "no:cacheprovider", "bindings/python/tests"]))
 }
 
-fn javascript(workspace: &Workspace, chromium: &Chromium) -> anyhow::Result<()> {
-    test_tools::javascript_tools(workspace)?;
+fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
+    let chromium = test_tools::chromium(workspace)?;
     let major = output_of(workspace.command("node").args(["--print", "parseInt(process.versions.node)"]));
     ensure!(
         major.and_then(|major| major.parse().ok()) >= Some(20),
         "these tests need Node 20 or later on PATH"
     );
+    packages::npm(workspace)?;
     let folder = workspace.emptied("package-tests/javascript")?;
     let there = |program| {
         let mut command = with_program(workspace, workspace.command(program));
@@ -103,5 +102,5 @@ fn javascript(workspace: &Workspace, chromium: &Chromium) -> anyhow::Result<()> 
     check_licences(workspace, &folder.join("node_modules/wordraft"))?;
     check(there("node".into()).args(["--test", "--test-reporter=spec"]))?;
     let mut tsc = there(test_tools::javascript_tool(workspace, "tsc"));
-    check(tsc.args(["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022", "types.ts"]))
+    check(tsc.args(TSC).arg("types.ts"))
 }

@@ -1,10 +1,12 @@
 //! Counts passed, failed and skipped tests, and times each step.
 
-use crate::workspace::{Step, seconds};
+use crate::apt::Declined;
+use crate::background::Background;
+use crate::workspace::{Step, seconds, shown};
 use std::io::{BufRead as _, BufReader};
 use std::ops::AddAssign;
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// A step that runs no tests counts as one test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,58 +39,105 @@ struct Row {
 }
 
 pub struct Tally {
+    started: Instant,
     rows: Vec<Row>,
     /// The first lines of each failed test's output.
     failures: Vec<String>,
+    /// What did not run, and why.
+    remarks: Vec<String>,
 }
 
 impl Tally {
     pub fn new() -> Tally {
-        Tally { rows: Vec::new(), failures: Vec::new() }
+        Tally { started: Instant::now(), rows: Vec::new(), failures: Vec::new(), remarks: Vec::new() }
     }
 
     /// Runs a check that counts as one test. A failure is printed and recorded, but does not stop the run.
     pub fn check<T>(&mut self, title: &str, why: &str, run: impl FnOnce() -> anyhow::Result<T>) -> Option<T> {
-        match self.must(title, why, run) {
-            Ok(value) => Some(value),
-            Err(error) => {
-                eprintln!("\nFAILED: {error:#}");
-                None
-            }
+        let step = Step::begin(title, why);
+        let outcome = run();
+        match &outcome {
+            Ok(_) => self.record(title, ONE_PASSED, step.elapsed()),
+            Err(error) if error.is::<Declined>() => self.skip(title, &format!("{error:#}")),
+            Err(error) => self.fail(title, error, step.elapsed()),
         }
+        step.done();
+        outcome.ok()
     }
 
-    /// Runs a step that later steps depend on, and returns its error.
+    /// Runs a step that later steps depend on.
     pub fn must<T>(
         &mut self,
         title: &str,
         why: &str,
         run: impl FnOnce() -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
-        let step = Step::begin(title, why);
-        let outcome = run();
-        self.record(title, if outcome.is_ok() { ONE_PASSED } else { ONE_FAILED }, step);
-        outcome
+        self.check(title, why, run).ok_or_else(|| anyhow::anyhow!("the steps after \"{title}\" did not run"))
     }
 
-    /// Runs a command that prints `test result:` lines, as libtest and wasm-bindgen-test do.
-    pub fn tests(&mut self, title: &str, why: &str, command: Command) {
-        let step = Step::begin(title, why);
-        let counts = run_tests(command, &mut self.failures).unwrap_or_else(|error| {
-            eprintln!("\nFAILED: {error}");
-            ONE_FAILED
-        });
-        self.record(title, counts, step);
-    }
-
-    pub fn skip(&mut self, title: &str) {
-        eprintln!("\n==> {title}: skipped, because a prerequisite is missing");
-        self.rows.push(Row { title: title.to_owned(), counts: ONE_SKIPPED, duration: Duration::ZERO });
-    }
-
-    fn record(&mut self, title: &str, counts: Counts, step: Step) {
-        self.rows.push(Row { title: title.to_owned(), counts, duration: step.elapsed() });
+    /// Waits for a step that has run alongside others, and returns whether it succeeded.
+    pub fn background(&mut self, title: &str, running: Background) -> bool {
+        let step = Step::begin(title, "waiting for it; it has run alongside the steps above");
+        let (title, outcome) = (format!("{title}, alongside"), running.finish());
+        match &outcome {
+            Ok(duration) => self.record(&title, ONE_PASSED, *duration),
+            Err(error) => self.fail(&title, error, step.elapsed()),
+        }
         step.done();
+        outcome.is_ok()
+    }
+
+    /// Runs commands that print `test result:` lines, as libtest and wasm-bindgen-test do.
+    pub fn tests(&mut self, title: &str, why: &str, commands: impl IntoIterator<Item = Command>) {
+        let mut commands = commands.into_iter().peekable();
+        if commands.peek().is_none() {
+            return;
+        }
+        let (step, mut counts) = (Step::begin(title, why), Counts::default());
+        for command in commands {
+            let program = shown(&Command::new(command.get_program()));
+            eprintln!("    {program}");
+            let result = run_tests(command, &mut self.failures).unwrap_or_else(|error| {
+                eprintln!("\nFAILED: {error}");
+                ONE_FAILED
+            });
+            if result.failed > 0 {
+                self.failures.push(format!("FAILED: {title}: {} in {program}", result.failed));
+            }
+            counts += result;
+        }
+        self.record(title, counts, step.elapsed());
+        step.done();
+    }
+
+    pub fn skip(&mut self, title: &str, why: &str) {
+        eprintln!("    skipped: {why}");
+        self.remark(format!("Skipped \"{title}\" and what depends on it: {why}"));
+        self.record(title, ONE_SKIPPED, Duration::ZERO);
+    }
+
+    /// Records the error that has ended the run.
+    pub fn abort(&mut self, error: &anyhow::Error) {
+        self.remark(format!("error: {error:#}"));
+        if self.is_green() {
+            self.record("Start", ONE_FAILED, Duration::ZERO);
+        }
+    }
+
+    /// Adds a line below the table.
+    pub fn remark(&mut self, line: String) {
+        self.remarks.push(line);
+    }
+
+    fn fail(&mut self, title: &str, error: &anyhow::Error, duration: Duration) {
+        let message = format!("FAILED: {title}: {error:#}");
+        eprintln!("\n{message}");
+        self.failures.extend(message.lines().take(1).map(str::to_owned));
+        self.record(title, ONE_FAILED, duration);
+    }
+
+    fn record(&mut self, title: &str, counts: Counts, duration: Duration) {
+        self.rows.push(Row { title: title.to_owned(), counts, duration });
     }
 
     pub fn is_green(&self) -> bool {
@@ -109,7 +158,8 @@ impl Tally {
             let time = seconds(*duration);
             eprintln!("{title:<28}{:>8}{:>8}{:>8}  {time}", counts.passed, counts.failed, counts.skipped);
         }
-        eprintln!("in {}\n", seconds(self.rows.iter().map(|row| row.duration).sum()));
+        eprintln!("in {}\n", seconds(self.started.elapsed()));
+        self.remarks.iter().for_each(|line| eprintln!("{line}"));
         let Counts { passed, failed, skipped } = self.total();
         println!("{passed} passed, {failed} failed, {skipped} skipped");
     }
@@ -173,6 +223,19 @@ mod tests {
         let mut crash = Command::new("sh");
         crash.args(["-c", "echo 'test result: ok. 2 passed; 0 failed; 0 ignored; 0 measured'; exit 7"]);
         assert_eq!(run_tests(crash, &mut Vec::new()).unwrap(), Counts { passed: 2, failed: 1, skipped: 0 });
+    }
+
+    #[test]
+    fn a_declined_installation_is_skipped_and_a_failed_one_fails() {
+        let mut tally = Tally::new();
+        let declined = anyhow::Error::new(Declined("apt-get install a".to_owned())).context("a is missing");
+        assert_eq!(tally.check("Tools", "", || Err::<(), _>(declined)), None);
+        assert_eq!(tally.total(), ONE_SKIPPED);
+        assert!(
+            tally.remarks[0].ends_with("run `sudo apt-get install a` yourself, or add --yes to allow it")
+        );
+        tally.check("Tools", "", || Err::<(), _>(anyhow::anyhow!("no network")));
+        assert!(!tally.is_green());
     }
 
     #[test]

@@ -15,9 +15,12 @@ pub const PAGE_VARIABLE: &str = "WORDRAFT_PAGE";
 pub const RELEASED_PAGE: &str = "packaging/page";
 /// The profile of the released page.
 pub const RELEASE_PROFILE: &str = "page";
+/// Cargo's arguments to build `xtask/page` for the released page. Unoptimised, Brotli would take minutes.
+pub const RELEASE_TOOL: [&str; 2] =
+    ["--features=page/release", "--config=profile.dev.package.brotli.opt-level=2"];
 pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
 
-const WORKERS: [&str; 4] = ["worker", "counter", "counter_with_dictionaries", "files"];
+const WORKERS: [&str; 3] = ["worker", "counter", "counter_with_dictionaries"];
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 /// Debian 12 uses the first name, later releases the second.
@@ -111,22 +114,51 @@ impl WasmTarget {
     }
 }
 
-/// Cargo's arguments to compile the page's modules, and then the lab's.
-///
-/// These must be two calls: cargo unifies features, and only the lab may have `mutations`. The second selects `web-peer` too, so
-/// that the dependencies keep their features and are not compiled again.
-pub fn build_modules(profile: &str) -> [Vec<&str>; 2] {
-    let (application, features) = if profile == RELEASE_PROFILE {
-        ("app_split", "--features=web-lab/split")
-    } else {
-        ("app", "--features=")
-    };
-    let binaries = [application].into_iter().chain(WORKERS).flat_map(|binary| ["--bin", binary]);
-    let build = ["build", "--locked", "--package", "web-peer", "--target", WASM_TARGET, "--profile", profile];
-    [
-        build.into_iter().chain(binaries).collect(),
-        [&build[..], &["--package", "web-lab", "--bin", "lab", features]].concat(),
-    ]
+/// The parts of the page. Each needs its own cargo call: cargo unifies features, and only the lab may have `mutations`.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Site {
+    /// The application without its file worker, which compiles sooner.
+    Preview,
+    Application,
+    Lab,
+}
+
+impl Site {
+    /// The whole page, in the order of building.
+    pub const ALL: [Site; 2] = [Site::Application, Site::Lab];
+
+    /// The first argument of `xtask/page`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Site::Preview => "preview",
+            Site::Application => "application",
+            Site::Lab => "lab",
+        }
+    }
+
+    /// Cargo's arguments to compile the modules.
+    pub fn build_modules(self, profile: &str) -> Vec<&str> {
+        let mut build = vec!["build", "--locked", "--target", WASM_TARGET, "--profile", profile];
+        // The lab selects `web-peer` too, so that the dependencies keep their features and are not compiled again.
+        build.extend(["--package", "web-peer"]);
+        build.extend(self.modules(profile).into_iter().flat_map(|binary| ["--bin", binary]));
+        build.extend(match self {
+            Site::Preview => &["--no-default-features"][..],
+            Site::Application => &[],
+            Site::Lab if profile == RELEASE_PROFILE => &["--package", "web-lab", "--features=web-lab/split"],
+            Site::Lab => &["--package", "web-lab"],
+        });
+        build
+    }
+
+    pub fn modules(self, profile: &str) -> Vec<&'static str> {
+        let application = if profile == RELEASE_PROFILE { "app_split" } else { "app" };
+        match self {
+            Site::Preview => [&[application][..], &WORKERS].concat(),
+            Site::Application => [&[application, "files"][..], &WORKERS].concat(),
+            Site::Lab => vec!["lab"],
+        }
+    }
 }
 
 /// Whether the build that runs this build script embeds the page. Other builds read it from `dist/` at run time.
@@ -179,17 +211,17 @@ impl Source {
 
 fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
     let (build, page) = (out.join("target"), out.join("page"));
-    for arguments in build_modules(RELEASE_PROFILE) {
-        let mut compile = Command::new(target.cargo());
-        target.prepare(&mut compile);
-        run_nested(compile.args(arguments), &build)?;
-    }
     if page.exists() {
         std::fs::remove_dir_all(&page)?;
     }
-    let mut assemble = Command::new(current_cargo());
-    assemble.args(["run", "--locked", "--package", "page", "--features", "release", "--"]);
-    run_nested(assemble.arg(build.join(WASM_TARGET).join(RELEASE_PROFILE)).arg(&page), &build)?;
+    for site in Site::ALL {
+        let mut compile = Command::new(target.cargo());
+        target.prepare(&mut compile);
+        run_nested(compile.args(site.build_modules(RELEASE_PROFILE)), &build)?;
+        let mut assemble = Command::new(current_cargo());
+        assemble.args(["run", "--locked", "--package", "page"]).args(RELEASE_TOOL).args(["--", site.name()]);
+        run_nested(assemble.arg(build.join(WASM_TARGET).join(RELEASE_PROFILE)).arg(&page), &build)?;
+    }
     Ok(page)
 }
 

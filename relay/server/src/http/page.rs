@@ -15,9 +15,9 @@ const INDEX: &str = "index.html";
 const LAB: &str = "lab/index.html";
 
 const NOT_BUILT: &str = "\
-wordraft runs, but its page is not built yet.
+wordraft is running, but this page is not built yet.
 
-If `cargo xtask run` is building it, it will appear shortly. Otherwise:    cargo xtask page
+If `cargo xtask run` is still building it, it will appear here in a minute or two. Otherwise, run:    cargo xtask page
 
 The API is already available under /api/v1/rooms/lobby/, and so is the command line.
 ";

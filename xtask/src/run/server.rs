@@ -1,0 +1,201 @@
+//! The relay that `cargo xtask run` starts, as a child process.
+
+use crate::workspace::Workspace;
+use anyhow::{Context as _, bail};
+use rustix::process::{Pid, Signal, kill_process_group};
+use serde_json::Value;
+use signal_hook::consts::{SIGCHLD, SIGHUP, SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+use std::fs::File;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+const ROOM_API: &str = "/api/v1/rooms/lobby";
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const PROBE_TIME_MAX: Duration = Duration::from_secs(20);
+/// Time for the relay to finish its requests and close its stores.
+const STOP_TIME_MAX: Duration = Duration::from_secs(15);
+const LOG_TAIL_LINES: usize = 20;
+
+pub struct Server {
+    child: Child,
+    signals: Signals,
+    stop_asked: bool,
+    port: u16,
+    link: String,
+    nodes: u16,
+    data: PathBuf,
+    log: PathBuf,
+}
+
+pub enum Ended {
+    /// By Ctrl-C or another signal.
+    Asked,
+    Unexpectedly(ExitStatus),
+}
+
+impl Server {
+    /// Starts the relay as a child process. Each port has its own data folder, so that two clusters never share a store.
+    pub fn start(workspace: &Workspace, port: u16, nodes: u16) -> anyhow::Result<Server> {
+        let program = workspace.program();
+        let home = workspace.target().join("run");
+        let data = home.join(format!("port-{port}"));
+        let log = home.join(format!("port-{port}.log"));
+        std::fs::create_dir_all(&data).with_context(|| format!("cannot create {}", data.display()))?;
+        let messages = File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
+        let signals = Signals::new([SIGINT, SIGTERM, SIGHUP, SIGCHLD])?;
+        let listen = format!("127.0.0.1:{port}");
+        let mut command = workspace.command(&program);
+        command.args(["relay", "--listen", &listen, "--nodes", &nodes.to_string(), "--data"]).arg(&data);
+        command.stdin(Stdio::null()).stdout(messages.try_clone()?).stderr(messages);
+        // With its own process group, the relay does not receive Ctrl-C, so we control the order of shutdown.
+        command.process_group(0);
+        let child = command.spawn().with_context(|| format!("cannot start {}", program.display()))?;
+        let link = format!("http://{listen}/r/lobby");
+        Ok(Server { child, signals, stop_asked: false, port, link, nodes, data, log })
+    }
+
+    pub fn link(&self) -> &str {
+        &self.link
+    }
+
+    pub fn data(&self) -> &Path {
+        &self.data
+    }
+
+    pub fn log(&self) -> &Path {
+        &self.log
+    }
+
+    /// Waits until the cluster has a leader and serves every kind of request.
+    pub fn wait_until_ready(&mut self, timeout: Duration) -> anyhow::Result<()> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            if let Some(status) = self.child.try_wait()? {
+                bail!("the relay ended with {status} before it was ready\n{}", self.log_tail());
+            }
+            if self.stop_asked() {
+                bail!("interrupted");
+            }
+            if self.is_ready() {
+                return Ok(());
+            }
+            if Instant::now() > deadline {
+                bail!("the relay was not ready within {} s\n{}", timeout.as_secs(), self.log_tail());
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    /// A new cluster takes no fields until it has raised its level.
+    fn is_ready(&self) -> bool {
+        let has_final_level = |view: Value| {
+            let mut members = view["members"].as_array().into_iter().flatten();
+            members.any(|member| member["program"]["to"].as_u64() <= view["level"].as_u64())
+        };
+        self.get("/readyz").is_ok()
+            && (self.nodes == 0 || self.get(&format!("{ROOM_API}/cluster")).is_ok_and(has_final_level))
+    }
+
+    /// The names of the stored texts.
+    pub fn texts(&self) -> anyhow::Result<Vec<String>> {
+        let listed = self.get(&format!("{ROOM_API}/documents")).context("cannot list the texts")?;
+        let texts = listed["documents"].as_array().into_iter().flatten();
+        Ok(texts.map(|text| text["name"].as_str().unwrap_or_default().to_owned()).collect())
+    }
+
+    /// An HTTP client would take longer to compile than the rest of xtask.
+    fn get(&self, path: &str) -> anyhow::Result<Value> {
+        let (mut stream, mut answer) = (TcpStream::connect(("127.0.0.1", self.port))?, String::new());
+        stream.set_read_timeout(Some(PROBE_TIME_MAX))?;
+        write!(stream, "GET {path} HTTP/1.0\r\nHost: 127.0.0.1:{}\r\n\r\n", self.port)?;
+        stream.read_to_string(&mut answer)?;
+        match answer.split_once("\r\n\r\n") {
+            Some((head, body)) if head.starts_with("HTTP/1.0 200") => Ok(serde_json::from_str(body)?),
+            _ => bail!("{path}: {answer}"),
+        }
+    }
+
+    /// Whether Ctrl-C or another termination signal has arrived.
+    pub fn stop_asked(&mut self) -> bool {
+        self.stop_asked |= self.signals.pending().any(|signal| signal != SIGCHLD);
+        self.stop_asked
+    }
+
+    /// Blocks until the server exits, or stops it when a termination signal arrives.
+    pub fn wait(&mut self) -> anyhow::Result<Ended> {
+        loop {
+            if let Some(ended) = self.try_wait()? {
+                return Ok(ended);
+            }
+            self.stop_asked |= self.signals.wait().any(|signal| signal != SIGCHLD);
+        }
+    }
+
+    /// Like [`Server::wait`], but returns `None` as soon as `is_over` holds.
+    pub fn wait_unless(&mut self, is_over: impl Fn() -> bool) -> anyhow::Result<Option<Ended>> {
+        loop {
+            let ended = self.try_wait()?;
+            if ended.is_some() || is_over() {
+                return Ok(ended);
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    fn try_wait(&mut self) -> anyhow::Result<Option<Ended>> {
+        if self.stop_asked() {
+            self.stop()?;
+            return Ok(Some(Ended::Asked));
+        }
+        Ok(self.child.try_wait()?.map(Ended::Unexpectedly))
+    }
+
+    fn stop(&mut self) -> anyhow::Result<()> {
+        self.signal(Signal::INT);
+        let deadline = Instant::now() + STOP_TIME_MAX;
+        while self.child.try_wait()?.is_none() {
+            if Instant::now() > deadline {
+                self.signal(Signal::KILL);
+                self.child.wait()?;
+                bail!(
+                    "the relay did not stop within {} s and was killed\n{}",
+                    STOP_TIME_MAX.as_secs(),
+                    self.log_tail()
+                );
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        Ok(())
+    }
+
+    /// Signals the child's process group, if it still exists.
+    fn signal(&self, signal: Signal) {
+        if let Some(group) = i32::try_from(self.child.id()).ok().and_then(Pid::from_raw) {
+            let _ = kill_process_group(group, signal);
+        }
+    }
+
+    /// The last lines of the log, for error messages.
+    pub fn log_tail(&self) -> String {
+        let log = std::fs::read(&self.log).unwrap_or_default();
+        let log = String::from_utf8_lossy(&log);
+        let lines: Vec<&str> = log.lines().collect();
+        let tail =
+            lines[lines.len().saturating_sub(LOG_TAIL_LINES)..].iter().map(|line| format!("    {line}\n"));
+        format!("  the end of {}:\n{}", self.log.display(), tail.collect::<String>())
+    }
+}
+
+impl Drop for Server {
+    /// Leaves no process behind after an error.
+    fn drop(&mut self) {
+        if matches!(self.child.try_wait(), Ok(None)) {
+            let _ = self.stop();
+        }
+    }
+}

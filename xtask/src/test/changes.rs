@@ -1,0 +1,127 @@
+//! Which files have changed, and which packages that can affect.
+
+use crate::workspace::{Workspace, printed_by};
+use anyhow::{Context as _, ensure};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// Files outside the packages that affect every one.
+const SETTINGS: [&str; 4] = [".cargo", "Cargo.lock", "Cargo.toml", "rustfmt.toml"];
+/// The package that embeds the documents as its manual.
+const MANUAL: &str = "relay/server";
+
+/// Packages are named by their folders, relative to the root.
+#[derive(Clone)]
+pub enum Changes {
+    Everything,
+    Files { files: Vec<String>, dependencies: BTreeMap<String, Vec<String>> },
+}
+
+impl Changes {
+    /// The changes in the working tree since `commit`, with new files.
+    pub fn since(workspace: &Workspace, commit: &str) -> anyhow::Result<Changes> {
+        let git = |arguments: &[&str]| printed_by(workspace.command("git").args(arguments));
+        let changed = git(&["diff", "-z", "--name-only", "--no-renames", commit, "--"])?;
+        let new = git(&["ls-files", "-z", "--others", "--exclude-standard"])?;
+        let files = changed.split('\0').chain(new.split('\0')).filter(|file| !file.is_empty());
+        let files: Vec<String> = files.map(str::to_owned).collect();
+        ensure!(
+            !files.is_empty(),
+            "nothing has changed since {commit}. To test the last commit: cargo xtask test --changed HEAD~1"
+        );
+        let changes = Changes::Files { files, dependencies: dependencies(workspace)? };
+        Ok(if changes.touch(&SETTINGS) { Changes::Everything } else { changes })
+    }
+
+    /// Whether a changed file is among these files or in these folders.
+    pub fn touch(&self, paths: &[&str]) -> bool {
+        match self {
+            Changes::Everything => true,
+            Changes::Files { files, .. } => files.iter().any(|file| is_in(file, paths)),
+        }
+    }
+
+    pub fn without(&self, paths: &[&str]) -> Changes {
+        let mut others = self.clone();
+        if let Changes::Files { files, .. } = &mut others {
+            files.retain(|file| !is_in(file, paths));
+        }
+        others
+    }
+
+    /// Whether the package or one that it depends on has changed.
+    pub fn affect(&self, package: &str) -> bool {
+        let Changes::Files { files, dependencies } = self else { return true };
+        let mut needed = vec![package];
+        let mut next = 0;
+        while let Some(package) = needed.get(next).copied() {
+            for dependency in dependencies.get(package).into_iter().flatten() {
+                if !needed.contains(&dependency.as_str()) {
+                    needed.push(dependency);
+                }
+            }
+            next += 1;
+        }
+        files.iter().any(|file| {
+            // Packages lie inside others, such as `shared/raft` in `shared`.
+            let owner =
+                dependencies.keys().filter(|folder| is_in(file, &[folder])).max_by_key(|folder| folder.len());
+            match owner {
+                Some(owner) => needed.contains(&owner.as_str()),
+                None => package == MANUAL && (is_in(file, &["docs"]) || file.ends_with(".md")),
+            }
+        })
+    }
+}
+
+fn is_in(file: &str, paths: &[&str]) -> bool {
+    paths.iter().any(|path| Path::new(file).starts_with(path))
+}
+
+pub fn folder_of(workspace: &Workspace, manifest: &Path) -> String {
+    let folder = manifest.parent().unwrap_or(manifest);
+    folder.strip_prefix(workspace.root()).unwrap_or(folder).to_string_lossy().into_owned()
+}
+
+/// The packages of the workspace, each with those of them that it or its tests use.
+fn dependencies(workspace: &Workspace) -> anyhow::Result<BTreeMap<String, Vec<String>>> {
+    let metadata = printed_by(&mut workspace.cargo(&["metadata", "--no-deps", "--format-version=1"]))?;
+    let metadata: Value = serde_json::from_str(&metadata)?;
+    let package = |package: &Value| {
+        let paths = package["dependencies"].as_array()?.iter().filter_map(|it| it["path"].as_str());
+        let folders = paths.map(|path| folder_of(workspace, &Path::new(path).join("Cargo.toml")));
+        Some((folder_of(workspace, Path::new(package["manifest_path"].as_str()?)), folders.collect()))
+    };
+    let packages = metadata["packages"].as_array().and_then(|all| all.iter().map(package).collect());
+    packages.context("cargo's metadata has changed")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn affected_by(file: &str) -> Vec<String> {
+        let dependencies = dependencies(&Workspace::find(false).unwrap()).unwrap();
+        let packages: Vec<_> = dependencies.keys().cloned().collect();
+        let changes = Changes::Files { files: vec![file.to_owned()], dependencies };
+        packages.into_iter().filter(|package| changes.affect(package)).collect()
+    }
+
+    #[test]
+    fn a_change_affects_its_package_and_those_that_use_it() {
+        let affected = affected_by("shared/questions/src/lib.rs");
+        for package in ["shared/questions", "relay/server", "bindings/python", "web-peer"] {
+            assert!(affected.iter().any(|it| it == package), "{package} is not in {affected:?}");
+        }
+        for package in ["shared", "shared/node", "shared/search", "proofs/simulator"] {
+            assert!(!affected.iter().any(|it| it == package), "{package} is in {affected:?}");
+        }
+    }
+
+    #[test]
+    fn documents_affect_only_the_manual() {
+        assert_eq!(affected_by("docs/keys.md"), [MANUAL]);
+        assert!(affected_by("packaging/Dockerfile").is_empty());
+    }
+}

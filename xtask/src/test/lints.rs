@@ -1,0 +1,116 @@
+//! Checks that run no code: format, linters, type checkers, documentation and dependencies.
+
+use super::Run;
+use crate::workspace::{Workspace, check, note};
+use crate::{bench, fuzz, page, test_tools, tools};
+use std::process::Command;
+use wasm_build::{WASM_TARGET, WasmTarget};
+
+pub const DENY_WARNINGS: [&str; 3] = ["--", "-D", "warnings"];
+const WASM: [&str; 7] =
+    ["--locked", "--package", "web-*", "--package", "wordraft-javascript", "--target", WASM_TARGET];
+const NO_WASM_LIBRARY: &str =
+    "the page's code is left out, because this compiler has no standard library for Wasm";
+
+pub fn format(workspace: &Workspace) -> anyhow::Result<()> {
+    check(&mut workspace.cargo(&["fmt", "--check", "--package", "*"]))?;
+    check(&mut workspace.cargo(&["fmt", "--check", "--all", "--manifest-path", bench::MANIFEST]))?;
+    check(&mut workspace.cargo(&["fmt", "--check", "--manifest-path", fuzz::MANIFEST]))
+}
+
+pub fn clippy_native(workspace: &Workspace) -> Command {
+    workspace.native(&["clippy", "--all-targets"])
+}
+
+/// The page's code compiles only for its own target, so this takes two calls.
+pub fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
+    check(clippy_native(workspace).args(DENY_WARNINGS))?;
+    for_wasm(workspace, || {
+        check(workspace.cargo(&["clippy", "--all-targets"]).args(WASM).args(DENY_WARNINGS))
+    })
+}
+
+/// Clippy and rustdoc need a precompiled standard library.
+fn for_wasm(workspace: &Workspace, run: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<()> {
+    if matches!(page::ensure_target(workspace)?, WasmTarget::Installed) {
+        return run();
+    }
+    note(NO_WASM_LIBRARY);
+    Ok(())
+}
+
+/// Everything that the first tier does not lint.
+pub fn others(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    tally.check("Python", "checking with ruff and mypy", || python(workspace));
+    tally.check("JavaScript", "checking with Biome and tsc", || javascript(workspace));
+    tally.check("Clippy, benchmarks", "they are a separate workspace", || {
+        check(bench::cargo(workspace, "clippy").args(["--workspace", "--all-targets"]).args(DENY_WARNINGS))
+    });
+    Ok(())
+}
+
+fn python(workspace: &Workspace) -> anyhow::Result<()> {
+    let tool = |name| workspace.command(test_tools::python_tool(workspace, name));
+    check(tool("ruff").args(["format", "--check", "--no-cache"]))?;
+    check(tool("ruff").args(["check", "--no-cache"]))?;
+    let mut mypy = tool("mypy");
+    mypy.args(["--strict", "--cache-dir"]).arg(workspace.target().join("mypy"));
+    check(mypy.args(["bindings/python/wordraft", "xtask/compatibility"]))
+}
+
+fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
+    let tool = |name| workspace.command(test_tools::javascript_tool(workspace, name));
+    let biome = ["ci", "--error-on-warnings", "--config-path=bindings/javascript"];
+    check(tool("biome").args(biome).args(["bindings/javascript", "xtask/compatibility"]))?;
+    check(tool("tsc").args(super::packages::TSC).arg("bindings/javascript/lib/index.d.ts"))
+}
+
+pub fn documentation(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    // Private items are included, so that links to them resolve.
+    let arguments = ["doc", "--no-deps", "--document-private-items"];
+    let document = |cargo: &mut Command| {
+        check(cargo.env("RUSTDOCFLAGS", "-D warnings -A rustdoc::private-intra-doc-links"))
+    };
+    tally.check("Documentation", "all links must resolve", || {
+        document(&mut workspace.native(&arguments))?;
+        for_wasm(workspace, || document(workspace.cargo(&arguments).args(WASM)))
+    });
+    Ok(())
+}
+
+pub fn dependencies(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    let why = "cargo-deny checks for duplicate versions, licences and sources";
+    tally.check("Dependencies", why, || deny(workspace, &["bans", "licenses", "sources"]));
+    if fetch_advisories(workspace).is_ok() {
+        let why = "no dependency has a known vulnerability";
+        tally.check("Advisories", why, || deny(workspace, &["--disable-fetch", "advisories"]));
+    } else {
+        tally.skip("Advisories", "RustSec's database is unreachable");
+    }
+    Ok(())
+}
+
+pub fn install_deny(workspace: &Workspace) -> anyhow::Result<()> {
+    tools::CARGO_DENY.ensure(workspace)
+}
+
+fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<()> {
+    let mut deny = workspace.command("cargo-deny");
+    deny.env("ADVISORY_CACHE", workspace.tools());
+    check(deny.args(["--locked", "--workspace", "check", "--deny", "warnings"]).args(checks))
+}
+
+/// Fetches RustSec's database, or the clone that `ADVISORY_DB` names. As a separate step, it tells an offline machine from a finding.
+fn fetch_advisories(workspace: &Workspace) -> anyhow::Result<()> {
+    let source = match std::env::var_os("ADVISORY_DB") {
+        Some(clone) => std::path::absolute(clone)?.into_os_string(),
+        None => "https://github.com/RustSec/advisory-db".into(),
+    };
+    // cargo-deny derives this name from the URL.
+    let folder = workspace.tools().join("advisory-db-3157b0e258782691");
+    std::fs::create_dir_all(&folder)?;
+    let git = |arguments: &[&str]| check(workspace.command("git").current_dir(&folder).args(arguments));
+    git(&["init", "--quiet"])?;
+    git(&["fetch", "--quiet", "--depth", "1", &source.to_string_lossy(), "HEAD"])?;
+    git(&["reset", "--quiet", "--hard", "FETCH_HEAD"])
+}

@@ -1,0 +1,176 @@
+//! The compiled test programs, and which of their tests belong to which suite.
+//!
+//! A test that needs more than Rust is ignored, and its reason ends with the command that runs it:
+//! `#[ignore = "needs Firefox: cargo xtask test firefox"]`. That is the only place that assigns it to a suite.
+//!
+//! We start the programs ourselves, because cargo would wait for the builds that run meanwhile.
+
+use super::changes::Changes;
+use super::suites;
+use crate::workspace::{Workspace, printed_by};
+use anyhow::{Context as _, anyhow};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// Packages whose tests are in slow suites, and whose dependencies are therefore not built here.
+const SLOW_PACKAGES: [&str; 3] =
+    ["--exclude=model", "--exclude=wordraft-python", "--exclude=wordraft-javascript"];
+const COMMAND: &str = "cargo xtask test";
+/// More threads than a small machine has cores, because tests with processes mostly wait.
+const PROCESS_THREADS: &str = "4";
+
+#[derive(Clone)]
+pub struct Programs(Vec<Program>);
+
+#[derive(Clone)]
+pub struct Program {
+    /// The package's folder, relative to the root.
+    pub package: String,
+    pub name: String,
+    pub is_integration_test: bool,
+    path: PathBuf,
+    /// The ignored tests that a suite runs, by its name. `None` is the first tier.
+    suites: BTreeMap<Option<&'static str>, Vec<String>>,
+}
+
+impl Programs {
+    pub fn build(workspace: &Workspace) -> anyhow::Result<Programs> {
+        let mut cargo =
+            workspace.native(&["test", "--no-run", "--tests", "--message-format=json-render-diagnostics"]);
+        let messages = printed_by(cargo.args(SLOW_PACKAGES).stderr(Stdio::inherit()))?;
+        let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        let built = messages.filter(|message| message["profile"]["test"] == true);
+        let mut programs =
+            built.map(|built| Program::read(workspace, &built)).collect::<anyhow::Result<Vec<_>>>()?;
+        programs.sort_by(|one, other| (&one.package, &one.name).cmp(&(&other.package, &other.name)));
+        Ok(Programs(programs))
+    }
+
+    /// The tests that `cargo test` would run. Those that are only run by hand are reported as skipped.
+    pub fn regular(&self, workspace: &Workspace, is_wanted: impl Fn(&Program) -> bool) -> Vec<Command> {
+        let command = |program: &Program| {
+            let mut command = program.command(workspace);
+            command.args(program.suites.values().flatten().flat_map(|name| ["--skip", name]));
+            command
+        };
+        self.0.iter().filter(|program| is_wanted(program)).map(command).collect()
+    }
+
+    /// The ignored tests of a slow suite, or of the first tier.
+    pub fn ignored(
+        &self,
+        workspace: &Workspace,
+        suite: Option<&'static str>,
+    ) -> impl Iterator<Item = Command> {
+        self.0.iter().filter_map(move |program| {
+            let mut command = program.command(workspace);
+            command.arg("--ignored").args(program.suites.get(&suite)?);
+            Some(command)
+        })
+    }
+
+    /// The examples in the documentation of the affected packages.
+    pub fn examples(workspace: &Workspace, changes: &Changes) -> Option<Command> {
+        let mut cargo = workspace.native(&["test", "--doc", "--no-fail-fast", "--quiet"]);
+        cargo.args(SLOW_PACKAGES);
+        changes.touch(&["bindings/shared", "proofs", "relay", "shared"]).then_some(cargo)
+    }
+}
+
+impl Program {
+    fn read(workspace: &Workspace, built: &Value) -> anyhow::Result<Program> {
+        let text = |value: &Value| value.as_str().map(str::to_owned).context("cargo's messages have changed");
+        let mut program = Program {
+            package: super::changes::folder_of(workspace, Path::new(&text(&built["manifest_path"])?)),
+            name: text(&built["target"]["name"])?,
+            is_integration_test: built["target"]["kind"][0] == "test",
+            path: text(&built["executable"])?.into(),
+            suites: BTreeMap::new(),
+        };
+        let listed = printed_by(workspace.command(&program.path).args(["--list", "--ignored"]))?;
+        let names: Vec<_> = listed.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+        if !names.is_empty() {
+            // The list has no reasons. Asking for ignored tests by name prints them, and runs nothing.
+            let mut reasons = workspace.command(&program.path);
+            reasons.args(["--format=pretty", "--color=never", "--exact"]).args(names);
+            program.suites = suites_in(&printed_by(&mut reasons)?)?;
+        }
+        Ok(program)
+    }
+
+    fn command(&self, workspace: &Workspace) -> Command {
+        let folder = workspace.root().join(&self.package);
+        let mut command = workspace.command(&self.path);
+        command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder).arg("--exact");
+        match self.name.as_str() {
+            "browser" => command.arg("--test-threads=1"),
+            "commands" | "servers" => command.args(["--test-threads", PROCESS_THREADS]),
+            _ => command.arg("--format=terse"),
+        };
+        command
+    }
+}
+
+/// Parses lines such as `test a::b ... ignored, needs Firefox: cargo xtask test firefox`.
+fn suites_in(output: &str) -> anyhow::Result<BTreeMap<Option<&'static str>, Vec<String>>> {
+    let mut found = BTreeMap::<_, Vec<_>>::new();
+    for (name, reason) in
+        output.lines().filter_map(|line| line.strip_prefix("test ")?.split_once(" ... ignored"))
+    {
+        let Some((_, suite)) = reason.split_once(COMMAND) else { continue };
+        let suite = match suite.trim() {
+            "" => None,
+            suite => {
+                Some(suites::of_ignored_tests(suite).map_err(|error| anyhow!("the test {name}: {error}"))?)
+            }
+        };
+        found.entry(suite).or_default().push(name.to_owned());
+    }
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reason_of_an_ignored_test_names_its_suite() {
+        let output = "running 4 tests\n\
+                      test a::one ... ignored, needs Chromium: cargo xtask test\n\
+                      test a::two ... ignored, needs Firefox: cargo xtask test firefox\n\
+                      test a::three ... ignored, it makes a store: cargo xtask store COMMIT\n\
+                      test a::four ... ignored\n";
+        let expected = [(None, vec!["a::one".to_owned()]), (Some("firefox"), vec!["a::two".to_owned()])];
+        assert_eq!(suites_in(output).unwrap(), expected.into());
+    }
+
+    #[test]
+    fn a_test_that_no_suite_would_run_is_an_error() {
+        for suite in ["frefox", "lint"] {
+            let error =
+                suites_in(&format!("test a::b ... ignored, slow: cargo xtask test {suite}")).unwrap_err();
+            assert!(error.to_string().starts_with("the test a::b: "), "{error}");
+        }
+    }
+
+    /// A dependency with other features is compiled again, and so is everything that uses it.
+    #[test]
+    fn the_program_and_the_tests_share_their_dependencies() {
+        let workspace = Workspace::find(false).unwrap();
+        let features = |edges| {
+            let mut tree = workspace.native(&["tree", "--prefix=none", "--format={p} {f}", "--edges", edges]);
+            let tree = printed_by(tree.args(SLOW_PACKAGES)).unwrap().replace(" (*)", "");
+            // Our own crates have a path in brackets.
+            tree.lines().filter(|line| !line.contains("(/")).map(str::to_owned).collect::<Vec<_>>()
+        };
+        let of_tests = features("normal,build,dev");
+        let mut changed = features("normal,build");
+        changed.retain(|line| !of_tests.contains(line));
+        assert!(
+            changed.is_empty(),
+            "add the dev-dependency that changes them to relay/testkit: {changed:#?}"
+        );
+    }
+}

@@ -1,0 +1,355 @@
+//! The slow suites: what each needs, what can break it, and how long it takes.
+
+use super::{Run, first_tier, lints, packages};
+use crate::test_tools as install;
+use crate::workspace::{Workspace, output_of};
+use crate::{api_clients, bench, compatibility, page, tools, trunk};
+use std::cmp::Reverse;
+use std::time::{Duration, Instant};
+use wasm_build::{Site, WASM_TARGET};
+
+/// CI's limit, less a reserve for suites that take longer than expected.
+const CI_TIME: Duration = Duration::from_secs(42 * 60);
+/// How long CI takes before it chooses suites, on the machine where [`Suite::minutes`] were measured.
+const CI_TIME_BEFORE: Duration = Duration::from_secs(20 * 60);
+/// The suites that `.ci/run` always runs.
+const ALWAYS: [&str; 2] = ["lint", "compatibility"];
+/// The suites that run no code of ours.
+pub const STATIC: [&str; 4] = ["lint", "compatibility", "documentation", "dependencies"];
+
+/// The timeout for Wasm tests. The default of 20 s is too short for a busy machine.
+const WASM_TEST_SECONDS: &str = "180";
+/// The benchmark packages that have tests. Clippy checks the rest, whose dependencies take minutes to build.
+const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
+
+pub struct Suite {
+    pub name: &'static str,
+    /// The files and folders whose changes are most likely to break it.
+    pub inputs: &'static [&'static str],
+    /// On two cores after the first tier, with its installations and builds.
+    minutes: u64,
+    install: &'static [fn(&Workspace) -> anyhow::Result<()>],
+    steps: Steps,
+}
+
+/// The page that tests need in `dist/`.
+enum Page {
+    None,
+    Unoptimised,
+    Released,
+}
+
+enum Steps {
+    /// The ignored tests that name this suite, and what they test.
+    Tests(Page, &'static str),
+    Other(fn(&mut Run) -> anyhow::Result<()>),
+}
+
+pub static SUITES: [Suite; 15] = [
+    Suite {
+        name: "lint",
+        inputs: &["benches", "bindings", "ruff.toml", "xtask/compatibility"],
+        minutes: 2,
+        install: &[install::python_tools, install::javascript_tools],
+        steps: Steps::Other(lints::others),
+    },
+    Suite {
+        name: "compatibility",
+        inputs: &["bindings", "relay/local", "relay/raft-driver", "shared", "xtask/compatibility"],
+        minutes: 1,
+        install: &[install::npm],
+        steps: Steps::Other(compatibility),
+    },
+    Suite {
+        name: "dependencies",
+        inputs: &[".cargo/deny.toml", "Cargo.lock"],
+        minutes: 1,
+        install: &[lints::install_deny],
+        steps: Steps::Other(lints::dependencies),
+    },
+    Suite {
+        name: "documentation",
+        inputs: &["bindings", "proofs", "relay", "shared", "web-peer", "xtask"],
+        minutes: 2,
+        install: &[],
+        steps: Steps::Other(lints::documentation),
+    },
+    Suite {
+        name: "simulator",
+        inputs: &["proofs/simulation", "proofs/simulator", "shared/broker", "shared/node", "shared/raft"],
+        minutes: 3,
+        install: &[],
+        steps: Steps::Other(simulator),
+    },
+    Suite {
+        name: "model",
+        inputs: &["proofs/model", "shared/raft"],
+        minutes: 3,
+        install: &[],
+        steps: Steps::Other(model),
+    },
+    Suite {
+        name: "rounds",
+        inputs: &[
+            "relay/relay",
+            "relay/server",
+            "relay/testkit",
+            "relay/wordraft",
+            "shared/broker",
+            "shared/node",
+        ],
+        minutes: 3,
+        install: &[],
+        steps: Steps::Tests(Page::None, "long tests with real processes"),
+    },
+    Suite {
+        name: "operations",
+        inputs: &[
+            "docs/alerts.yaml",
+            "packaging",
+            "relay/relay",
+            "relay/server",
+            "relay/wordraft/tests/servers",
+        ],
+        minutes: 3,
+        install: &[chromium, install::network_tools, install::promtool, install::faketime],
+        steps: Steps::Tests(Page::Unoptimised, "proxies, certificates, bad networks, clocks and alerts"),
+    },
+    Suite {
+        name: "api",
+        inputs: &[
+            "relay/server/src/api",
+            "relay/server/src/http",
+            "relay/wordraft/tests/api_clients",
+            "shared/questions",
+        ],
+        minutes: 3,
+        install: &[install::schemathesis, api_clients::install],
+        steps: Steps::Tests(Page::None, "Schemathesis, and generated clients in Python, TypeScript and R"),
+    },
+    Suite {
+        name: "trunk",
+        inputs: &["Trunk.toml", "index.html", "xtask/page", "xtask/src/trunk.rs"],
+        minutes: 3,
+        install: &[tools::ensure],
+        steps: Steps::Other(trunk),
+    },
+    Suite {
+        name: "wasm",
+        inputs: &["proofs/trials", "shared/words", "web-peer"],
+        minutes: 5,
+        install: &[chromium, tools::wasm_bindgen],
+        steps: Steps::Other(wasm),
+    },
+    Suite {
+        name: "browser",
+        inputs: &["index.html", "proofs/lab", "relay/wordraft/tests/browser", "web-peer", "xtask/page"],
+        minutes: 18,
+        install: &[chromium, |workspace| install::axe(workspace).map(drop)],
+        steps: Steps::Tests(Page::Released, "every view and the lab, with accessibility checks"),
+    },
+    Suite {
+        name: "firefox",
+        inputs: &["index.html", "relay/wordraft/tests/browser/firefox.rs", "web-peer/src/worker"],
+        minutes: 9,
+        install: &[install::firefox],
+        steps: Steps::Tests(Page::Released, "joining, counting, asking and reloading"),
+    },
+    Suite {
+        name: "packages",
+        inputs: &["bindings", "relay/local", "xtask/src/packages.rs"],
+        minutes: 8,
+        install: &[
+            chromium,
+            install::maturin,
+            install::python_tools,
+            install::javascript_tools,
+            tools::wasm_bindgen,
+        ],
+        steps: Steps::Other(packages::test),
+    },
+    Suite {
+        name: "benchmarks",
+        inputs: &["benches"],
+        minutes: 2,
+        install: &[],
+        steps: Steps::Other(benchmarks),
+    },
+];
+
+pub fn named(name: &str) -> Result<&'static Suite, String> {
+    let suite = SUITES.iter().find(|suite| suite.name == name);
+    suite.ok_or_else(|| format!("there is no suite \"{name}\"; choose from {}", names(&SUITES)))
+}
+
+/// The name of a suite that runs ignored tests.
+pub fn of_ignored_tests(name: &str) -> Result<&'static str, String> {
+    match named(name)? {
+        Suite { steps: Steps::Other(_), .. } => Err(format!("the suite {name} runs no ignored tests")),
+        suite => Ok(suite.name),
+    }
+}
+
+pub fn names<'a>(suites: impl IntoIterator<Item = &'a Suite>) -> String {
+    suites.into_iter().map(|suite| suite.name).collect::<Vec<_>>().join(" ")
+}
+
+/// Installs what the suites need, and returns those that can run.
+pub fn prepare<'a>(run: &mut Run, suites: impl Iterator<Item = &'a Suite>) -> Vec<&'a Suite> {
+    let Run { workspace, tally, .. } = run;
+    let is_ready = |suite: &&Suite| {
+        let install = || suite.install.iter().try_for_each(|install| install(workspace));
+        let title = format!("Tools for {}", suite.name);
+        suite.install.is_empty() || tally.check(&title, "installing what is missing", install).is_some()
+    };
+    suites.filter(is_ready).collect()
+}
+
+pub fn run_each<'a>(run: &mut Run, suites: impl Iterator<Item = &'a Suite>) -> anyhow::Result<()> {
+    prepare(run, suites).into_iter().try_for_each(|suite| suite.run(run))
+}
+
+/// Runs the suites that fit into CI's time, those with the most recently changed inputs first, and names the others.
+pub fn run_recent(run: &mut Run, elapsed: Duration) -> anyhow::Result<()> {
+    let mut suites: Vec<_> = SUITES.iter().filter(|suite| !ALWAYS.contains(&suite.name)).collect();
+    suites.sort_by_cached_key(|suite| Reverse(last_change(run.workspace, suite.inputs)));
+    let (started, mut left_out) = (Instant::now(), Vec::new());
+    for suite in suites {
+        if fits(suite.minutes, elapsed, started.elapsed()) {
+            run_each(run, [suite].into_iter())?;
+        } else {
+            left_out.push(suite);
+        }
+    }
+    if !left_out.is_empty() {
+        run.tally.remark(format!("Left out for lack of time: cargo xtask test {}", names(left_out)));
+    }
+    Ok(())
+}
+
+/// A machine that was slow `before` the suites will be as slow in them.
+fn fits(minutes: u64, before: Duration, since: Duration) -> bool {
+    let slowness = before.div_duration_f64(CI_TIME_BEFORE).max(1.0);
+    before + since + Duration::from_secs(minutes * 60).mul_f64(slowness) <= CI_TIME
+}
+
+/// The time of the last commit that changed these paths. Without a history, the suites keep their order.
+fn last_change(workspace: &Workspace, paths: &[&str]) -> Option<u64> {
+    output_of(workspace.command("git").args(["log", "-1", "--format=%ct", "--"]).args(paths))?.parse().ok()
+}
+
+impl Suite {
+    pub fn run(&self, run: &mut Run) -> anyhow::Result<()> {
+        let (page, what) = match &self.steps {
+            Steps::Other(steps) => return steps(run),
+            Steps::Tests(page, what) => (page, what),
+        };
+        let (workspace, programs) = (run.workspace, run.programs()?);
+        match page {
+            Page::None => {}
+            Page::Unoptimised => {
+                run.tally
+                    .must("Page", "without the lab", || page::build_dev(workspace, &[Site::Application]))?;
+            }
+            Page::Released => {
+                run.tally
+                    .must("Released page", "optimised for size, and split", || page::build(workspace))?;
+            }
+        }
+        let mut tests: Vec<_> = programs.ignored(workspace, Some(self.name)).collect();
+        if self.name == "browser" {
+            // The main paths again: the first tier has neither this page nor axe.
+            tests.extend(programs.ignored(workspace, None));
+            let axe = install::axe(workspace)?;
+            for command in &mut tests {
+                command.env("AXE", &axe);
+            }
+        }
+        run.tally.tests(&format!("Suite {}", self.name), what, tests);
+        Ok(())
+    }
+}
+
+fn chromium(workspace: &Workspace) -> anyhow::Result<()> {
+    install::chromium(workspace).map(drop)
+}
+
+fn compatibility(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    let why = "the crates and packages offer everything that the last release did";
+    tally.check("Compatibility", why, || compatibility::check(workspace));
+    Ok(())
+}
+
+fn simulator(run: &mut Run) -> anyhow::Result<()> {
+    run.programs()?;
+    let Run { workspace, tally, .. } = run;
+    tally.check("Simulator, 550 seeds", "every safety invariant is checked", || {
+        first_tier::simulate(workspace, "400", "150")
+    });
+    tally.check("Sabotage", "the simulator must detect each injected bug", || {
+        first_tier::simulator(workspace, &["--sabotage", "all"])
+    });
+    Ok(())
+}
+
+fn model(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    let tests = workspace.native(&["test", "--test", "consensus"]);
+    tally.tests("Model checker", "every order of events of small clusters", [tests]);
+    Ok(())
+}
+
+fn trunk(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    tally.check("Trunk", "it must produce the same files", || trunk::compare(workspace));
+    Ok(())
+}
+
+fn wasm(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    let arguments = ["test", "--locked", "--lib", "--package", "web-peer", "--target", WASM_TARGET];
+    let mut tests = workspace.wasm_cargo(&page::ensure_target(workspace)?, &arguments);
+    tests.envs(install::chromium(workspace)?.variables()).env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TEST_SECONDS);
+    tally.tests("Wasm tests", "in a headless Chromium", [tests]);
+    Ok(())
+}
+
+fn benchmarks(run: &mut Run) -> anyhow::Result<()> {
+    run.programs()?;
+    let mut tests = bench::cargo(run.workspace, "test");
+    tests.args(TESTED_BENCHMARKS.iter().flat_map(|package| ["--package", package]));
+    run.tally.tests("Benchmarks", "testing that they work, without measuring", [tests]);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_input_exists() {
+        let workspace = Workspace::find(false).unwrap();
+        for input in SUITES.iter().flat_map(|suite| suite.inputs) {
+            assert!(workspace.root().join(input).exists(), "{input}");
+        }
+    }
+
+    #[test]
+    fn ci_and_the_manual_name_the_suites() {
+        let read = |file| std::fs::read_to_string(Workspace::find(false).unwrap().root().join(file)).unwrap();
+        assert!(read(".ci/run").contains(&format!("cargo xtask test {}\n", ALWAYS.join(" "))));
+        let manual = read("docs/testing.md");
+        for Suite { name, minutes, .. } in &SUITES {
+            assert!(
+                manual.contains(&format!("\n| `{name}` | {minutes} |")),
+                "{name} takes {minutes} minutes"
+            );
+        }
+    }
+
+    #[test]
+    fn a_slow_machine_starts_fewer_suites() {
+        let minutes = |minutes: u64| Duration::from_secs(minutes * 60);
+        let spare = (CI_TIME - CI_TIME_BEFORE).as_secs() / 60;
+        assert!(fits(spare, CI_TIME_BEFORE, minutes(0)));
+        assert!(!fits(spare, CI_TIME_BEFORE, minutes(1)));
+        assert!(!fits(spare - 2, CI_TIME_BEFORE + minutes(2), minutes(0)));
+    }
+}

@@ -1,0 +1,79 @@
+//! What `trunk serve` needs, and a check that it builds the same page as we do.
+
+use crate::workspace::{Workspace, check, note};
+use crate::{page, tools};
+use anyhow::{Context as _, bail};
+use std::collections::BTreeSet;
+use std::io;
+use std::net::{TcpStream, ToSocketAddrs as _};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+use wasm_build::Site;
+
+/// Where trunk downloads wasm-bindgen.
+const DOWNLOADS: &str = "github.com:443";
+const CONNECT_TIME_MAX: Duration = Duration::from_secs(3);
+
+/// Runs before each of trunk's builds. A hook cannot change trunk's PATH, so wasm-bindgen goes into trunk's cache.
+pub fn hook(workspace: &Workspace) -> anyhow::Result<()> {
+    page::ensure_target(workspace)?;
+    let version = tools::locked_version(workspace.root(), "wasm-bindgen")?;
+    let folder = cache()?.join(format!("wasm-bindgen-{version}"));
+    let cached = folder.join("wasm-bindgen");
+    if cached.is_file() || tools::has_version(&mut Command::new("wasm-bindgen"), &version) || can_download() {
+        return Ok(());
+    }
+    note("trunk cannot download wasm-bindgen here");
+    tools::wasm_bindgen(workspace)?;
+    let installed = workspace.which("wasm-bindgen").context("wasm-bindgen is not in the tools' folder")?;
+    std::fs::create_dir_all(&folder)
+        .and_then(|()| std::fs::copy(installed, &cached))
+        .with_context(|| format!("cannot write {}", cached.display()))?;
+    Ok(())
+}
+
+fn cache() -> anyhow::Result<PathBuf> {
+    let home = std::env::home_dir().context("there is no home folder")?;
+    if cfg!(target_os = "macos") {
+        return Ok(home.join("Library/Caches/dev.trunkrs.trunk"));
+    }
+    let named = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
+    Ok(named.unwrap_or_else(|| home.join(".cache")).join("trunk"))
+}
+
+fn can_download() -> bool {
+    let mut addresses = DOWNLOADS.to_socket_addrs().into_iter().flatten().take(2);
+    addresses.any(|address| TcpStream::connect_timeout(&address, CONNECT_TIME_MAX).is_ok())
+}
+
+/// Checks that trunk produces the same file names as `xtask/page`.
+pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
+    page::build_dev(workspace, &[Site::Application])?;
+    let mut trunk = workspace.command("trunk");
+    page::ensure_target(workspace)?.prepare(&mut trunk);
+    let built = workspace.emptied("trunk-files")?;
+    // Trunk takes NO_COLOR=1, as many set it, for a wrong value of its option.
+    check(trunk.env_remove("NO_COLOR").args(["build", "--dist"]).arg(&built))?;
+    let (theirs, mut ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
+    // The lab has its own index.html.
+    ours.remove("lab");
+    if theirs != ours {
+        bail!("trunk and xtask produce different files\n  trunk: {theirs:?}\n  xtask: {ours:?}");
+    }
+    Ok(())
+}
+
+/// The file names in a folder, without their content hashes.
+fn names_in(directory: &Path) -> io::Result<BTreeSet<String>> {
+    let name = |entry: io::Result<std::fs::DirEntry>| {
+        let name = entry?.file_name().to_string_lossy().into_owned();
+        Ok(match name.split_once('-') {
+            Some((stem, rest)) => {
+                format!("{stem}{}", rest.trim_start_matches(|it: char| it.is_ascii_hexdigit()))
+            }
+            None => name,
+        })
+    };
+    std::fs::read_dir(directory)?.map(name).collect()
+}
