@@ -60,8 +60,9 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
     let tool = |name| workspace.command(test_tools::javascript_tool(workspace, name));
-    let biome = ["ci", "--error-on-warnings", "--config-path=bindings/javascript"];
-    check(tool("biome").args(biome).args(["bindings/javascript", "xtask/compatibility"]))?;
+    let (biome, package) = (["ci", "--error-on-warnings"], workspace.root().join("bindings/javascript"));
+    check(tool("biome").args(biome).current_dir(&package))?;
+    check(tool("biome").args(biome).arg("--config-path").arg(package).arg("xtask/compatibility"))?;
     check(tool("tsc").args(super::packages::TSC).arg("bindings/javascript/lib/index.d.ts"))
 }
 
