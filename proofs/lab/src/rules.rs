@@ -57,7 +57,7 @@ pub static RULES: [Rule; 29] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 16,
+        seed: 3,
         cause: None,
     },
     Rule {
@@ -72,7 +72,7 @@ pub static RULES: [Rule; 29] = [
             700 restart C
             710 timeout E",
         ),
-        seed: 2,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -83,7 +83,7 @@ pub static RULES: [Rule; 29] = [
             "servers 4
             100 cut A B",
         ),
-        seed: 30,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -111,7 +111,7 @@ pub static RULES: [Rule; 29] = [
             350 heal
             400 restart A",
         ),
-        seed: 1,
+        seed: 5,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 29] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 27,
+        seed: 15,
         cause: None,
     },
     Rule {
@@ -142,7 +142,7 @@ pub static RULES: [Rule; 29] = [
             150 write x=7 at A
             1500 heal",
         ),
-        seed: 4,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -155,7 +155,7 @@ pub static RULES: [Rule; 29] = [
             1200 write x=2 at B
             1500 read x at A",
         ),
-        seed: 1,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 29] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 2,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -196,28 +196,28 @@ pub static RULES: [Rule; 29] = [
             300 read x at B
             500 read x at A",
         ),
-        seed: 14,
+        seed: 8,
         cause: None,
     },
     simulated(
         "no-reassignment",
         "Never assign a lost member's tasks again",
         "liveness",
-        8,
+        1,
         "A member crashes or freezes while it counts. Its task is never done, so the job never ends.",
     ),
     simulated(
         "first-opinion-is-believed",
         "Accept the first result of a task that must be verified",
         "correctness",
-        19,
+        3,
         "One member has a faulty counter. A second result would have exposed it.",
     ),
     simulated(
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        32,
+        167,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
@@ -231,7 +231,7 @@ pub static RULES: [Rule; 29] = [
         "ahead-of-level",
         "Write commands that older members cannot read",
         "normal operation",
-        11,
+        2,
         "The leader writes a new kind of command while another member still runs an older program.",
     ),
     simulated(
@@ -245,42 +245,42 @@ pub static RULES: [Rule; 29] = [
         "memory-keeps",
         "Count a block in memory as a stored copy",
         "liveness",
-        9,
+        24,
         "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
     ),
     simulated(
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        24,
+        9,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        17,
+        1,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
         "index-name-not-synced",
         "Rename the block index without syncing its folder",
         "durability",
-        13,
+        1,
         "A crash undoes the renaming, so the member restarts with an old index that lacks its latest blocks.",
     ),
     simulated(
         "rows-before-bytes",
         "Index a block before its bytes are on disk",
         "durability",
-        21,
+        1,
         "A crash comes after the index was synced, but before the block's bytes were.",
     ),
     simulated(
         "not-written-again",
         "Trust the page cache after a failed sync",
         "durability",
-        37,
+        21,
         "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
     ),
     simulated(
@@ -294,28 +294,28 @@ pub static RULES: [Rule; 29] = [
         "founds-unasked",
         "Let a relay give a room away without asking the others",
         "room ownership",
-        38,
+        28,
         "A relay that cannot reach the others lets a second cluster start in the same room.",
     ),
     simulated(
         "confirms-unrecorded",
         "Reserve a room before most relays have recorded it",
         "room ownership",
-        16,
+        4,
         "If the few relays that know of the reservation failed now, the others would give the room away again.",
     ),
     simulated(
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        9,
+        25,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(
         "links-speak-for-all",
         "Let a relay send in any member's name",
         "authenticity",
-        6,
+        4,
         "A faulty relay makes up messages, and another relay passes them on.",
     ),
     simulated(
