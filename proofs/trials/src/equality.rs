@@ -3,35 +3,48 @@
 use crate::{mode_of, texts};
 use base::ids::Hash;
 use base::rng::Rng;
-use words::{InstructionSet, Mode, Partial, Table, count_by, load_dictionaries, reference};
+use words::{InstructionSet, Mode, Partial, Table, WordOptions, count_by, load_dictionaries, reference};
 
-/// The digests of the released rules by number of texts, on every platform. They must never change: new rules need a new mode byte.
-pub const DIGESTS: [(u64, &str); 2] = [
-    (500, "b5505b06aa91a8db0940eed8e0b15313c3949b9a37b8dd1dd99ee0ec6a193c95"),
-    (10_000, "18d5ea93b3da61de5451404bff03fb30ee54dad3d3f1456edadcf7c0d8616ef6"),
+/// The digests of the released rules by number of texts, on every platform: those of 603609b, and those that 4b76708 added. They must
+/// never change: new rules need a new mode byte.
+pub const DIGESTS: [(u64, [&str; 2]); 2] = [
+    (
+        500,
+        [
+            "b5505b06aa91a8db0940eed8e0b15313c3949b9a37b8dd1dd99ee0ec6a193c95",
+            "a32eede1760d1ba166708dcab2d274773776861be05713d059b84a9bf1f7122c",
+        ],
+    ),
+    (
+        10_000,
+        [
+            "18d5ea93b3da61de5451404bff03fb30ee54dad3d3f1456edadcf7c0d8616ef6",
+            "74dbec48f0e9ead5e8f27b66fe0bf65a4c57538a3f99416fb512ceb6b9b04e76",
+        ],
+    ),
 ];
 
 /// Counts random texts in every mode, and compares each table with the reference and their hash with [`DIGESTS`].
 pub fn check_digest(texts: u64) {
     load_dictionaries();
-    let digest = digest(texts).to_string();
-    println!("{texts} texts: {digest}");
+    let digests = digests(texts).map(|digest| digest.to_string());
+    println!("{texts} texts: {digests:?}");
     let pinned = DIGESTS.into_iter().find(|(count, _)| *count == texts);
-    assert!(pinned.is_none_or(|(_, pinned)| pinned == digest), "{texts} texts come to {digest}");
+    assert!(pinned.is_none_or(|(_, pinned)| digests == pinned), "{texts} texts come to {digests:?}");
 }
 
-/// The hash of all tables with released rules.
-fn digest(texts: u64) -> Hash {
-    let mut tables = Vec::new();
-    for seed in 0..texts {
+/// The hashes of all tables with the legacy rules, and of those with the current rules. Each text also takes one option in turn.
+fn digests(texts: u64) -> [Hash; 2] {
+    let options: Vec<WordOptions> = WordOptions::each().chain([WordOptions::ALL]).collect();
+    let (mut legacy, mut current) = (Vec::new(), Vec::new());
+    for (seed, option) in (0..texts).zip(options.into_iter().cycle()) {
         let mut rng = Rng::from_u64(seed);
         let text = texts::text(&mut rng);
-        for mode in Mode::ALL.into_iter().filter_map(Mode::legacy) {
-            tables.extend_from_slice(Hash::of(check(mode, &text, &mut rng).as_bytes()).as_bytes());
-        }
-        check(Mode::Words, &text, &mut rng);
+        let mut hash = |mode| *Hash::of(check(mode, &text, &mut rng).as_bytes()).as_bytes();
+        legacy.extend(Mode::ALL.into_iter().filter_map(Mode::legacy).flat_map(&mut hash));
+        current.extend([Mode::Words, Mode::WordsWith(option)].into_iter().flat_map(hash));
     }
-    Hash::of(&tables)
+    [Hash::of(&legacy), Hash::of(&current)]
 }
 
 /// The input is a mode byte, a seed byte and a text.

@@ -47,6 +47,7 @@ const LOOK: &str = "
 const COUNTED: &str = "document.querySelector('#job[data-state=done] #total-words')";
 
 #[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
 async fn the_store_of_a_tab_of_every_release_opens_whole() {
     let stores = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stores/tabs");
     let browser = Browser::start().await;

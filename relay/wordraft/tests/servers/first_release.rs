@@ -3,7 +3,6 @@
 
 use reqwest::{Method, header};
 use serde_json::{Value, json};
-use std::process::Command;
 use testkit::wait::PATIENCE;
 use testkit::{Answer, TestRelay, until};
 use tokio::time::timeout;
@@ -293,14 +292,8 @@ async fn texts_are_stored_counted_and_listed_as_before() {
 #[tokio::test]
 async fn every_file_is_one_text_and_no_word_is_missing() {
     let program = start().await;
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("one.txt"), "one two").unwrap();
-    std::fs::write(folder.path().join("two.txt"), "three").unwrap();
-    let archive = folder.path().join("both.tar");
-    let mut tar = Command::new("tar");
-    tar.arg("-cf").arg(&archive).arg("-C").arg(folder.path()).args(["one.txt", "two.txt"]);
-    assert!(tar.status().unwrap().success());
-    let (archive, picture) = (std::fs::read(archive).unwrap(), b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR".as_slice());
+    let archive = testkit::archive::tar(&[("one.txt", b"one two"), ("two.txt", b"three")]);
+    let picture = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR".as_slice();
 
     let both = program.add("both.tar", false, &archive).await;
     let nothing = program.add("photo.png", false, picture).await;

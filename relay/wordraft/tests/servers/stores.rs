@@ -1,18 +1,26 @@
 //! What earlier releases stored opens whole: `tests/stores/servers` has a small cluster of each, made by its own commands, with questions and
-//! the answers that it gave.
+//! the answers that it gave, and from 4b76708 on with a backup. `tests/stores/relays` has linked relays, and invitations to their room.
 //!
 //! `cargo xtask store COMMIT` makes the next one.
 
+mod relays;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::ffi::OsStr;
+use std::fmt::Debug;
+use std::fs::DirEntry;
+use std::io;
 use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 use testkit::cluster::PATIENCE;
-use testkit::{TestNode, TestRelay, Text, archive, until};
+use testkit::{TestNode, TestRelay, Text, archive, until, wordraft, wordraft_binary};
 
 const NODES: usize = 3;
 /// More than are kept without a snapshot.
 const CHANGES: u64 = 10_100;
 const KEYS: u64 = 40;
+const BACKUP: &str = "cluster.backup";
 
 /// A command, and what it printed.
 #[derive(Serialize, Deserialize)]
@@ -21,32 +29,75 @@ struct Question {
     output: String,
 }
 
-fn stores() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stores/servers")
+/// The stores of one kind, by their file names.
+fn unpacked(kind: &str) -> Vec<(String, TempDir)> {
+    let stores = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stores").join(kind);
+    let unpack = |entry: io::Result<DirEntry>| {
+        let entry = entry.expect("a file can be listed");
+        let data = tempfile::tempdir().expect("a directory for a test can be made");
+        archive::unpack(&entry.path(), data.path());
+        (entry.file_name().to_string_lossy().into_owned(), data)
+    };
+    let stores: Vec<_> = stores.read_dir().expect("stores of releases").map(unpack).collect();
+    assert!(!stores.is_empty());
+    stores
+}
+
+/// The program of the release, and the archive to write.
+fn release_and_archive() -> [PathBuf; 2] {
+    ["RELEASED", "STORE"].map(|name| PathBuf::from(std::env::var_os(name).expect(name)))
+}
+
+fn text(path: &Path) -> &str {
+    path.to_str().expect("a path is a text")
+}
+
+fn questions_in(data: &Path) -> Vec<Question> {
+    let questions = std::fs::read(data.join("questions.json")).expect("questions");
+    serde_json::from_slice(&questions).expect("questions")
 }
 
 #[tokio::test]
 async fn the_store_of_every_release_opens_whole() {
-    let mut opened = 0;
-    for entry in stores().read_dir().expect("stores of releases") {
-        let packed = entry.expect("a file can be listed").path();
-        let data = tempfile::tempdir().expect("a directory for a test can be made");
-        archive::unpack(&packed, data.path());
-        let questions = std::fs::read(data.path().join("questions.json")).expect("questions");
-        let questions: Vec<Question> = serde_json::from_slice(&questions).expect("questions");
-        assert!(questions.len() > 5, "{}", packed.display());
-        let relay = TestRelay::start_in(data, &testkit::cli::wordraft_binary(), NODES, &[]).await;
-        for question in questions {
-            let output = ask(&relay, &testkit::cli::wordraft_binary(), &question.command).await;
-            let is_same = match serde_json::from_str(&question.output) {
-                Ok(before) => has_all(&serde_json::from_str(&output).expect("JSON, as before"), &before),
-                Err(_) => output == question.output,
-            };
-            assert!(is_same, "{}: {:?}\n{output}\n{}", packed.display(), question.command, question.output);
-        }
-        opened += 1;
+    for (release, data) in unpacked("servers") {
+        let questions = questions_in(data.path());
+        let relay = TestRelay::start_in(data, &wordraft_binary(), NODES, &[]).await;
+        check_answers(&release, &relay, questions).await;
     }
-    assert!(opened > 0);
+}
+
+#[tokio::test]
+async fn the_backup_of_every_release_is_restored_whole() {
+    let mut stores = unpacked("servers");
+    stores.retain(|(_, data)| data.path().join(BACKUP).exists());
+    assert!(!stores.is_empty());
+    for (release, data) in stores {
+        let restored = tempfile::tempdir().expect("a directory for a test can be made");
+        wordraft(&["restore", text(&data.path().join(BACKUP)), "--data", text(restored.path())], b"")
+            .await
+            .output();
+        let relay = TestRelay::start_in(restored, &wordraft_binary(), 1, &[]).await;
+        let mut questions = questions_in(data.path());
+        for question in questions.iter_mut().filter(|question| question.command[0] == "kv") {
+            // A restored cluster skips the versions that the old one may have used after the backup.
+            let mut list: Value = serde_json::from_str(&question.output).expect("a list of keys");
+            list.as_object_mut().expect("a list of keys").remove("version");
+            question.output = list.to_string();
+        }
+        check_answers(&release, &relay, questions).await;
+    }
+}
+
+async fn check_answers(release: &str, relay: &TestRelay, questions: Vec<Question>) {
+    assert!(questions.len() > 5, "{release}");
+    for question in questions {
+        let output = ask(&relay.link(), &wordraft_binary(), &question.command).await;
+        let is_same = match serde_json::from_str(&question.output) {
+            Ok(before) => has_all(&serde_json::from_str(&output).expect("JSON, as before"), &before),
+            Err(_) => output == question.output,
+        };
+        assert!(is_same, "{release}: {:?}\n{output}\n{}", question.command, question.output);
+    }
 }
 
 /// Later releases may say more.
@@ -62,11 +113,11 @@ fn has_all(now: &Value, before: &Value) -> bool {
     }
 }
 
-async fn ask(relay: &TestRelay, program: &Path, command: &[String]) -> String {
+async fn ask(link: &str, program: &Path, command: &[impl AsRef<OsStr> + Debug]) -> String {
     let run = async || {
         let output = tokio::process::Command::new(program)
             .args(command)
-            .env("WORDRAFT_RELAY", relay.link())
+            .env("WORDRAFT_RELAY", link)
             .output()
             .await
             .expect("the program starts");
@@ -84,29 +135,31 @@ async fn ask(relay: &TestRelay, program: &Path, command: &[String]) -> String {
 #[tokio::test]
 #[ignore = "it makes a store: cargo xtask store COMMIT"]
 async fn a_store_is_made() {
-    let [program, archive] =
-        ["RELEASED", "STORE"].map(|name| PathBuf::from(std::env::var_os(name).expect(name)));
+    let [program, archive] = release_and_archive();
     let mut relay = TestRelay::start_program(&program, NODES, &["--store-max", "100MB"]).await;
-    let run = async |command: &[&str]| {
-        let command: Vec<String> = command.iter().map(|word| (*word).to_owned()).collect();
-        ask(&relay, &program, &command).await
-    };
+    relay.cluster().see_voters(NODES).await;
+    let link = relay.link();
+    let run = async |command: &[&str]| ask(&link, &program, command).await;
     let mut leaves = TestNode::start_program(&program, &relay.link(), "Gone", &["--threads", "1"]);
     relay.cluster().see_member("Gone").await;
     leaves.stop().await;
     run(&["members", "remove", "Gone"]).await;
 
     let texts = [Text::generate(60_000, 1), Text::generate(30_000, 2)];
-    let paths = texts.each_ref().map(|text| text.path().to_str().expect("a path is a text"));
+    let paths = texts.each_ref().map(|file| text(file.path()));
     for options in [&["--mode", "unicode"][..], &["--mode", "whitespace", "--verify", "3"]] {
         run(&[&["count", "--keep", paths[0], paths[1]], options].concat()).await;
     }
+    add_and_delete(&run).await;
     change_keys(&relay).await;
+    // Once more, so that both the snapshot and the log have it.
+    add_and_delete(&run).await;
     run(&["kv", "delete", "key 7"]).await;
     run(&["documents", "add", "--name", "Zoë's \"text\", 中", paths[1]]).await;
     run(&["kv", "put", "last", "👍🏽"]).await;
     let _stays = TestNode::start_program(&program, &relay.link(), "Away", &["--threads", "1"]);
     relay.cluster().see_member("Away").await;
+    run(&["members", "set", "Away", "non-voter"]).await;
 
     let mut questions = Vec::new();
     let mut note = async |command: &[&str]| {
@@ -121,15 +174,32 @@ async fn a_store_is_made() {
     }
     let jobs = note(&["jobs", "ls", "--json"]).await;
     for job in jobs["jobs"].as_array().expect("a list") {
-        let job = job["id"].as_str().expect("an id");
-        note(&["jobs", "show", job, "--json"]).await;
-        note(&["jobs", "words", job, "--csv"]).await;
+        let id = job["id"].as_str().expect("an id");
+        note(&["jobs", "show", id, "--json"]).await;
+        if job["deleted"].is_null() {
+            note(&["jobs", "words", id, "--csv"]).await;
+        }
     }
     note(&["kv", "ls", "--values", "--json"]).await;
+    run(&["backup", text(&relay.data().join(BACKUP))]).await;
     relay.stop().await;
-    let text = serde_json::to_string_pretty(&questions).expect("questions are JSON");
-    std::fs::write(relay.data().join("questions.json"), text).expect("the folder of a test can be written");
+    let questions = serde_json::to_string_pretty(&questions).expect("questions are JSON");
+    std::fs::write(relay.data().join("questions.json"), questions)
+        .expect("the folder of a test can be written");
     archive::pack(relay.data(), &archive);
+}
+
+/// Texts with fields and records, counts of n-grams and with word options, and a deleted result.
+async fn add_and_delete(run: &impl AsyncFn(&[&str]) -> String) {
+    let folder = tempfile::tempdir().expect("a directory for a test can be made");
+    let file = folder.path().join("notes.csv");
+    std::fs::write(&file, "Bill's well-known H₂O,_very_ cold\nthe sea,the Sea¹\n").expect("our own folder");
+    let added = run(&["documents", "add", "--field", "author=Zoë", text(&file)]).await;
+    run(&["count", "--documents", added.trim(), "--mode", "words,hyphens,case"]).await;
+    run(&["ngrams", "--documents", added.trim(), "--length", "2"]).await;
+    let deleted = run(&["documents", "add", "--name", "deleted.csv", text(&file)]).await;
+    run(&["count", "--documents", deleted.trim()]).await;
+    run(&["documents", "rm", deleted.trim()]).await;
 }
 
 async fn change_keys(relay: &TestRelay) {
