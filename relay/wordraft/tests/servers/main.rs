@@ -35,6 +35,7 @@ mod peer;
 mod place;
 mod profiles;
 mod prometheus;
+mod promises;
 mod proxies;
 mod proxy;
 mod relay_failures;
