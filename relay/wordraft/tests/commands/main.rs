@@ -14,4 +14,5 @@ mod ngrams;
 mod processes;
 mod questions;
 mod recording;
+mod sample;
 mod signals;
