@@ -8,7 +8,8 @@ use super::model::{Action, Deletion};
 use super::place;
 use base::ids::DocumentId;
 use futures_util::future::join_all;
-use gloo_timers::callback::{Interval, Timeout};
+use gloo_timers::callback::Interval;
+use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Request};
 use node::state_machine::Document;
 use std::collections::BTreeMap;
@@ -19,6 +20,9 @@ use yew::prelude::*;
 
 /// Enough to read what is being deleted. The wait is repeated while the keyboard's focus is on *Undo*.
 const UNDO_TIME_MS: u32 = 8000;
+
+/// A row that someone else has deleted meanwhile never returns.
+const FOCUS_ATTEMPTS_MAX: u32 = 100;
 
 /// A deletion that can still be undone. Dropping it cancels it.
 pub struct Pending {
@@ -58,8 +62,15 @@ impl Controller {
     pub fn undo_deletion(&self, document: DocumentId) {
         if self.deletions().remove(&document).is_some() {
             self.dispatch(Action::Kept { document });
-            // The row is back after the next render.
-            Timeout::new(0, move || _ = place::focus(&format!("text-{document}"))).forget();
+            // The row is back after the next render, which may take several tasks.
+            spawn_local(async move {
+                for _ in 0..FOCUS_ATTEMPTS_MAX {
+                    TimeoutFuture::new(0).await;
+                    if place::focus(&format!("text-{document}")).is_some() {
+                        return;
+                    }
+                }
+            });
         }
     }
 
