@@ -13,7 +13,7 @@ const NO_WASM_LIBRARY: &str =
     "the page's code is left out, because this compiler has no standard library for Wasm";
 
 pub fn format(workspace: &Workspace) -> anyhow::Result<()> {
-    check(&mut workspace.cargo(&["fmt", "--check", "--package", "*"]))?;
+    check(&mut workspace.cargo(&["fmt", "--check", "--all"]))?;
     check(&mut workspace.cargo(&["fmt", "--check", "--all", "--manifest-path", bench::MANIFEST]))?;
     check(&mut workspace.cargo(&["fmt", "--check", "--manifest-path", fuzz::MANIFEST]))
 }
