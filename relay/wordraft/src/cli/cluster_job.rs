@@ -80,17 +80,28 @@ impl Cleanup {
 
     /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
-        let Created { documents, has_result: mut keeps_result, .. } = self.created();
+        let Created { documents, has_result, .. } = self.created();
+        let mut is_result_lost = false;
         for document in documents {
-            if keeps_result {
-                let Err(failure) = documents::delete_only(client, document).await else { continue };
-                // Earlier programs cannot do that, and deleting the texts matters more than keeping the result.
-                tracing::warn!("the count's result may be deleted with its texts: {failure}");
-                keeps_result = false;
-            }
-            if let Err(failure) = client.delete(&format!("documents/{document}")).await {
+            let delete = async || client.delete(&format!("documents/{document}")).await.map(drop);
+            let deleted = match has_result {
+                false => delete().await,
+                true => match documents::delete_only(client, document).await {
+                    // Earlier programs refuse that, and deleting the texts matters more than keeping the result.
+                    Err(refusal) if matches!(refusal.api_code(), Some("bad_request" | "conflict")) => {
+                        delete().await.inspect(|()| is_result_lost = true)
+                    }
+                    other => other,
+                },
+            };
+            if let Err(failure) = deleted {
                 tracing::warn!(%document, "the text could not be deleted: {failure}");
             }
+        }
+        if is_result_lost {
+            tracing::warn!(
+                "the count's result may be deleted with its texts, because the cluster has earlier programs"
+            );
         }
     }
 }

@@ -3,7 +3,7 @@
 pub(super) mod keys;
 mod listings;
 
-use super::api::{Consistency, Reply, Request, RequestError};
+use super::api::{Consistency, ErrorCode, Reply, Request, RequestError};
 use super::config::Mutation;
 use super::context::{Context, Env, Submission};
 use super::contract::{Ready, RequestId};
@@ -88,8 +88,11 @@ impl Requests {
                 submit(env, proposals, id, command, ready);
             }
             Request::DeleteDocumentOnly { document } => {
-                // At the earlier levels, no deletion affects results.
-                let command = match env.machine.state().programs.level() < Level::RETENTION {
+                // At the earlier levels, no deletion affects results. Only an earlier program keeps the cluster at one of them
+                // until the command is applied.
+                let is_held_back = env.machine.state().programs.level() < Level::RETENTION
+                    && errors::unsupported_level(env, Level::RETENTION).code == ErrorCode::Conflict;
+                let command = match is_held_back {
                     true => Command::DeleteDocument { id: document },
                     false => Command::DeleteDocumentOnly { id: document },
                 };
