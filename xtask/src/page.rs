@@ -13,6 +13,8 @@ use wasm_build::{
 
 /// The profile of the page that `run`, the first tier of tests and trunk share.
 const DEV_PROFILE: &str = "dev";
+/// The file that a preview lacks.
+const FILE_WORKER: &str = "files_loader.js";
 
 /// Finds a toolchain that compiles to Wasm, or installs one.
 pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
@@ -51,7 +53,7 @@ pub fn build_dev(workspace: &Workspace, sites: &[Site]) -> anyhow::Result<()> {
 
 /// Whether the unoptimised application has been built with its file worker. A preview would then be no sooner.
 pub fn has_file_worker(workspace: &Workspace) -> bool {
-    assembled(workspace, DEV_PROFILE).join("files_loader.js").is_file()
+    assembled(workspace, DEV_PROFILE).join(FILE_WORKER).is_file()
 }
 
 fn assembled(workspace: &Workspace, profile: &str) -> PathBuf {
@@ -83,7 +85,8 @@ fn assemble(workspace: &Workspace, profile: &str, site: Site, built: &Path) -> a
     let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
     let compiled = site.modules(profile).into_iter().map(|name| modules.join(name).with_extension("wasm"));
     let mut inputs = compiled.chain(sources).chain([tool.clone()]);
-    if inputs.all(|input| modified(&input) < modified(&folder.join("index.html"))) {
+    let is_preview = site == Site::Application && !folder.join(FILE_WORKER).is_file();
+    if !is_preview && inputs.all(|input| modified(&input) < modified(&folder.join("index.html"))) {
         return Ok(());
     }
     // The application's folder contains the lab's, which stays.

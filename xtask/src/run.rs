@@ -2,10 +2,11 @@
 //!
 //! The program reads the page from `dist/`, so it can start before the page is built, and what is not needed at once can follow the link.
 
+mod example_room;
 mod server;
 
 use crate::background::{self, Background};
-use crate::workspace::{NOT_INCREMENTAL, Step, Workspace, check, note, printed_by, seconds, shown};
+use crate::workspace::{NOT_INCREMENTAL, Step, Workspace, check, note, seconds};
 use crate::{example, page};
 use anyhow::{Context, bail};
 use server::{Ended, Server};
@@ -84,7 +85,7 @@ fn serve(
     options: &Options,
     started: Instant,
 ) -> anyhow::Result<Option<Ended>> {
-    let has_example = options.nodes > 0 && store_example(workspace, server)?;
+    let has_example = options.nodes > 0 && example_room::fill(workspace, server)?;
     if server.stop_asked() {
         return Ok(None);
     }
@@ -126,28 +127,6 @@ fn free_port(wanted: u16) -> anyhow::Result<u16> {
         .with_context(|| {
             format!("port {wanted} and the next {PORTS_TRIED} are in use; choose another with --port")
         })
-}
-
-/// Stores and counts the example if the room is empty. Returns whether the room has it.
-fn store_example(workspace: &Workspace, server: &Server) -> anyhow::Result<bool> {
-    let (stored, folder) = (server.texts()?, workspace.target().join("run"));
-    if !stored.is_empty() {
-        let is_of_example = |name: &String| {
-            Path::new(name).file_name().is_some_and(|file| folder.join("example").join(file).is_file())
-        };
-        return Ok(stored.iter().any(is_of_example));
-    }
-    let step = Step::begin("Example", "the cluster stores thirty texts, and counts their words");
-    workspace.emptied("run/example")?;
-    for arguments in example::COMMANDS {
-        let mut command = workspace.command(workspace.program());
-        command.args(arguments).current_dir(&folder).env("WORDRAFT_RELAY", server.link());
-        note(&shown(&command));
-        printed_by(&mut command)
-            .with_context(|| format!("the example could not be stored\n{}", server.log_tail()))?;
-    }
-    step.done();
-    Ok(true)
 }
 
 fn announce(workspace: &Workspace, server: &Server, answer: &str, elapsed: Duration) {

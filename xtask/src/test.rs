@@ -109,6 +109,7 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
         Selection::Suites(suites) => suites::run_each(run, suites.iter().copied()),
         Selection::Recent(elapsed) => suites::run_recent(run, *elapsed),
         Selection::Static => {
+            lints::skip_wasm_if_unavailable(run, "Clippy, Wasm")?;
             run.tally.check("Format", "checking with rustfmt", || lints::format(run.workspace));
             run.tally.check("Clippy", "warnings are errors", || lints::clippy(run.workspace));
             suites::run_each(run, SUITES.iter().filter(|suite| suites::STATIC.contains(&suite.name)))

@@ -3,7 +3,6 @@
 use crate::workspace::Workspace;
 use anyhow::{Context as _, bail};
 use rustix::process::{Pid, Signal, kill_process_group};
-use serde_json::Value;
 use signal_hook::consts::{SIGCHLD, SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use std::fs::File;
@@ -14,9 +13,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-const ROOM_API: &str = "/api/v1/rooms/lobby";
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const PROBE_TIME_MAX: Duration = Duration::from_secs(20);
+const PROBE_TIME_MAX: Duration = Duration::from_secs(2);
 /// Time for the relay to finish its requests and close its stores.
 const STOP_TIME_MAX: Duration = Duration::from_secs(15);
 const LOG_TAIL_LINES: usize = 20;
@@ -27,7 +25,6 @@ pub struct Server {
     stop_asked: bool,
     port: u16,
     link: String,
-    nodes: u16,
     data: PathBuf,
     log: PathBuf,
 }
@@ -56,7 +53,7 @@ impl Server {
         command.process_group(0);
         let child = command.spawn().with_context(|| format!("cannot start {}", program.display()))?;
         let link = format!("http://{listen}/r/lobby");
-        Ok(Server { child, signals, stop_asked: false, port, link, nodes, data, log })
+        Ok(Server { child, signals, stop_asked: false, port, link, data, log })
     }
 
     pub fn link(&self) -> &str {
@@ -71,7 +68,7 @@ impl Server {
         &self.log
     }
 
-    /// Waits until the cluster has a leader and serves every kind of request.
+    /// Waits until the cluster has a leader and serves requests.
     pub fn wait_until_ready(&mut self, timeout: Duration) -> anyhow::Result<()> {
         let deadline = Instant::now() + timeout;
         loop {
@@ -91,33 +88,20 @@ impl Server {
         }
     }
 
-    /// A new cluster takes no fields until it has raised its level.
     fn is_ready(&self) -> bool {
-        let has_final_level = |view: Value| {
-            let mut members = view["members"].as_array().into_iter().flatten();
-            members.any(|member| member["program"]["to"].as_u64() <= view["level"].as_u64())
+        let ask = || -> std::io::Result<String> {
+            let mut stream = TcpStream::connect(("127.0.0.1", self.port))?;
+            stream.set_read_timeout(Some(PROBE_TIME_MAX))?;
+            write!(
+                stream,
+                "GET /readyz HTTP/1.1\r\nHost: 127.0.0.1:{}\r\nConnection: close\r\n\r\n",
+                self.port
+            )?;
+            let mut answer = Vec::new();
+            stream.take(1024).read_to_end(&mut answer)?;
+            Ok(String::from_utf8_lossy(&answer).into_owned())
         };
-        self.get("/readyz").is_ok()
-            && (self.nodes == 0 || self.get(&format!("{ROOM_API}/cluster")).is_ok_and(has_final_level))
-    }
-
-    /// The names of the stored texts.
-    pub fn texts(&self) -> anyhow::Result<Vec<String>> {
-        let listed = self.get(&format!("{ROOM_API}/documents")).context("cannot list the texts")?;
-        let texts = listed["documents"].as_array().into_iter().flatten();
-        Ok(texts.map(|text| text["name"].as_str().unwrap_or_default().to_owned()).collect())
-    }
-
-    /// An HTTP client would take longer to compile than the rest of xtask.
-    fn get(&self, path: &str) -> anyhow::Result<Value> {
-        let (mut stream, mut answer) = (TcpStream::connect(("127.0.0.1", self.port))?, String::new());
-        stream.set_read_timeout(Some(PROBE_TIME_MAX))?;
-        write!(stream, "GET {path} HTTP/1.0\r\nHost: 127.0.0.1:{}\r\n\r\n", self.port)?;
-        stream.read_to_string(&mut answer)?;
-        match answer.split_once("\r\n\r\n") {
-            Some((head, body)) if head.starts_with("HTTP/1.0 200") => Ok(serde_json::from_str(body)?),
-            _ => bail!("{path}: {answer}"),
-        }
+        ask().is_ok_and(|answer| answer.starts_with("HTTP/1.1 200"))
     }
 
     /// Whether Ctrl-C or another termination signal has arrived.

@@ -8,6 +8,19 @@ use std::path::Path;
 
 /// Files outside the packages that affect every one.
 const SETTINGS: [&str; 4] = [".cargo", "Cargo.lock", "Cargo.toml", "rustfmt.toml"];
+/// Files that are included or used outside their own package, and where.
+const ALSO_USED_IN: [(&str, &str); 10] = [
+    ("README.md", "web-peer"),
+    ("index.html", "web-peer"),
+    ("relay/wordraft/tests/commands/everyday.rs", "web-peer"),
+    ("web-peer/example.txt", "relay/wordraft"),
+    ("web-peer/src/example.rs", "relay/wordraft"),
+    ("xtask/compatibility", "relay/wordraft"),
+    ("xtask/src/compatibility/listing.rs", "relay/wordraft"),
+    ("xtask/page", "web-peer"),
+    ("xtask/src/example.rs", "web-peer"),
+    ("xtask/src/page.rs", "web-peer"),
+];
 /// The package that embeds the documents as its manual.
 const MANUAL: &str = "relay/server";
 
@@ -25,7 +38,9 @@ impl Changes {
         let changed = git(&["diff", "-z", "--name-only", "--no-renames", commit, "--"])?;
         let new = git(&["ls-files", "-z", "--others", "--exclude-standard"])?;
         let files = changed.split('\0').chain(new.split('\0')).filter(|file| !file.is_empty());
-        let files: Vec<String> = files.map(str::to_owned).collect();
+        let users = ALSO_USED_IN.iter().filter(|(used, _)| files.clone().any(|file| is_in(file, &[used])));
+        let files: Vec<String> =
+            users.map(|(_, user)| *user).chain(files.clone()).map(str::to_owned).collect();
         ensure!(
             !files.is_empty(),
             "nothing has changed since {commit}. To test the last commit: cargo xtask test --changed HEAD~1"

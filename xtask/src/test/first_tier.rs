@@ -6,8 +6,8 @@ use super::changes::Changes;
 use super::programs::{Program, Programs};
 use super::{Run, lints};
 use crate::background::{self, Background};
+use crate::test_tools;
 use crate::workspace::{Workspace, check};
-use crate::{page, test_tools};
 
 /// The packages that only read texts and answer questions. Their changes do not affect how a cluster or a tab behaves.
 const TEXT_CODE: [&str; 8] = [
@@ -21,14 +21,11 @@ const TEXT_CODE: [&str; 8] = [
     "shared/texts",
 ];
 
-/// What the tests in Chromium read, apart from the code.
-const BROWSER_INPUTS: [&str; 2] = ["README.md", "index.html"];
-
 pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     let workspace = run.workspace;
     let beyond_texts = changes.without(&TEXT_CODE);
     let affects_cluster = beyond_texts.affect("relay/wordraft");
-    let affects_tabs = affects_cluster || beyond_texts.affect("web-peer") || changes.touch(&BROWSER_INPUTS);
+    let affects_tabs = affects_cluster || beyond_texts.affect("web-peer");
     if !affects_cluster {
         run.tally.remark("Not affected, and not run: the tests of several servers.".to_owned());
     }
@@ -36,9 +33,9 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         run.tally.remark("Not affected, and not run: the tests in Chromium.".to_owned());
     }
 
-    page::ensure_target(workspace)?;
+    lints::skip_wasm_if_unavailable(run, "Clippy, Wasm")?;
     let find_chromium =
-        || run.tally.check("Find Chromium", "and its driver", || test_tools::chromium(workspace));
+        || run.tally.check("Chromium", "finding it and its driver", || test_tools::chromium(workspace));
     let chromium = affects_tabs.then(find_chromium).flatten();
     run.tally.check("Format", "checking with rustfmt", || lints::format(workspace));
     let programs = run.programs()?;
@@ -53,6 +50,10 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         _ => changes.affect(&program.package),
     };
     native_tests(run, &programs, is_affected);
+    if !affects_cluster && changes.affect("relay/server") {
+        let why = "questions define routes too";
+        run.tally.tests("Released API", why, programs.matching(workspace, "servers", "released_api::"));
+    }
     if changes.affect("proofs/simulator") {
         run.tally.check("Simulator", "the saved seeds and 50 others", || simulate(workspace, "40", "10"));
     }
@@ -64,7 +65,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
             tests.envs(chromium.variables()).env_remove("AXE");
             tests
         });
-        run.tally.tests("Chromium", "the main paths in real tabs; screenshots in target/screenshots", tests);
+        run.tally.tests("Tabs", "the main paths in real tabs; screenshots in target/screenshots", tests);
     }
     run.tally.background("Clippy", clippy);
     run.tally.tests("Examples", "those in the documentation", Programs::examples(workspace, changes));

@@ -1,7 +1,7 @@
 //! Checks that run no code: format, linters, type checkers, documentation and dependencies.
 
 use super::Run;
-use crate::workspace::{Workspace, check, note};
+use crate::workspace::{Workspace, check};
 use crate::{bench, fuzz, page, test_tools, tools};
 use std::process::Command;
 use wasm_build::{WASM_TARGET, WasmTarget};
@@ -9,8 +9,6 @@ use wasm_build::{WASM_TARGET, WasmTarget};
 pub const DENY_WARNINGS: [&str; 3] = ["--", "-D", "warnings"];
 const WASM: [&str; 7] =
     ["--locked", "--package", "web-*", "--package", "wordraft-javascript", "--target", WASM_TARGET];
-const NO_WASM_LIBRARY: &str =
-    "the page's code is left out, because this compiler has no standard library for Wasm";
 
 pub fn format(workspace: &Workspace) -> anyhow::Result<()> {
     check(&mut workspace.cargo(&["fmt", "--check", "--all"]))?;
@@ -31,11 +29,19 @@ pub fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
 }
 
 /// Clippy and rustdoc need a precompiled standard library.
+fn has_wasm_library(workspace: &Workspace) -> anyhow::Result<bool> {
+    Ok(matches!(page::ensure_target(workspace)?, WasmTarget::Installed))
+}
+
 fn for_wasm(workspace: &Workspace, run: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<()> {
-    if matches!(page::ensure_target(workspace)?, WasmTarget::Installed) {
-        return run();
+    if has_wasm_library(workspace)? { run() } else { Ok(()) }
+}
+
+/// Reports what [`for_wasm`] is going to leave out.
+pub fn skip_wasm_if_unavailable(run: &mut Run, title: &str) -> anyhow::Result<()> {
+    if !has_wasm_library(run.workspace)? {
+        run.tally.skip(title, "this compiler has no precompiled standard library for Wasm");
     }
-    note(NO_WASM_LIBRARY);
     Ok(())
 }
 
@@ -66,7 +72,9 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
     check(tool("tsc").args(super::packages::TSC).arg("bindings/javascript/lib/index.d.ts"))
 }
 
-pub fn documentation(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+pub fn documentation(run: &mut Run) -> anyhow::Result<()> {
+    skip_wasm_if_unavailable(run, "Documentation, Wasm")?;
+    let Run { workspace, tally, .. } = run;
     // Private items are included, so that links to them resolve.
     let arguments = ["doc", "--no-deps", "--document-private-items"];
     let document = |cargo: &mut Command| {

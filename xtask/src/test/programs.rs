@@ -8,13 +8,13 @@
 use super::changes::Changes;
 use super::suites;
 use crate::workspace::{Workspace, printed_by};
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Packages whose tests are in slow suites, and whose dependencies are therefore not built here.
+/// Packages whose dependencies are slow to build. The suites `model` and `packages` test them, through their `tests` folders only.
 const SLOW_PACKAGES: [&str; 3] =
     ["--exclude=model", "--exclude=wordraft-python", "--exclude=wordraft-javascript"];
 const COMMAND: &str = "cargo xtask test";
@@ -45,6 +45,10 @@ impl Programs {
         let mut programs =
             built.map(|built| Program::read(workspace, &built)).collect::<anyhow::Result<Vec<_>>>()?;
         programs.sort_by(|one, other| (&one.package, &one.name).cmp(&(&other.package, &other.name)));
+        for suite in suites::with_ignored_tests().map(Some).chain([None]) {
+            let has_tests = programs.iter().any(|program| program.suites.contains_key(&suite));
+            ensure!(has_tests, "no ignored test names `{COMMAND} {}`", suite.unwrap_or_default());
+        }
         Ok(Programs(programs))
     }
 
@@ -52,10 +56,17 @@ impl Programs {
     pub fn regular(&self, workspace: &Workspace, is_wanted: impl Fn(&Program) -> bool) -> Vec<Command> {
         let command = |program: &Program| {
             let mut command = program.command(workspace);
-            command.args(program.suites.values().flatten().flat_map(|name| ["--skip", name]));
+            command.arg("--exact").args(program.suites.values().flatten().flat_map(|name| ["--skip", name]));
             command
         };
         self.0.iter().filter(|program| is_wanted(program)).map(command).collect()
+    }
+
+    /// The tests of one program whose names contain `filter`.
+    pub fn matching(&self, workspace: &Workspace, name: &str, filter: &str) -> Option<Command> {
+        let mut command = self.0.iter().find(|program| program.name == name)?.command(workspace);
+        command.arg(filter);
+        Some(command)
     }
 
     /// The ignored tests of a slow suite, or of the first tier.
@@ -66,7 +77,7 @@ impl Programs {
     ) -> impl Iterator<Item = Command> {
         self.0.iter().filter_map(move |program| {
             let mut command = program.command(workspace);
-            command.arg("--ignored").args(program.suites.get(&suite)?);
+            command.args(["--exact", "--ignored"]).args(program.suites.get(&suite)?);
             Some(command)
         })
     }
@@ -103,7 +114,7 @@ impl Program {
     fn command(&self, workspace: &Workspace) -> Command {
         let folder = workspace.root().join(&self.package);
         let mut command = workspace.command(&self.path);
-        command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder).arg("--exact");
+        command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder);
         match self.name.as_str() {
             "browser" => command.arg("--test-threads=1"),
             "commands" | "servers" => command.args(["--test-threads", PROCESS_THREADS]),
@@ -120,12 +131,16 @@ fn suites_in(output: &str) -> anyhow::Result<BTreeMap<Option<&'static str>, Vec<
         output.lines().filter_map(|line| line.strip_prefix("test ")?.split_once(" ... ignored"))
     {
         let Some((_, suite)) = reason.split_once(COMMAND) else { continue };
-        let suite = match suite.trim() {
-            "" => None,
-            suite => {
-                Some(suites::of_ignored_tests(suite).map_err(|error| anyhow!("the test {name}: {error}"))?)
-            }
-        };
+        let suite =
+            match suite.trim() {
+                "" => None,
+                suite => {
+                    let known = suites::with_ignored_tests().find(|known| *known == suite);
+                    Some(known.with_context(|| {
+                        format!("the test {name}: no suite \"{suite}\" runs ignored tests")
+                    })?)
+                }
+            };
         found.entry(suite).or_default().push(name.to_owned());
     }
     Ok(found)

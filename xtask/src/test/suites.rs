@@ -4,6 +4,7 @@ use super::{Run, first_tier, lints, packages};
 use crate::test_tools as install;
 use crate::workspace::{Workspace, output_of};
 use crate::{api_clients, bench, compatibility, page, tools, trunk};
+use anyhow::ensure;
 use std::cmp::Reverse;
 use std::time::{Duration, Instant};
 use wasm_build::{Site, WASM_TARGET};
@@ -182,12 +183,9 @@ pub fn named(name: &str) -> Result<&'static Suite, String> {
     suite.ok_or_else(|| format!("there is no suite \"{name}\"; choose from {}", names(&SUITES)))
 }
 
-/// The name of a suite that runs ignored tests.
-pub fn of_ignored_tests(name: &str) -> Result<&'static str, String> {
-    match named(name)? {
-        Suite { steps: Steps::Other(_), .. } => Err(format!("the suite {name} runs no ignored tests")),
-        suite => Ok(suite.name),
-    }
+/// The suites that consist of ignored tests.
+pub fn with_ignored_tests() -> impl Iterator<Item = &'static str> {
+    SUITES.iter().filter(|suite| matches!(suite.steps, Steps::Tests(..))).map(|suite| suite.name)
 }
 
 pub fn names<'a>(suites: impl IntoIterator<Item = &'a Suite>) -> String {
@@ -206,17 +204,24 @@ pub fn prepare<'a>(run: &mut Run, suites: impl Iterator<Item = &'a Suite>) -> Ve
 }
 
 pub fn run_each<'a>(run: &mut Run, suites: impl Iterator<Item = &'a Suite>) -> anyhow::Result<()> {
-    prepare(run, suites).into_iter().try_for_each(|suite| suite.run(run))
+    let mut wanted: Vec<_> = suites.collect();
+    for suite in prepare(run, wanted.clone().into_iter()) {
+        suite.run(run)?;
+        wanted.retain(|other| other.name != suite.name);
+    }
+    ensure!(wanted.is_empty(), "these suites lack their tools, and did not run: {}", names(wanted));
+    Ok(())
 }
 
 /// Runs the suites that fit into CI's time, those with the most recently changed inputs first, and names the others.
 pub fn run_recent(run: &mut Run, elapsed: Duration) -> anyhow::Result<()> {
     let mut suites: Vec<_> = SUITES.iter().filter(|suite| !ALWAYS.contains(&suite.name)).collect();
-    suites.sort_by_cached_key(|suite| Reverse(last_change(run.workspace, suite.inputs)));
+    // Among equals the longest comes first, since it would not fit later.
+    suites.sort_by_cached_key(|suite| Reverse((last_change(run.workspace, suite.inputs), suite.minutes)));
     let (started, mut left_out) = (Instant::now(), Vec::new());
     for suite in suites {
         if fits(suite.minutes, elapsed, started.elapsed()) {
-            run_each(run, [suite].into_iter())?;
+            prepare(run, [suite].into_iter()).into_iter().try_for_each(|suite| suite.run(run))?;
         } else {
             left_out.push(suite);
         }
@@ -233,7 +238,7 @@ fn fits(minutes: u64, before: Duration, since: Duration) -> bool {
     before + since + Duration::from_secs(minutes * 60).mul_f64(slowness) <= CI_TIME
 }
 
-/// The time of the last commit that changed these paths. Without a history, the suites keep their order.
+/// The time of the last commit that changed these paths.
 fn last_change(workspace: &Workspace, paths: &[&str]) -> Option<u64> {
     output_of(workspace.command("git").args(["log", "-1", "--format=%ct", "--"]).args(paths))?.parse().ok()
 }

@@ -112,7 +112,7 @@ impl Tally {
 
     pub fn skip(&mut self, title: &str, why: &str) {
         eprintln!("    skipped: {why}");
-        self.remark(format!("Skipped \"{title}\" and what depends on it: {why}"));
+        self.remark(format!("Skipped {title}: {why}"));
         self.record(title, ONE_SKIPPED, Duration::ZERO);
     }
 
