@@ -80,7 +80,7 @@ fn apt_get(workspace: &Workspace) -> Command {
     let is_root = rustix::process::geteuid().is_root();
     let mut command = workspace.command(if is_root { "env" } else { "sudo" });
     if !is_root {
-        // Without a terminal, nobody can type a password.
+        // sudo cannot ask for a password without a terminal.
         command.args((!io::stdin().is_terminal()).then_some("-n")).arg("env");
     }
     command.args(["DEBIAN_FRONTEND=noninteractive", "apt-get", "-o", "DPkg::Lock::Timeout=400", "-qq"]);

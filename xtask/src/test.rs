@@ -27,7 +27,7 @@ pub enum Selection {
     FirstTier,
     /// The first tier, then every slow suite.
     All,
-    /// What has changed since this commit can affect.
+    /// The tests that the changes since this commit can affect.
     Changed(String),
     Suites(Vec<&'static Suite>),
     /// The slow suites that fit into CI's time, of which this much has passed.
@@ -90,7 +90,7 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
             first_tier::run(run, &Changes::Everything)
         }
         Selection::All => {
-            // Any questions come first, so that nobody has to watch the run.
+            // Any questions come first, so that the rest can run unattended.
             let suites = suites::prepare(run, SUITES.iter());
             first_tier::run(run, &Changes::Everything)?;
             suites.into_iter().try_for_each(|suite| suite.run(run))

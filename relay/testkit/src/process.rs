@@ -181,10 +181,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_interrupted_process_may_end_in_its_own_way() {
-        let mut process = shell("trap 'echo bye; exit 0' INT; echo ready; while :; do sleep 0.05; done");
+    async fn a_signalled_process_may_end_in_its_own_way() {
+        // A shell cannot trap SIGINT if it inherits it as ignored, as in a background job.
+        let mut process = shell("trap 'echo bye; exit 0' TERM; echo ready; while :; do sleep 0.05; done");
         process.logged("ready", |line| (line == "ready").then_some(())).await;
-        assert!(process.stop().await.success());
+        assert!(process.terminate().await.success());
         process.logged("its last words", |line| (line == "bye").then_some(())).await;
     }
 
