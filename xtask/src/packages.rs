@@ -96,7 +96,8 @@ pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
     test_tools::npm(workspace)?;
     let step = Step::begin("npm package", "Wasm for browsers and Node");
     let build = ["build", "--locked", "--lib", "--target", WASM_TARGET, "--profile", RELEASE_PROFILE];
-    // Selecting the page too keeps the features of the dependencies, so that they are not compiled again.
+    // Selecting the page too keeps the features of the dependencies, so that only those that use serde_json are compiled again:
+    // exact parsing of floats is too large for the page's budget.
     let packages = ["--package", "wordraft-javascript", "--package", "web-peer"];
     check(workspace.wasm_cargo(&target, &build).args(packages))?;
 

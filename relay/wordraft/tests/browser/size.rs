@@ -10,7 +10,7 @@ const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     (&["index.html", "style-", "icon-"], [10, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
     (&["app-", "worker"], [989, 1320]),
-    (&PARTS, [310, 390]),
+    (&PARTS, [320, 400]),
     (&["counter.js", "counter_bg", "counter_loader"], [220, 290]),
 ];
 

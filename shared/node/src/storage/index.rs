@@ -4,7 +4,7 @@ use super::blocks::{Extent, NameKey, key_of};
 use super::{CopyOnWrite, FORMAT_TABLE, MemoryBackend, StorageError, Tables, guarded, open_database};
 use crate::block::BlockName;
 use redb::backends::{FileBackend, InMemoryBackend};
-use redb::{Database, StorageBackend, Table, TableDefinition, TableHandle as _};
+use redb::{Database, StorageBackend, Table, TableDefinition, TableHandle as _, WriteTransaction};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
@@ -20,14 +20,17 @@ pub struct IndexStorage(Kind);
 #[derive(Debug)]
 enum Kind {
     Replaced(Box<dyn IndexFile>),
-    InPlace(OpenFile),
+    /// With [`delete_tables`]. As a pointer, it stays out of the page, which never changes an index in place.
+    InPlace(OpenFile, Prepare),
 }
+
+type Prepare = fn(&WriteTransaction) -> Result<(), StorageError>;
 
 impl IndexStorage {
     /// An index in a single backend. It survives crashes, but not a failed sync after which the page cache shows data that the
     /// disk lacks. Prefer an [`IndexFile`], such as [`CopiedFile`].
     pub fn in_place(backend: impl StorageBackend) -> IndexStorage {
-        IndexStorage(Kind::InPlace(OpenFile(Arc::new(backend))))
+        IndexStorage(Kind::InPlace(OpenFile(Arc::new(backend)), delete_tables))
     }
 }
 
@@ -66,7 +69,7 @@ impl Index {
     fn open(&self) -> Result<OpenFile, StorageError> {
         match &self.file {
             Kind::Replaced(file) => Ok(OpenFile(file.open()?.into())),
-            Kind::InPlace(file) => Ok(file.clone()),
+            Kind::InPlace(file, _) => Ok(file.clone()),
         }
     }
 
@@ -85,15 +88,15 @@ impl Index {
         if let Kind::Replaced(file) = &self.file {
             let content = CopyOnWrite::default();
             let mut database = open_database(content.clone())?;
-            fill(&database, held)?;
+            fill(&database, held, |_| Ok(()))?;
             // A new database has a megabyte of free pages.
             let _only_longer = database.compact();
             drop(database);
             file.replace(&content.bytes()?)?;
         }
         let database = open_database(self.open()?)?;
-        if let Kind::InPlace(_) = self.file {
-            fill(&database, held)?;
+        if let Kind::InPlace(_, prepare) = self.file {
+            fill(&database, held, prepare)?;
         }
         self.database = Some(database);
         Ok(())
@@ -118,13 +121,23 @@ impl Index {
     }
 }
 
-/// Replaces all rows, including those of earlier formats, in one transaction.
-fn fill(database: &Database, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<(), StorageError> {
-    let transaction = database.begin_write()?;
+/// Deletes all rows, including those of earlier formats.
+fn delete_tables(transaction: &WriteTransaction) -> Result<(), StorageError> {
     let tables: Vec<_> = transaction.list_tables()?.collect();
     for table in tables.into_iter().filter(|table| table.name() != FORMAT_TABLE.name()) {
         transaction.delete_table(table)?;
     }
+    Ok(())
+}
+
+/// Calls `prepare` and writes the rows in one transaction.
+fn fill(
+    database: &Database,
+    held: &BTreeMap<BlockName, Arc<Extent>>,
+    prepare: Prepare,
+) -> Result<(), StorageError> {
+    let transaction = database.begin_write()?;
+    prepare(&transaction)?;
     {
         let mut table = transaction.open_table(EXTENTS)?;
         for (name, extent) in held {
