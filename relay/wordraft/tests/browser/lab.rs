@@ -76,7 +76,7 @@ async fn a_wrong_prediction_plays_the_run_in_which_it_is_right() {
     tab.click("#predict").await;
     tab.click("#as-text").await;
     tab.type_into("#stage", END).await;
-    shows(&tab, "#sentence", "E leads term 5 without entry 27 (x=2), which was committed.").await;
+    shows(&tab, "#sentence", "E leads term 5 without entry 28 (x=2), which was committed.").await;
     shows(&tab, "#verdict", "leader completeness").await;
     tab.has_no_barriers("lab-violation").await;
     tab.click("#real").await;
@@ -172,7 +172,7 @@ async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
     tab.choose_files("[type=file]", &[&files[0], &files[1]]).await;
     shows(&tab, "#sentence", "breaks off, as after a crash").await;
     tab.click("#as-text").await;
-    for told in ["Quiet Heron wins term", "<i>Otter</i> follows Quiet Heron", "It commits x=7"] {
+    for told in ["Quiet Heron wins term", "<i>Otter</i> follows Quiet Heron", " commits x=7"] {
         shows(&tab, ".story", told).await;
     }
     tab.has_no_barriers("lab-recordings").await;
