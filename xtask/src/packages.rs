@@ -46,9 +46,12 @@ impl Wheel {
         let mut maturin = workspace.command(workspace.tools().join("maturin/bin/maturin"));
         maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip"]);
         if let Wheel::ForTests = self {
-            maturin.args(["--profile", "test"]);
-            // Optimising the node would double the build time.
-            maturin.args(["--config", "profile.test.package.wordraft-node.opt-level=0"]);
+            // With the profile `test`, cargo would build a test program. These settings give our crates its assertions.
+            maturin.args(["--profile", "dev"]);
+            for check in ["debug-assertions", "overflow-checks"] {
+                maturin.arg("--config").arg(format!("profile.dev.{check}=true"));
+                maturin.arg("--config").arg(format!("profile.dev.package.\"*\".{check}=false"));
+            }
         }
         check(maturin.arg("--out").arg(self.folder(workspace)))?;
         step.done();

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 
 export const SECRET = "correct-horse-battery";
@@ -33,8 +34,19 @@ export async function startRelay(test, { data = folder(), listen = "127.0.0.1:0"
   writeFileSync(`${data}/secret`, SECRET);
   const options = ["--listen", listen, "--data", `${data}/relay`, "--secret-file", `${data}/secret`];
   const { stdout, stop } = start(test, process.env.WORDRAFT, ["relay", "--nodes", "1", "--json", ...options]);
-  for await (const line of createInterface(stdout)) return { ...JSON.parse(line), data, stop };
+  for await (const line of createInterface(stdout)) {
+    const relay = JSON.parse(line);
+    while (!hasFinalLevel(relay.link)) await setTimeout(50);
+    return { ...relay, data, stop };
+  }
   throw new Error("the relay did not start");
+}
+
+/** A new cluster refuses some requests until it has raised its level. */
+function hasFinalLevel(link) {
+  const { stdout } = spawnSync(process.env.WORDRAFT, ["status", "--json", "--relay", link], { encoding: "utf8" });
+  const { level, members = [] } = JSON.parse(stdout || "{}");
+  return members.some((member) => member.program?.to === level);
 }
 
 /** A folder with 30 letters by two authors, in three formats. Ash writes more about the sea each year. */

@@ -1,6 +1,7 @@
 import json
 import os
 import subprocess
+import time
 import zipfile
 from contextlib import contextmanager
 
@@ -39,7 +40,18 @@ def start_relay(tmp_path):
 @pytest.fixture
 def link(start_relay):
     with start_relay() as link:
+        deadline = time.monotonic() + 120
+        while not has_final_level(link):
+            assert time.monotonic() < deadline
+            time.sleep(0.05)
         yield link
+
+
+def has_final_level(link):
+    """A new cluster refuses some requests until it has raised its level."""
+    printed = subprocess.run([PROGRAM, "status", "--json", "--relay", link], capture_output=True).stdout
+    status = json.loads(printed or "{}")
+    return any(member["program"] and member["program"]["to"] == status["level"] for member in status.get("members", []))
 
 
 @pytest.fixture
