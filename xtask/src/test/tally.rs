@@ -161,7 +161,9 @@ impl Tally {
         eprintln!("in {}\n", seconds(self.started.elapsed()));
         self.remarks.iter().for_each(|line| eprintln!("{line}"));
         let Counts { passed, failed, skipped } = self.total();
-        println!("{passed} passed, {failed} failed, {skipped} skipped");
+        if !self.rows.is_empty() {
+            println!("{passed} passed, {failed} failed, {skipped} skipped");
+        }
     }
 }
 
