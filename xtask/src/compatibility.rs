@@ -7,11 +7,10 @@ mod rust_api;
 mod rust_program;
 mod rust_syntax;
 
-use crate::workspace::{self, Workspace, note, output_of};
-use anyhow::{Context, Error, bail, ensure};
+use crate::workspace::{self, Workspace, note, output_of, printed_by};
+use anyhow::{Error, bail, ensure};
 use listing::Listing;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
 
 const TESTS: &str = "of_the_last_release_are_kept";
 
@@ -46,14 +45,18 @@ fn file(workspace: &Workspace, name: &str) -> PathBuf {
 fn python(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
     let mut python = workspace.command("python3");
     python.arg("-B").arg(file(workspace, "exports.py")).env("PYTHONPATH", "bindings/python");
-    Listing::parse(&output(&mut python)?).guard(&file(workspace, "python.txt"), commit).map_err(Error::msg)
+    Listing::parse(&printed_by(&mut python)?)
+        .guard(&file(workspace, "python.txt"), commit)
+        .map_err(Error::msg)
 }
 
 fn javascript(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
     let mut node = workspace.command("node");
     node.arg(file(workspace, "exports.mjs")).arg("bindings/javascript");
     node.arg(workspace.emptied("compatibility/javascript")?);
-    Listing::parse(&output(&mut node)?).guard(&file(workspace, "javascript.txt"), commit).map_err(Error::msg)
+    Listing::parse(&printed_by(&mut node)?)
+        .guard(&file(workspace, "javascript.txt"), commit)
+        .map_err(Error::msg)
 }
 
 /// The lines of this listing must still compile. Only recording needs rustdoc's JSON, whose format is unstable.
@@ -70,15 +73,6 @@ fn rust(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
         errors.join("\n  ")
     );
     today.write(&file, commit).map_err(Error::msg)
-}
-
-/// Returns a command's standard output, and shows its errors.
-fn output(command: &mut Command) -> anyhow::Result<String> {
-    let program = command.get_program().display().to_string();
-    let output = command.stderr(Stdio::inherit()).output();
-    let output = output.with_context(|| format!("cannot start {program}: put it on PATH"))?;
-    ensure!(output.status.success(), "{program} ended with {}", output.status);
-    Ok(String::from_utf8(output.stdout)?)
 }
 
 #[cfg(test)]

@@ -74,6 +74,9 @@ fn build_program(workspace: &Workspace) -> anyhow::Result<()> {
     // The page's assembler keeps the second processor busy at the end.
     let mut build = workspace.native(&["build", "--bin", "wordraft", "--bin", "page"]);
     check(build.envs(NOT_INCREMENTAL)).context("the program could not be built")?;
+    // The READMEs of earlier releases name this path, so scripts may use it.
+    let released_path = workspace.emptied("quick")?.join("wordraft");
+    std::os::unix::fs::symlink(workspace.program(), released_path)?;
     step.done();
     Ok(())
 }

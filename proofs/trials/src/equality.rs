@@ -30,7 +30,7 @@ pub fn check_digest(texts: u64) {
     let digests = digests(texts).map(|digest| digest.to_string());
     println!("{texts} texts: {digests:?}");
     let pinned = DIGESTS.into_iter().find(|(count, _)| *count == texts);
-    assert!(pinned.is_none_or(|(_, pinned)| digests == pinned), "{texts} texts come to {digests:?}");
+    assert!(pinned.is_none_or(|(_, pinned)| digests == pinned), "{texts} texts give {digests:?}");
 }
 
 /// The hashes of all tables with the legacy rules, and of those with the current rules. Each text also takes one option in turn.

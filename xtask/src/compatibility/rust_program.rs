@@ -17,7 +17,7 @@
 
 use super::listing::Listing;
 use crate::test::lints::{DENY_WARNINGS, clippy_native};
-use crate::workspace::Workspace;
+use crate::workspace::{Workspace, printed_by};
 use anyhow::{Context, ensure};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +44,7 @@ pub struct Library {
 /// The checked libraries and their dependencies, by the name of the crate. Nothing is rebuilt after clippy has run.
 pub fn libraries(workspace: &Workspace) -> anyhow::Result<BTreeMap<String, Library>> {
     let mut clippy = clippy_native(workspace);
-    let messages = super::output(clippy.arg("--message-format=json-render-diagnostics").args(DENY_WARNINGS))?;
+    let messages = printed_by(clippy.arg("--message-format=json-render-diagnostics").args(DENY_WARNINGS))?;
     let library = |message: Value| {
         // What a build script or a macro depends on also has an .rlib.
         let [file] = message["filenames"].as_array()?.as_slice() else { return None };

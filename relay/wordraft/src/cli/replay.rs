@@ -46,7 +46,7 @@ fn topics() -> impl clap::builder::TypedValueParser<Value = Topic> {
             Topic::Requests => "Requests, proposals and their answers",
             Topic::Blocks => "Storage and transfer of texts and results",
             Topic::Tasks => "The tasks of counts",
-            Topic::Gossip => "What members report about themselves",
+            Topic::Gossip => "Status reports between members",
             Topic::Time => "Timers and pauses",
         })
     };
