@@ -1,8 +1,9 @@
 //! The relay's process or machine goes, and the other members go on.
 
 use crate::kit::{self, PATIENCE, TestRelay};
+use base::ids::NodeId;
 use node::NodeConfig;
-use node::api::{ClusterView, Consistency, Event, Reply, Request, What};
+use node::api::{ClusterView, Consistency, Event, Happening, Reply, Request, What};
 use node::state_machine::KeyChange;
 use server::driver::{NodeHandle, NodeOptions, RelayAddress, start_node};
 use server::host;
@@ -129,8 +130,18 @@ async fn nothing_is_stored_in_a_new_room_while_a_server_with_data_waits_for_the_
     }
 }
 
+/// A relay gives its node half a second, which a busy disk can use up. Without a transfer no attempt can succeed, since nobody is
+/// elected once the relay is gone.
 #[tokio::test]
 async fn a_relay_that_stops_hands_leadership_over_first() {
+    until("a successor", PATIENCE, async || {
+        let (stopped, elected) = elections_while_the_leader_stops().await;
+        if elected.iter().any(|leader| *leader != stopped) { Ok(()) } else { Err(elected) }
+    })
+    .await;
+}
+
+async fn elections_while_the_leader_stops() -> (NodeId, Vec<NodeId>) {
     let (relay, others) = three_voters().await;
     let hosted = relay.relay.nodes[0].id();
     until("the relay's node to lead", PATIENCE, async || {
@@ -142,20 +153,18 @@ async fn a_relay_that_stops_hands_leadership_over_first() {
         Err(leader)
     })
     .await;
-    let mut events = others[0].0.events();
+    let mut events: Vec<_> = others.iter().map(|(node, _)| node.events()).collect();
     relay.relay.shutdown().await;
-    let mut elected = None;
-    while let Ok(event) = events.try_recv() {
-        if let Event::Happened(happening) = event
-            && let What::LeaderElected { node, .. } = happening.what
-        {
-            elected = Some(node);
-        }
-    }
-    assert!(elected.is_some_and(|leader| leader != hosted), "{elected:?}");
+    // A node has published all its events when it has stopped.
     for (node, _) in &others {
         node.shutdown().await;
     }
+    let happenings = events.iter_mut().flat_map(|events| std::iter::from_fn(|| events.try_recv().ok()));
+    let elected = happenings.filter_map(|event| match event {
+        Event::Happened(Happening { what: What::LeaderElected { node, .. }, .. }) => Some(node),
+        _ => None,
+    });
+    (hosted, elected.collect())
 }
 
 #[tokio::test]
