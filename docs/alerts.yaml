@@ -40,7 +40,23 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The loss of one more voter stops all writes. Start those that `wordraft status` shows as offline, or another server."
+          summary: "The loss of one more voter stops all writes, or loses parts of texts. `wordraft status` says why: start the voters that are offline, or wait for the copies."
+
+      - alert: WordraftCopiesMissing
+        expr: max(wordraft_blocks_lacking_copies) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Parts of texts that have too few copies: {{ $value }}. Replace no disk until they are copied. If the number does not fall, see whether stores are full."
+
+      - alert: WordraftTwoClusters
+        expr: wordraft_relays_with_other_cluster > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Another relay has a different cluster than {{ $labels.instance }}, and both may accept writes. Give one up, as `wordraft status` says."
 
       - alert: WordraftServerOffline
         expr: max(wordraft_servers_offline) > 0

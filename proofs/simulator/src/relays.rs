@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
 /// As in a real relay without records.
-const RESERVATION_DELAY: Duration = Duration::from_millis(2500);
+const FOUNDING_DELAY: Duration = Duration::from_millis(2500);
 
 pub struct Relays {
     /// The index of a relay is its address.
@@ -148,8 +148,8 @@ impl Relays {
             let config = Config {
                 me: RelayId::random(&mut rng),
                 join: join.iter().map(usize::to_string).collect(),
-                reservation_delay: if are_several && rng.below(2) == 0 {
-                    RESERVATION_DELAY
+                founding_delay: if are_several && rng.below(2) == 0 {
+                    FOUNDING_DELAY
                 } else {
                     Duration::ZERO
                 },

@@ -154,6 +154,7 @@ impl Sabotage {
                 broker::Mutation::ConfirmsUnrecorded => matches!(violation, Violation::Unrecorded { .. }),
                 broker::Mutation::OlderSeatWins => matches!(violation, Violation::TwoSeats { .. }),
                 broker::Mutation::LinksSpeakForAll => matches!(violation, Violation::Forged { .. }),
+                _ => false,
             },
             Rule::Machines => matches!(violation, Violation::NoRecovery(missing) if missing == SHARED_VOTES),
             Rule::Levels => matches!(violation, Violation::Fatal { .. }),

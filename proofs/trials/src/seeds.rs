@@ -6,7 +6,8 @@ use raft::Payload;
 use simulator::{Options, Recording, run};
 use std::collections::BTreeMap;
 
-const SEED: u64 = 4;
+/// One run may restart too few members.
+const SEEDS: [u64; 3] = [4, 5, 6];
 
 /// The maximum number of samples of one kind.
 const ALIKE_MAX: usize = 12;
@@ -56,5 +57,6 @@ fn some_of_each(mut all: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
 }
 
 fn lives() -> Vec<Recording> {
-    run(Options { seed: SEED, record: true, ..Options::default() }).recordings
+    let lives = |seed| run(Options { seed, record: true, ..Options::default() }).recordings;
+    SEEDS.into_iter().flat_map(lives).collect()
 }

@@ -1,6 +1,9 @@
 //! Starts and stops a relay with its hosted nodes. They share one process, one address and one data directory.
 
 mod files;
+mod settings;
+
+pub use crate::secret::SecretError;
 
 use crate::driver::{
     self, ComputePool, Connection, DataDirectory, DataError, Launch, NodeHandle, StartError, Way,
@@ -14,7 +17,7 @@ use crate::memcached;
 use crate::mesh::{self, Mesh, MeshOptions};
 use crate::observer::{ObserverConfig, ObserverNode};
 use crate::other_rooms::OtherRooms;
-use crate::secret::{SecretError, Secrets};
+use crate::secret::Secrets;
 use axum::Router;
 use base::ids::{ClusterId, RoomName};
 use base::limits;
@@ -22,7 +25,6 @@ use files::RelayFiles;
 use futures_util::future::OptionFuture;
 use node::NodeConfig;
 use node::wire::fragment::{Fingerprint, Pass};
-use node::wire::identity::RoomToken;
 use relay::broker::faults::Chaos;
 use relay::broker::hub::Hub;
 use relay::broker::rooms::RoomRecordsError;
@@ -52,7 +54,7 @@ pub struct RelayOptions {
     pub room: RoomName,
     /// A file with the room's secret. `None`: the relay generates and saves one, unless it listens on loopback.
     pub secret_file: Option<PathBuf>,
-    /// Replaces the saved secret, which invalidates all existing links.
+    /// Replaces the secret, also in `secret_file`, which revokes all existing links.
     pub new_secret: bool,
     /// The relay's URL behind a proxy or forwarded port. The room then always has a secret.
     pub public_url: Option<PublicUrl>,
@@ -105,7 +107,7 @@ pub struct RunningRelay {
     other_rooms: OtherRooms,
     hub: Arc<Hub>,
     room: RoomName,
-    dialler: JoinHandle<()>,
+    mesh_task: JoinHandle<()>,
     server: Server,
     _directory: DataDirectory,
 }
@@ -120,8 +122,6 @@ pub enum HostError {
     NoSecret,
     #[error("--join needs the room's secret: use the whole link, with the part after #, or --secret-file")]
     JoinNeedsSecret,
-    #[error("the link in --join has another secret than --secret-file: leave one of them out")]
-    TwoSecrets,
     #[error("cannot listen on {address}: {source}")]
     Listen { address: SocketAddr, source: io::Error },
     #[error(transparent)]
@@ -149,9 +149,9 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let files = files::open(&data, &options).await?;
     let mesh = mesh_options(&options, &files, addr);
     let RelayFiles { directory, identity, certificates, records, secrets, nodes } = files;
-    let Secrets { current: secret, file: secret_file, .. } = secrets;
     let RelayOptions { listen, join, room, public_url, config, .. } = options;
-    let (token, scheme, has_tls) = (mesh.token.clone(), mesh.scheme, certificates.is_some());
+    let (token, scheme, domain, has_tls) =
+        (secrets.token(), mesh.scheme, mesh.machine, certificates.is_some());
     let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes()).capturing(room.clone())));
     let gate = Gate::new(token.clone(), mesh::id_of(&identity));
     let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins);
@@ -161,7 +161,6 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         Some(url) => (Origin::Known(url.as_str().to_owned()), url.as_str().to_owned()),
         None => (Origin::Here { scheme, listen: addr }, origin(scheme, addr)),
     };
-    let domain = options.domain.unwrap_or_else(|| u64::from_le_bytes(os::random_bytes()));
     let folder = data.display().to_string();
     let other_rooms = OtherRooms::new(hub.clone(), directory.path().join("observers"), config.clone());
     let hosting = Hosting { hub: hub.clone(), room: room.clone(), http, data, domain, config };
@@ -169,7 +168,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
 
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
-    let mut other_links = entrance.links(secret.map(Pass::Secret).as_ref());
+    let mut other_links = entrance.links(secrets.current().map(|it| Pass::Secret(it.to_owned())).as_ref());
     let link = other_links.remove(0);
     let lab_link = chaos.as_ref().map(|_| crate::http::lab::teachers_link(&link, token.as_ref()));
     let state = AppState {
@@ -180,10 +179,11 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         token,
         chaos,
         hub: Some(hub.clone()),
+        mesh: Some(mesh.clone()),
         entrance,
         uploads: OpenUploads::open(directory.path().join("uploads"), room.clone()),
     };
-    let server = serve(listener, state, &hub, &mesh, public_url, certificates);
+    let server = serve(listener, state, &hub, &mesh, &secrets, public_url, certificates);
     let (memcached, memcached_listener) = for_memcached
         .map(|(listener, bound)| (bound, memcached::Listener::start(listener, nodes.clone())))
         .unzip();
@@ -195,7 +195,8 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         link,
         other_links,
         lab_link,
-        secret_file,
+        secret_file: secrets.file.clone(),
+        mesh_task: tokio::spawn(mesh.maintain(nodes.clone())),
         nodes,
         has_tls,
         memcached,
@@ -204,25 +205,22 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         other_rooms,
         hub,
         room,
-        dialler: tokio::spawn(mesh.dial_all()),
         server,
         _directory: directory,
     })
 }
 
 fn mesh_options(options: &RelayOptions, files: &RelayFiles, listen: SocketAddr) -> MeshOptions {
-    let own_authority = files.certificates.as_ref().and_then(Certificates::fingerprint);
-    let has_public_certificate = files.certificates.is_some() && own_authority.is_none();
+    let authority = files.certificates.as_ref().and_then(Certificates::authority);
+    let has_public_certificate = files.certificates.is_some() && authority.is_none();
     MeshOptions {
         identity: files.identity.clone(),
         room: options.room.clone(),
-        token: files.secrets.current.as_deref().map(RoomToken::member),
-        former_token: files
-            .secrets
-            .former
-            .as_ref()
-            .map(|(secret, until)| (RoomToken::member(secret), *until)),
-        authority: options.join.authority.or(own_authority),
+        secrets: files.secrets.clone(),
+        unsafe_settings: settings::check(options, &files.secrets, authority.as_deref()),
+        pinned: options.join.authority.or(authority.as_ref().map(|own| own.fingerprint())),
+        authority,
+        machine: options.domain.unwrap_or_else(|| u64::from_le_bytes(os::random_bytes())),
         join: options.join.origins.clone(),
         scheme: if files.certificates.is_some() { "https" } else { "http" },
         listen,
@@ -237,6 +235,7 @@ fn serve(
     state: AppState,
     hub: &Arc<Hub>,
     mesh: &Arc<Mesh>,
+    secrets: &Arc<Secrets>,
     public_url: Option<PublicUrl>,
     certificates: Option<Certificates>,
 ) -> Server {
@@ -247,10 +246,11 @@ fn serve(
     let admission =
         Arc::new(Admission { has_secret: state.token.is_some(), public_url, hub: Some(hub.clone()) });
     let authority = certificates.as_ref().and_then(Certificates::authority);
-    let issuer = authority.map(|authority| http::certificate::router(authority, state.token.clone()));
-    let sockets = crate::socket::router(hub.clone()).merge(mesh.router());
-    let router = http::router(state).merge(sockets).merge(issuer.unwrap_or_default());
-    let tls = certificates.as_ref().map(|it| with_tls(it, name, router.clone()));
+    let issuer = authority.map(|authority| http::certificate::router(authority, secrets.clone()));
+    let sockets = crate::socket::router(hub.clone());
+    let common = http::router(state).merge(sockets).merge(issuer.unwrap_or_default());
+    let tls = certificates.as_ref().map(|it| with_tls(it, name, common.clone().merge(mesh.router(false))));
+    let router = common.merge(mesh.router(tls.is_some()));
     let server = Server::start(listener, Routes { admission, router, tls });
     certificates.into_iter().for_each(Certificates::keep_up);
     server
@@ -279,7 +279,7 @@ impl RunningRelay {
         self.observer.shutdown().await;
         self.other_rooms.shutdown().await;
         self.hub.shut_down();
-        self.dialler.abort();
+        self.mesh_task.abort();
         self.server.drain().await;
     }
 }
@@ -364,11 +364,12 @@ fn share(threads: usize, count: usize, number: usize) -> usize {
 /// Plain HTTP gets a redirect to HTTPS, or a page that explains how to trust the relay called `name`.
 fn with_tls(certificates: &Certificates, name: String, routes: Router) -> Tls {
     let acceptor = certificates.server_config().into();
-    let plain = match (certificates.authority_certificate(), certificates.fingerprint()) {
-        (Some(certificate), Some(fingerprint)) => {
+    let plain = match certificates.authority() {
+        Some(authority) => {
+            let (certificate, fingerprint) = (authority.certificate(), authority.fingerprint());
             tls_onboarding::router(routes, UntrustedAuthority { certificate, fingerprint, name })
         }
-        _ => tls_onboarding::to_tls(routes),
+        None => tls_onboarding::to_tls(routes),
     };
     Tls { acceptor, plain }
 }

@@ -114,6 +114,7 @@ async fn start_with_http(
         token,
         chaos: None,
         hub: None,
+        mesh: None,
         entrance,
         uploads,
     };

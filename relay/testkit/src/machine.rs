@@ -60,11 +60,20 @@ impl Machine {
         self.start(&["--join", link]);
     }
 
-    /// Starts it as the first relay, with its own certificate authority. Returns its link.
-    pub async fn start_with_tls(&mut self) -> String {
+    /// Starts it as the first relay, without `--join`.
+    pub fn start_alone(&mut self) {
+        self.start_first(&[]);
+    }
+
+    fn start_first(&mut self, arguments: &[&str]) {
         let secret = self.data.join("given-secret");
         std::fs::write(&secret, SECRET).expect("the folder is the test's");
-        self.start(&["--tls", "--nodes", "1", "--json", "--secret-file", &secret.to_string_lossy()]);
+        self.start(&[arguments, &["--nodes", "1", "--secret-file", &secret.to_string_lossy()]].concat());
+    }
+
+    /// Starts it as the first relay, with its own certificate authority. Returns its link.
+    pub async fn start_with_tls(&mut self) -> String {
+        self.start_first(&["--tls", "--json"]);
         self.printed_link().await
     }
 
@@ -131,7 +140,7 @@ pub fn link<'a>(machines: impl IntoIterator<Item = &'a Machine>) -> String {
 /// Starts all machines with the same command, and waits until they are a cluster that accepts writes.
 pub async fn start_all<const N: usize>(mut machines: [Machine; N]) -> [Machine; N] {
     let link = link(&machines);
-    machines.iter_mut().for_each(|machine| machine.join(&link));
+    machines.iter_mut().for_each(|machine| if N == 1 { machine.start_alone() } else { machine.join(&link) });
     leader(&machines).await;
     machines[0].cluster().see_final_level().await;
     machines[0].cluster().put("started", "yes").await;

@@ -153,6 +153,12 @@ impl Host {
         command
     }
 
+    /// Limits what this host sends, to a rate such as `40mbit`.
+    pub fn limit(&self, rate: &str) {
+        let queue = ["qdisc", "replace", "dev", "eth0", "root", "tbf", "burst", "64kb", "latency", "20ms"];
+        succeed(self.command("tc").args(queue).args(["rate", rate]));
+    }
+
     /// Drops all packets to and from these addresses, and no others. Neither side is notified, as when a cable is cut.
     pub fn cut_from(&self, others: &[Ipv4Addr]) {
         let mut rules = "flush ruleset\nadd table inet faults\n".to_owned();

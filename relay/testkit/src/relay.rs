@@ -120,7 +120,7 @@ impl TestRelay {
         std::fs::read_to_string(named.map_or_else(|| self.data().join("relay/secret"), PathBuf::from)).ok()
     }
 
-    /// Waits for readiness, or only for liveness if the relay hosts no nodes.
+    /// Waits until it serves requests, even if its nodes have yet to get their votes, or only for liveness if the relay hosts no nodes.
     async fn ready(&mut self) {
         let path = if self.nodes > 0 { "/readyz" } else { "/livez" };
         let http = self.http();
@@ -129,7 +129,7 @@ impl TestRelay {
                 panic!("the relay ended with {status} while it started");
             }
             match http.get(path).await {
-                Ok(answer) if answer.status == 200 => Ok(()),
+                Ok(answer) if answer.status == 200 || answer.text().contains("catching_up") => Ok(()),
                 Ok(answer) => Err(format!("{path}: {} {}", answer.status, answer.text())),
                 Err(error) => Err(error.to_string()),
             }

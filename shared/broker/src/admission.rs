@@ -1,13 +1,14 @@
 //! Decides whether a node may join a room, and as a member of which cluster. See `docs/decisions/0001-founding-a-room.md`.
 
 use crate::ledger::{Owner, Stage};
-use crate::room::{Connection, Location, Member, Room, has_no_log, is_durable};
+use crate::room::{ARRIVAL_MAX, Connection, Location, Member, Room, has_no_log, is_durable};
 use crate::{Broker, ConnectionId, Evidence, Link, Message, Seat, protocol};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
 use node::wire::invitation::Permission;
 use node::wire::session::{Attempt, Claim, Class, Kind, Profile, Refusal, RelayFrame, Welcome};
+use std::collections::BTreeSet;
 
 /// How often a tab may ask for the room of its cluster, for about 3 s in total. The other members of that cluster would have asked by
 /// then, and the page should not keep its user waiting.
@@ -52,12 +53,21 @@ impl Broker {
             && self.owner_of(name) != Some(owner)
         {
             self.propose(name, Some(owner));
+            // The relay's own nodes connect before it links to others, whose nodes may be empty.
+            if admitted.profile.kind == Kind::Server && admitted.profile.address.is_none() {
+                self.ledger.nominate(name, owner);
+            }
             return Err(Refusal::Founding);
         }
         let Admitted { node, profile, attempt, evidence, .. } = admitted;
         let id = self.new_connection();
         let room = self.rooms.get(name).ok_or(Refusal::Founding)?;
         let owner = room.owner.ok_or(Refusal::Founding)?;
+        // A relay that has just been linked again may have learned that the room has gone to others.
+        let is_changing = owner.stage != Stage::Kept && self.ledger.has_unsaved_owner(name);
+        if let Some(refusal) = self.cut_off(owner).or(is_changing.then_some(Refusal::Founding)) {
+            return Err(refusal);
+        }
         let mut welcome = Welcome {
             node,
             cluster: owner.cluster,
@@ -160,8 +170,12 @@ impl Broker {
         };
         if let Stage::Founding { founder, .. } = owner.stage {
             // The founder has reconnected, with the cluster on its disk.
-            let has_founded = founder == node && owner.cluster == own;
-            return if has_founded { Ok(Verdict::Joins(claimant)) } else { Err(Refusal::Founding) };
+            if founder == node && owner.cluster == own {
+                return Ok(Verdict::Joins(claimant));
+            }
+            if is_unused || owner.cluster == own || profile.observer || profile.voters.is_empty() {
+                return Err(Refusal::Founding);
+            }
         }
         if owner.cluster == own {
             return Ok(Verdict::Joins(self.for_program(owner, profile)));
@@ -169,12 +183,7 @@ impl Broker {
         if let Claim::Successor { former, voters, .. } = claim
             && *former == owner.cluster
         {
-            let is_lost = !room.has_majority(voters);
-            return if is_lost {
-                Ok(Verdict::Joins(claimant))
-            } else {
-                Err(Refusal::NotLost { room: *former })
-            };
+            return self.check_lost(name, room, *former, voters).map(|()| Verdict::Joins(claimant));
         }
         let missed_takeover = owner.former == Some(own) && room.in_memory().is_some();
         let is_here = |by: &NodeId| *by == node || room.members.contains_key(by);
@@ -188,6 +197,21 @@ impl Broker {
             return Err(Refusal::OtherCluster { node: own, room: owner.cluster });
         }
         self.ask_for_room(name, node, own, profile).map(|()| Verdict::Joins(claimant))
+    }
+
+    /// Checks that an operator was right to give a cluster up with `wordraft recover`.
+    fn check_lost(
+        &self,
+        name: &RoomName,
+        room: &Room,
+        former: ClusterId,
+        voters: &BTreeSet<NodeId>,
+    ) -> Result<(), Refusal> {
+        if room.has_majority(voters) {
+            return Err(Refusal::NotLost { room: former });
+        }
+        let sees_all = self.now.since(self.started) >= ARRIVAL_MAX && !self.ledger.misses_a_link();
+        if sees_all && !self.ledger.is_disputed(name) { Ok(()) } else { Err(Refusal::Founding) }
     }
 
     fn judge_fresh(
@@ -215,6 +239,7 @@ impl Broker {
     }
 
     /// A node of another cluster asks for a room whose cluster has stored nothing. It gets it when most of its voters have asked.
+    /// One server is enough, too, but [`Broker::review`] first gives such a majority time to reconnect.
     fn ask_for_room(
         &mut self,
         name: &RoomName,
@@ -223,18 +248,19 @@ impl Broker {
         profile: &Profile,
     ) -> Result<(), Refusal> {
         let room = self.rooms.get_mut(name).ok_or(Refusal::Founding)?;
-        let current = room.cluster().ok_or(Refusal::Founding)?;
+        let current = room.owner.ok_or(Refusal::Founding)?.cluster;
         // An observer has no data to lose, and earlier programs do not say who votes.
         if profile.observer || profile.voters.is_empty() {
             return Err(Refusal::OtherCluster { node: own, room: current });
         }
         let is_server = profile.kind == Kind::Server;
-        let attempts = room.asked(node, own, is_server, self.now);
+        let attempts = room.asked(node, own, is_server);
         let has_asked = |voter: &&NodeId| room.asking.get(voter).is_some_and(|(cluster, _)| *cluster == own);
         if profile.voters.iter().filter(has_asked).count() > profile.voters.len() / 2 {
             return Ok(());
         }
         self.send_to_all(&Message::Asks { room: name.clone(), node, cluster: own, is_server });
+        self.review(name);
         match is_server || attempts < TAB_ATTEMPTS_MAX {
             true => Err(Refusal::Outnumbered { room: current }),
             false => Err(Refusal::OtherCluster { node: own, room: current }),

@@ -57,8 +57,8 @@ pub struct Config {
     pub me: RelayId,
     /// The addresses in `--join`. A new relay founds nothing before it has reached all of them.
     pub join: Vec<String>,
-    /// No room is reserved this soon after the start, because members that the relay has no record of may be reconnecting.
-    pub reservation_delay: Duration,
+    /// No founding is confirmed until the relay could decide for this long, because members that it has no record of may be reconnecting.
+    pub founding_delay: Duration,
     /// A deliberate bug. It has no effect without the feature `mutations`.
     pub mutation: Option<Mutation>,
 }
@@ -74,11 +74,19 @@ pub enum Mutation {
     OlderSeatWins,
     /// A relay may send frames in the name of any member.
     LinksSpeakForAll,
+    /// A relay adopts the successor of its cluster, although it took no part in that decision.
+    AdoptsAnySuccessor,
+    /// A new relay links before it has recorded the cluster of its own nodes.
+    LinksUnrecorded,
+    /// A cluster without data is served while its room may belong to another.
+    ServesUnsettled,
+    /// An empty relay that has reached only itself founds a cluster.
+    OwnLinkFounds,
 }
 
 impl Config {
     pub fn new(me: RelayId) -> Config {
-        Config { me, join: Vec::new(), reservation_delay: Duration::ZERO, mutation: None }
+        Config { me, join: Vec::new(), founding_delay: Duration::ZERO, mutation: None }
     }
 
     fn broken(&self, rule: Mutation) -> bool {
@@ -90,6 +98,8 @@ impl Config {
 pub struct Broker {
     config: Config,
     started: Time,
+    /// The end of [`Config::founding_delay`].
+    founds_from: Time,
     now: Time,
     rooms: BTreeMap<RoomName, Room>,
     /// The members that are connected to this relay.
@@ -125,6 +135,7 @@ impl Broker {
         Broker {
             rooms: rooms.collect(),
             ledger: Ledger::new(config.clone(), records, now),
+            founds_from: now + config.founding_delay,
             config,
             started: now,
             now,
@@ -142,7 +153,11 @@ impl Broker {
     /// Advances the time, which must not go backwards.
     pub fn tick(&mut self, now: Time) {
         self.now = now;
+        if !self.ledger.can_decide() {
+            self.founds_from = now + self.config.founding_delay;
+        }
         for name in self.rooms.keys().cloned().collect::<Vec<RoomName>>() {
+            self.close_if_cut_off(&name);
             self.remove_lost_members(&name);
             self.decide_takeover(&name);
             self.review(&name);
@@ -260,9 +275,10 @@ impl Broker {
         self.rooms.get(name).is_some_and(is_first)
     }
 
-    /// Whether servers of an earlier cluster wait for the room, so that nothing can be stored there yet.
-    pub fn is_claimed(&self, name: &RoomName) -> bool {
-        self.rooms.get(name).is_some_and(|room| room.is_claimed(self.now))
+    /// Whether the room's founder waits only for the end of [`Config::founding_delay`].
+    pub fn delays_founding(&self, name: &RoomName) -> bool {
+        let is_founding = |owner: Owner| matches!(owner.stage, Stage::Founding { .. });
+        self.owner_of(name).is_some_and(is_founding) && self.is_early() && self.ledger.can_decide()
     }
 }
 

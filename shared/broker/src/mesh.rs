@@ -1,7 +1,7 @@
 //! The links to other relays: one for each pair. Each relay reports its own members over them, so a frame crosses at most one.
 
-use crate::room::{Location, Room, SLEEP_MAX};
-use crate::{Broker, ConnectionId, Link, Message, Mutation, Offered, Seat, protocol};
+use crate::room::{Location, RETURN_MAX, Room, SLEEP_MAX};
+use crate::{Broker, ConnectionId, Link, Message, Mutation, Offered, Seat, Stage, protocol};
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Duration;
@@ -47,6 +47,19 @@ pub struct RelayStatus {
     pub address: Option<String>,
     pub state: RelayState,
     pub members: usize,
+    /// It is running, and has the records to take part in decisions.
+    pub votes: bool,
+    /// The other cluster that it had in this room when it was last linked.
+    pub rival: Option<ClusterId>,
+}
+
+impl MeshStatus {
+    /// Whether the relays that are away can be removed without a risk that they do the same, and decide on their own. Of two relays,
+    /// neither can know, so both may.
+    pub fn may_remove(&self) -> bool {
+        let linked = self.relays.iter().filter(|relay| !matches!(relay.state, RelayState::Away(_))).count();
+        linked > self.relays.len() / 2 || self.relays.len() == 2
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,6 +160,7 @@ impl Broker {
         self.ledger.unlink(relay);
         self.unlinked_at.insert(relay, self.now);
         for name in self.rooms.keys().cloned().collect::<Vec<RoomName>>() {
+            self.close_if_cut_off(&name);
             self.lose_members_of(relay, &name, self.members(&name).into_iter());
         }
         self.advance();
@@ -196,18 +210,13 @@ impl Broker {
                 let is_first = !std::mem::replace(&mut peer.is_synced, true);
                 self.ledger.receive(relay, report);
                 if is_first {
-                    self.rooms
-                        .keys()
-                        .cloned()
-                        .collect::<Vec<_>>()
-                        .iter()
-                        .for_each(|name| self.reconcile_room(name));
+                    self.synced();
                 }
                 self.advance();
             }
             Message::Asks { room, node, cluster, is_server } => {
-                if let Some(room) = self.rooms.get_mut(&room) {
-                    room.asked(node, cluster, is_server, self.now);
+                if let Some(room) = self.rooms.get_mut(&room).filter(|_| !self.ledger.is_unused(cluster)) {
+                    room.asked(node, cluster, is_server);
                 }
             }
             Message::Blocked { room, at, nodes } => self.set_blocked(&room, at, nodes),
@@ -215,11 +224,27 @@ impl Broker {
         }
     }
 
+    /// A new link has reported all of its members.
+    fn synced(&mut self) {
+        let is_in_memory = |room: &&mut Room| room.owner.is_some_and(|owner| owner.stage == Stage::Reserved);
+        // One of the two relays may have been cut off, and have sent the members of these rooms away.
+        self.rooms.values_mut().filter(is_in_memory).for_each(|room| room.returns_by = self.now + RETURN_MAX);
+        for name in self.rooms.keys().cloned().collect::<Vec<RoomName>>() {
+            self.reconcile_room(&name);
+        }
+    }
+
+    /// The known relays whose members and records this one does not have.
+    pub(crate) fn unheard(&self) -> impl Iterator<Item = RelayId> {
+        let is_heard = |relay: &RelayId| {
+            *relay == self.config.me || self.peers.get(relay).is_some_and(|peer| peer.is_synced)
+        };
+        self.ledger.relays().map(|(relay, _)| relay).filter(move |relay| !is_heard(relay))
+    }
+
     /// Lets the ledger act on what has happened, and publishes what has changed.
     pub(crate) fn advance(&mut self) {
-        let is_alive =
-            |room: &Room| room.profiles().any(|it| !it.voters.is_empty() && room.has_majority(&it.voters));
-        self.ledger.advance(self.now, |name| self.rooms.get(name).is_some_and(is_alive));
+        self.ledger.advance(self.now);
         if let Some(report) = self.ledger.status_report() {
             self.send_to_all(&Message::Report(report));
         }
@@ -260,13 +285,8 @@ impl Broker {
     /// Whether every member that has the room's cluster in memory must be known by now: they have had time to reconnect, and no relay
     /// has been away only briefly.
     pub(crate) fn knows_all_members(&self, room: &Room) -> bool {
-        let is_heard = |relay: RelayId| match self.peers.get(&relay) {
-            Some(peer) => peer.is_synced,
-            None => relay == self.config.me || self.away_for(relay) >= SLEEP_MAX,
-        };
-        self.now >= room.returns_by
-            && !self.ledger.misses_a_link()
-            && self.ledger.relays().all(|(it, _)| is_heard(it))
+        let is_long_away = |relay: RelayId| !self.is_linked(relay) && self.away_for(relay) >= SLEEP_MAX;
+        self.now >= room.returns_by && !self.ledger.misses_a_link() && self.unheard().all(is_long_away)
     }
 
     fn away_for(&self, relay: RelayId) -> Duration {
@@ -280,7 +300,8 @@ impl Broker {
 
     pub fn mesh_status(&self, name: &RoomName) -> MeshStatus {
         let status = |(relay, record): (RelayId, &crate::RelayRecord)| {
-            let (state, members) = match (self.peers.get(&relay), self.ledger.other_cluster(relay, name)) {
+            let rival = self.ledger.rival(relay, name);
+            let (state, members) = match (self.peers.get(&relay), rival) {
                 _ if relay == self.config.me => {
                     (RelayState::Here, self.rooms.get(name).map_or(0, |room| room.connections().count()))
                 }
@@ -288,7 +309,8 @@ impl Broker {
                 (Some(peer), Some(other)) => (RelayState::OtherCluster(other), peer.members(name).count()),
                 (None, _) => (RelayState::Away(self.away_for(relay)), 0),
             };
-            RelayStatus { relay, address: record.address.clone(), state, members }
+            let (address, votes) = (record.address.clone(), self.ledger.is_voting(relay));
+            RelayStatus { relay, address, state, members, votes, rival }
         };
         let mut relays: Vec<RelayStatus> = self.ledger.relays().map(status).collect();
         relays.sort_by(|one, other| one.address.cmp(&other.address));

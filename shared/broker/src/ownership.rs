@@ -2,10 +2,11 @@
 //!
 //! A cluster that has stored nothing gives way to an existing one whose members ask for the room, and ends when its last member leaves.
 //! Its leader has to reserve the room before it stores anything. So a cluster that has acknowledged a write keeps its room.
+//! `docs/decisions/0001-founding-a-room.md` lists every way in which a room gets or changes its cluster.
 
 use crate::ledger::{Owner, Records, Stage};
 use crate::room::{ARRIVAL_MAX, Location, Room, has_no_log, is_durable};
-use crate::{Broker, Message, Offered};
+use crate::{Broker, Message, Mutation, Offered};
 use base::ids::{NodeId, RoomName};
 use node::program::Level;
 use node::wire::session::{Class, Refusal, RelayFrame};
@@ -67,13 +68,11 @@ impl Broker {
         }
     }
 
-    /// A leader is about to store something. It asks again if this is too early.
+    /// A leader is about to store something. It asks again until it gets an answer.
     pub(crate) fn reserve(&mut self, name: &RoomName) {
         let Some(room) = self.rooms.get(name) else { return };
-        let is_early = self.now.since(self.started) < self.config.reservation_delay;
         if let Some(owner) = room.owner.filter(|owner| owner.stage == Stage::Unused)
-            && !is_early
-            && !room.is_claimed(self.now)
+            && room.claim.is_none()
         {
             self.propose(name, Some(Owner { stage: Stage::stored(is_on_disk(room)), ..owner }));
         }
@@ -89,9 +88,13 @@ impl Broker {
         if self.is_over(room) {
             return self.propose(name, None);
         }
+        let claim = room.claim.filter(|_| !owner.is_reserved() && !self.is_early());
+        if let Some(cluster) = claim.filter(|_| !self.config.broken(Mutation::ServesUnsettled)) {
+            return self.propose(name, Some(Owner::new(cluster, Stage::Kept)));
+        }
         let stage = match owner.stage {
             Stage::Founding { founder, reserves }
-                if room.connection(founder).is_some_and(|it| it.has_founded) =>
+                if room.connection(founder).is_some_and(|it| it.has_founded) && !self.is_early() =>
             {
                 if reserves {
                     Stage::Unused
@@ -107,6 +110,34 @@ impl Broker {
             _ => return,
         };
         self.propose(name, Some(Owner { stage, ..owner }));
+    }
+
+    /// Whether members that this relay has no record of may still be reconnecting.
+    pub(crate) fn is_early(&self) -> bool {
+        self.now < self.founds_from && !self.config.broken(Mutation::ServesUnsettled)
+    }
+
+    /// The refusal for members of a cluster that is on no disk, if this relay has too few links to serve it. The other relays give such a
+    /// room away after some minutes, so this side has to stop first.
+    pub(crate) fn cut_off(&self, owner: Owner) -> Option<Refusal> {
+        let (known, away) = (self.ledger.relays().count(), self.unheard().count());
+        match owner.stage {
+            Stage::Kept => None,
+            _ if self.config.broken(Mutation::ServesUnsettled) => None,
+            Stage::Reserved => (away > known / 2).then_some(Refusal::Deserted),
+            // It could not reserve the room, so it must not answer reads either.
+            Stage::Founding { .. } | Stage::Unused => {
+                (known - away <= known / 2).then_some(Refusal::Founding)
+            }
+        }
+    }
+
+    pub(crate) fn close_if_cut_off(&mut self, name: &RoomName) {
+        let Some(refusal) = self.owner_of(name).and_then(|owner| self.cut_off(owner)) else { return };
+        let here = self.rooms.get(name).into_iter().flat_map(Room::connections);
+        for node in here.map(|(node, _)| node).collect::<Vec<NodeId>>() {
+            self.remove(name, node, Some(refusal.clone()));
+        }
     }
 
     /// Whether the cluster has ended: no member that has it is connected or expected back, or it has stored nothing.
@@ -145,8 +176,8 @@ impl Broker {
                     None => Refusal::Founding,
                 };
                 room.first_member_by = self.now + ARRIVAL_MAX;
-                (room.asking, room.silent, room.level) =
-                    (Default::default(), Default::default(), Level::FIRST);
+                (room.asking, room.claim, room.silent, room.level) =
+                    (Default::default(), None, Default::default(), Level::FIRST);
                 for (node, member) in std::mem::take(&mut room.members) {
                     self.release(name, node, member, Some(refusal.clone()));
                 }

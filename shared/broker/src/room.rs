@@ -19,12 +19,6 @@ pub(crate) const RETURN_MAX: Duration = Duration::from_secs(60);
 /// How long a new owner keeps the room without a member. The node that asked for it retries within this time.
 pub(crate) const ARRIVAL_MAX: Duration = Duration::from_secs(3);
 
-/// A server that waits for the room of its cluster retries within this time.
-const CLAIM_RETRY_MAX: Duration = Duration::from_secs(5);
-
-/// After this time the earlier cluster counts as lost, and the new one may store data.
-const CLAIM_TIME_MAX: Duration = Duration::from_secs(5 * 60);
-
 #[derive(Debug, Default)]
 pub(crate) struct Room {
     /// As saved in the ledger.
@@ -38,8 +32,8 @@ pub(crate) struct Room {
     pub silent: BTreeMap<NodeId, Time>,
     /// Nodes of other clusters that have asked for the room while it was not reserved, with the number of attempts.
     pub asking: BTreeMap<NodeId, (ClusterId, u32)>,
-    /// When a server among them asked first and last.
-    claim: Option<(Time, Time)>,
+    /// The cluster of the first server among them.
+    pub claim: Option<ClusterId>,
     /// The highest level of its cluster that a member has reported.
     pub level: Level,
     /// Members that have asked to found a new cluster with their copy of the lost one's state.
@@ -113,24 +107,16 @@ impl Room {
     }
 
     /// Notes that a node of another cluster has asked for the room. Returns how often it has.
-    pub fn asked(&mut self, node: NodeId, cluster: ClusterId, is_server: bool, now: Time) -> u32 {
+    pub fn asked(&mut self, node: NodeId, cluster: ClusterId, is_server: bool) -> u32 {
         if self.asking.len() >= base::limits::ROOM_MEMBERS_MAX {
             self.asking.clear();
         }
         if is_server {
-            let running = self.claim.filter(|(_, last)| now.since(*last) < CLAIM_RETRY_MAX);
-            self.claim = Some((running.map_or(now, |(first, _)| first), now));
+            self.claim.get_or_insert(cluster);
         }
         let attempts = self.asking.get(&node).map_or(1, |(_, attempts)| attempts + 1);
         self.asking.insert(node, (cluster, attempts));
         attempts
-    }
-
-    /// While the majority of an earlier cluster may still return, a new cluster must not store anything: it would keep the room, and
-    /// lock them out.
-    pub fn is_claimed(&self, now: Time) -> bool {
-        let is_open = |(first, last)| now.since(last) < CLAIM_RETRY_MAX && now.since(first) < CLAIM_TIME_MAX;
-        !self.is_reserved() && self.claim.is_some_and(is_open)
     }
 
     /// Refuses programs that do not support the cluster's level: they could not read its log.

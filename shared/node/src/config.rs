@@ -75,6 +75,10 @@ pub enum Mutation {
     StoresUnreserved,
     /// One machine can have a majority of the votes, although others could share them.
     VotesInOneProcess,
+    /// A machine that is offline does not count, so one of the others can take the majority.
+    OfflineMachinesIgnored,
+    /// The judgement of safety counts only votes, and not the copies of blocks.
+    CopiesIgnored,
 }
 
 impl NodeConfig {

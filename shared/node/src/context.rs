@@ -9,7 +9,7 @@ use super::membership::machines::Machine;
 use super::membership::reservation::Reservation;
 use super::observe::names::LoggedMembers;
 use crate::state_machine::{Author, Command, Indexes, State, StateMachine};
-use crate::wire::peer::{LostEntries, PeerMessage};
+use crate::wire::peer::{LostEntries, PeerMessage, Redundancy};
 use crate::wire::session::{Class, Profile};
 use base::ids::{Kind, NodeId};
 use base::rng::Rng;
@@ -81,6 +81,10 @@ pub(super) struct Env {
     pub unresponsive: BTreeSet<NodeId>,
     /// Members that recently lost log entries.
     pub lost_entries: BTreeMap<NodeId, LostEntries>,
+    /// As the current leader or an earlier one has reported it.
+    pub redundancy: Redundancy,
+    /// Members whose clocks differ from most others.
+    pub wrong_clocks: BTreeSet<NodeId>,
     /// The latest diagnosis.
     pub trouble: Option<Trouble>,
     pub submissions: Vec<Submission>,

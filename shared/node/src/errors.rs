@@ -16,16 +16,6 @@ fn failure(code: ErrorCode, message: impl Into<String>, hint: impl Into<String>)
 /// A timeout, explained by the current diagnosis.
 fn timed_out(env: &Env, fate: &str) -> RequestError {
     let is_in_the_way = |trouble: &&Trouble| !trouble.code().is_about_texts();
-    if env.reservation.is_withheld(env.now) {
-        let message = format!(
-            "A server of an earlier cluster is waiting for this room, and nothing can be stored yet.{fate}"
-        );
-        return failure(
-            ErrorCode::NotReady,
-            message,
-            "start the other servers of that cluster, too; `wordraft status` says more",
-        );
-    }
     let Some(trouble) = env.trouble.as_ref().filter(is_in_the_way) else {
         let message = format!("The cluster did not answer in time.{fate}");
         return failure(
@@ -51,7 +41,7 @@ fn timed_out(env: &Env, fate: &str) -> RequestError {
         | TroubleCode::TextsLost
         | TroubleCode::TextsUnavailable => ErrorCode::Timeout,
     };
-    failure(code, format!("{trouble}{fate}"), trouble.remedy())
+    failure(code, format!("{trouble}{fate}"), trouble.hint())
 }
 
 /// The error for a cluster without a majority. `None` for other troubles, which may pass soon.
@@ -61,7 +51,7 @@ pub(super) fn no_majority(trouble: &Trouble) -> Option<RequestError> {
         TroubleCode::NoMajority | TroubleCode::Mute => ErrorCode::NoQuorum,
         _ => return None,
     };
-    Some(failure(code, format!("{trouble} Nothing was changed."), trouble.remedy()))
+    Some(failure(code, format!("{trouble} Nothing was changed."), trouble.hint()))
 }
 
 /// A write that was sent to a leader may still commit, so it must not be reported as failed.

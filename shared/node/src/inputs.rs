@@ -8,6 +8,7 @@ use super::observe::{names, timeline};
 use super::proposals::at_leader::Requester;
 use super::{Node, errors, permissions};
 use crate::program::Level;
+use crate::safety::Joining;
 use crate::state_machine::{Outcome, Rejection, StateMachine};
 use crate::wire::peer::{Ask, Gossip, PeerMessage, Proposal, Verdict};
 use crate::wire::session::{Frame, Peer, Presence, Profile, Welcome};
@@ -104,7 +105,7 @@ impl Node {
     fn disconnected(&mut self, ready: &mut Ready) {
         self.connected = false;
         self.view_publisher.touch();
-        self.bootstrap.disconnected(self.env.reservation.is_reserved());
+        self.bootstrap.disconnected(self.env.reservation.is_reserved() && self.env.profile.durable);
         self.takeover.reset();
         let peers = std::mem::take(&mut self.env.peers);
         self.proposals.disconnected(&self.env);
@@ -112,6 +113,7 @@ impl Node {
             self.data.peer_left(&mut self.env.context(ready), *peer);
         }
         self.peers_before_disconnect.get_or_insert_default().extend(peers);
+        self.state_changed(ready);
     }
 
     fn presence(&mut self, presence: Presence, ready: &mut Ready) {
@@ -355,6 +357,8 @@ impl Node {
             return;
         }
         self.bootstrap.taken_over(cluster);
+        (self.joining, self.env.redundancy) = (Some(Joining::Vote), Default::default());
+        self.is_new |= self.env.machine.state().is_unused();
         if by != self.env.me && self.env.machine.state().is_unused() {
             self.env.machine = StateMachine::default();
             self.env.profile.level = Level::FIRST;
@@ -371,11 +375,12 @@ impl Node {
         self.duties.run_soon(self.env.now);
     }
 
-    /// A diskless node should lead only if no voter has a disk.
+    /// A diskless node should lead only if no voter has a disk, and one with a wrong clock only if no other can.
     pub(super) fn priority(&self) -> Priority {
         let env = &self.env;
         let has_disk = |voter: &NodeId| env.peers.get(voter).is_some_and(|peer| peer.durable);
-        if env.leaving || (!env.profile.durable && env.membership.voters.iter().any(has_disk)) {
+        let is_outranked = !env.profile.durable && env.membership.voters.iter().any(has_disk);
+        if env.leaving || is_outranked || env.wrong_clocks.contains(&env.me) {
             Priority::Reluctant
         } else {
             priority_of(&env.profile)

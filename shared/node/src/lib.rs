@@ -27,6 +27,7 @@ pub mod program;
 mod proposals;
 pub mod recording;
 mod requests;
+pub mod safety;
 mod settle;
 pub mod state_machine;
 mod steps;
@@ -78,6 +79,7 @@ use proposals::Proposals;
 use proposals::at_leader::LeaderRequests;
 use raft::Index;
 use requests::Requests;
+use safety::{Joining, Safety};
 
 /// A cluster member, or a node that is joining.
 #[derive(Debug)]
@@ -90,6 +92,10 @@ pub struct Node {
     refused: Option<String>,
     /// Set after a fatal error, such as an unreadable log entry. All further input is ignored.
     halted: bool,
+    /// It has started with an empty store.
+    is_new: bool,
+    /// What it has lacked since its start. Once it has had everything, this stays `None`.
+    joining: Option<Joining>,
     frames_ignored: u64,
     consensus: Consensus,
     /// The last entry that the snapshot in progress covers.
@@ -170,6 +176,8 @@ impl Node {
             full: Default::default(),
             unresponsive: Default::default(),
             lost_entries: Default::default(),
+            redundancy: Default::default(),
+            wrong_clocks: Default::default(),
             trouble: None,
             submissions: Vec::new(),
             forwarding: Forwarding::default(),
@@ -181,6 +189,8 @@ impl Node {
             peers_before_disconnect: None,
             refused: None,
             halted: false,
+            is_new: stored.cluster.is_none(),
+            joining: Some(Joining::Vote),
             frames_ignored: 0,
             consensus,
             snapshot_index: Index::ZERO,
@@ -258,6 +268,11 @@ impl Node {
         self.env.present_since.iter().map(|(node, since)| (*node, *since))
     }
 
+    /// What the cluster can lose now.
+    pub fn safety(&self) -> Safety {
+        Safety::of(&self.env, self.data.incomplete())
+    }
+
     /// The number of unreadable or invalid frames since startup.
     pub fn frames_ignored(&self) -> u64 {
         self.frames_ignored
@@ -274,7 +289,7 @@ impl Node {
         if self.data.tick(&mut self.env.context(ready)) {
             self.view_publisher.touch();
         }
-        if self.gossip.advance(&mut self.env, &self.consensus, &self.data, ready) {
+        if self.gossip.advance(&mut self.env, &self.consensus, &self.data, &self.duties, ready) {
             self.view_publisher.touch();
         }
         self.inquiries.advance(self.env.now, ready);
@@ -295,6 +310,7 @@ impl Node {
         let now = self.env.now;
         if self.view_publisher.is_due(now) {
             self.env.trouble = self.diagnosis();
+            self.joining = self.joining.and_then(|_| self.safety().joining(&self.env, self.is_new));
             let view = self.cluster_view();
             self.view_publisher.show(view, now + self.env.config.view_interval, ready);
         }

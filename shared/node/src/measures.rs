@@ -3,6 +3,7 @@
 use super::Node;
 use super::api::{QuorumView, TroubleCode};
 use super::observe::{gossip, problems, view};
+use super::safety::{Joining, Safety};
 use crate::wire::peer::StoreStatus;
 use base::histogram::Histogram;
 
@@ -36,6 +37,9 @@ pub struct Measures {
     /// Texts with lost parts, and texts with parts that are only offline.
     pub texts_lost: u64,
     pub texts_unavailable: u64,
+    pub safety: Safety,
+    /// What this node has lacked since its start, if it is a server. Later problems do not show here.
+    pub joining: Option<Joining>,
 }
 
 impl Node {
@@ -45,6 +49,7 @@ impl Node {
         let own = gossip::own_status(env, &self.consensus, &self.data);
         let tally = self.consensus.tally();
         let texts_lost = self.data.incomplete().iter().filter(|text| text.lost > 0).count();
+        let safety = self.safety();
         Measures {
             has_leader: env.leader.is_some(),
             is_leader: env.leader == Some(env.me),
@@ -54,7 +59,7 @@ impl Node {
             pending: self.proposals.pending() as u64,
             failed: self.proposals.failed(),
             round_trips: tally.round_trips.took.clone(),
-            quorum: view::quorum(env),
+            quorum: view::quorum(env, &safety),
             servers_offline: problems::servers_offline(env).count() as u64,
             quarantined: env.machine.state().quarantined.iter().count() as u64,
             lost_entries: env.lost_entries.len() as u64,
@@ -64,6 +69,8 @@ impl Node {
             store: own.store,
             texts_lost: texts_lost as u64,
             texts_unavailable: (self.data.incomplete().len() - texts_lost) as u64,
+            safety,
+            joining: self.joining,
         }
     }
 }

@@ -25,6 +25,8 @@ impl Level {
     pub const RETENTION: Level = Level(4);
     /// A text can be deleted without the results that were counted from it.
     pub const KEPT_RESULTS: Level = Level(5);
+    /// The leader reports which logs and copies are complete.
+    pub const REDUNDANCY: Level = Level::KEPT_RESULTS;
     /// The highest level that this program supports.
     pub const NEWEST: Level = Level::KEPT_RESULTS;
 

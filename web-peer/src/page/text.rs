@@ -33,10 +33,13 @@ pub fn connection(model: &Model) -> String {
 }
 
 /// How many voters may fail.
-pub fn tolerance(QuorumView { voters, online, can_lose, .. }: QuorumView) -> String {
+pub fn tolerance(QuorumView { voters, online, needed, can_lose, .. }: QuorumView) -> String {
     let all = if online < voters { "voters that are online" } else { "voting members" };
     match (voters, can_lose) {
         (1, _) => "With a single voter, the cluster pauses while it is offline.".to_owned(),
+        (_, 0) if online > needed => {
+            "Some voters are still catching up. Keep all of them online for now.".to_owned()
+        }
         (_, 0) => "If one more voter fails, the cluster pauses.".to_owned(),
         _ => format!("Any {can_lose} of the {online} {all} may fail, and everything still works."),
     }

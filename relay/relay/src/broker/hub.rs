@@ -28,9 +28,9 @@ use tokio::time::{Instant, timeout};
 
 const LOG: &str = "relay::broker::hub";
 
-/// How long a relay without records waits before it reserves a room. If it replaces a lost relay, all former members
+/// How long a relay without records waits before it confirms a founding. If it replaces a lost relay, all former members
 /// have tried to reconnect by then.
-const RESERVATION_DELAY: Duration = limits::RECONNECT_PAUSE_MAX.saturating_add(Duration::from_millis(500));
+const FOUNDING_DELAY: Duration = limits::RECONNECT_PAUSE_MAX.saturating_add(Duration::from_millis(500));
 
 /// How long a node's handshake waits for the relays to decide about its room. After that, the node has to ask again.
 const DECISION_WAIT: Duration = Duration::from_secs(2);
@@ -45,6 +45,8 @@ pub struct Hub {
     is_failing: AtomicBool,
     /// A write is scheduled on another thread.
     is_saving: AtomicBool,
+    /// The main room has had a cluster, so requests need not lock the broker to find out.
+    was_founded: AtomicBool,
     gate: Gate,
     chaos: Option<Arc<Chaos>>,
     /// The memory budget for frames delayed by a slow link, in KiB.
@@ -75,15 +77,15 @@ impl Hub {
         is_known: bool,
         join: Vec<String>,
     ) -> Arc<Hub> {
-        let reservation_delay =
-            if is_known && records.are_empty() { RESERVATION_DELAY } else { Duration::ZERO };
-        let config = Config { join, reservation_delay, ..Config::new(gate.relay) };
+        let founding_delay = if is_known && records.are_empty() { FOUNDING_DELAY } else { Duration::ZERO };
+        let config = Config { join, founding_delay, ..Config::new(gate.relay) };
         let started = os::now();
         let hub = Arc::new(Hub {
             broker: Mutex::new(Broker::new(config, records.records(), started)),
             records: Mutex::new(records),
             is_failing: AtomicBool::new(false),
             is_saving: AtomicBool::new(false),
+            was_founded: AtomicBool::new(false),
             gate,
             chaos,
             late: Arc::new(Semaphore::new(limits::DELAYED_KIBIBYTES_MAX)),
@@ -175,9 +177,17 @@ impl Hub {
         self.broker().has_first_release(room)
     }
 
-    /// Whether servers of an earlier cluster wait for the room, so that nothing can be stored there yet.
-    pub fn is_claimed(&self, room: &RoomName) -> bool {
-        self.broker().is_claimed(room)
+    /// Waits out the delay of the main room's founding, so that a request right after the first start is answered instead of refused.
+    pub async fn until_founding_delay_ends(&self, room: &RoomName) {
+        if self.was_founded.load(Ordering::Relaxed) {
+            return;
+        }
+        if self.broker().delays_founding(room) {
+            let _still_founding = timeout(FOUNDING_DELAY + DECISION_WAIT, self.until_founded(room)).await;
+            // The founder learns of it in its own task.
+            tokio::time::sleep(TICK).await;
+        }
+        self.was_founded.fetch_or(self.is_founded(room), Ordering::Relaxed);
     }
 
     pub fn mesh_status(&self, room: &RoomName) -> MeshStatus {

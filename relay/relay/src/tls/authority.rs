@@ -25,6 +25,9 @@ const LOG: &str = "relay::tls::authority";
 const FILE_NAME: &str = "authority.pem";
 const CERTIFICATE_FILE_NAME: &str = "certificate.pem";
 
+/// The authority that this relay had before it joined relays with another one.
+const FORMER_FILE_NAME: &str = "former-authority.pem";
+
 /// Starts the first line of the certificate file, which lists the names.
 const NAMES: &str = "for ";
 
@@ -42,6 +45,8 @@ pub struct Authority {
     directory: PathBuf,
     issuer: Issuer<'static, KeyPair>,
     certificate: CertificateDer<'static>,
+    /// The key and the certificate.
+    pem: String,
 }
 
 impl Authority {
@@ -66,22 +71,44 @@ impl Authority {
     }
 
     fn renew(directory: &Path, host: Option<IpAddr>) -> Result<(), TlsError> {
-        let unusable = |reason: String| TlsError::Authority { path: directory.join(FILE_NAME), reason };
-        let made = make(host.or_else(entrance::outward)).map_err(|error| unusable(error.to_string()))?;
-        // The previous authority signed it.
-        let _removed = fs::remove_file(directory.join(CERTIFICATE_FILE_NAME));
-        os::replace_file(directory, FILE_NAME, made.as_bytes()).map_err(|error| unusable(error.to_string()))
+        let made = make(host.or_else(entrance::outward)).map_err(|error| unusable(directory, error))?;
+        write(directory, &made).map_err(|error| unusable(directory, error))
     }
 
     pub(super) fn read_from(directory: &Path) -> Result<Authority, TlsError> {
-        let path = directory.join(FILE_NAME);
-        let unusable = |reason: String| TlsError::Authority { path: path.clone(), reason };
-        let pem = fs::read_to_string(&path).map_err(|error| unusable(error.to_string()))?;
-        let key = KeyPair::from_pem(&pem).map_err(|error| unusable(error.to_string()))?;
+        let pem = fs::read_to_string(directory.join(FILE_NAME));
+        Authority::parse(directory, pem.map_err(|error| unusable(directory, error))?)
+    }
+
+    /// `directory`: where it and its certificates are saved.
+    pub(super) fn parse(directory: &Path, pem: String) -> Result<Authority, TlsError> {
+        let key = KeyPair::from_pem(&pem).map_err(|error| unusable(directory, error))?;
         let certificate = CertificateDer::from_pem_slice(pem.as_bytes());
-        let certificate = certificate.map_err(|error| unusable(error.to_string()))?;
+        let certificate = certificate.map_err(|error| unusable(directory, error))?;
         let issuer = Issuer::new(parameters(&key), key);
-        Ok(Authority { directory: directory.to_owned(), issuer, certificate })
+        Ok(Authority { directory: directory.to_owned(), issuer, certificate, pem })
+    }
+
+    /// Replaces the authority in its directory. That one is kept as a copy, since devices may trust it.
+    pub(super) fn save(&self) -> Result<(), TlsError> {
+        let path = self.directory.join(FILE_NAME);
+        let former = fs::read(&path).ok();
+        let kept = former.map_or(Ok(()), |pem| os::replace_file(&self.directory, FORMER_FILE_NAME, &pem));
+        let saved = kept.and_then(|()| write(&self.directory, &self.pem));
+        saved.map_err(|error| TlsError::File { path, reason: error.to_string() })
+    }
+
+    pub(super) fn pem(&self) -> &str {
+        &self.pem
+    }
+
+    /// Whether the key belongs to the certificate.
+    pub(super) fn has_matching_key(&self) -> bool {
+        let Ok((_, certificate)) = x509_parser::parse_x509_certificate(&self.certificate) else {
+            return false;
+        };
+        let certified: &[u8] = &certificate.public_key().subject_public_key.data;
+        certified == self.issuer.key().public_key_raw()
     }
 
     pub fn fingerprint(&self) -> Fingerprint {
@@ -92,19 +119,9 @@ impl Authority {
         &self.certificate
     }
 
-    /// Whether its constraints allow this address. Authorities of earlier releases have none for addresses.
+    /// Whether its constraints allow this address.
     pub fn may_certify(&self, ip: IpAddr) -> bool {
-        let Ok((_, certificate)) = x509_parser::parse_x509_certificate(&self.certificate) else {
-            return false;
-        };
-        let constraints = certificate.name_constraints().ok().flatten();
-        let permitted = constraints.and_then(|constraints| constraints.value.permitted_subtrees.as_ref());
-        let networks = permitted.into_iter().flatten().filter_map(|subtree| match subtree.base {
-            GeneralName::IPAddress(network) => Some(network),
-            _ => None,
-        });
-        let mut networks = networks.peekable();
-        networks.peek().is_none() || networks.any(|network| is_in(ip, network))
+        permits(&self.certificate, ip)
     }
 
     /// Names and addresses of this machine that it may certify.
@@ -161,6 +178,16 @@ impl Authority {
     }
 }
 
+fn unusable(directory: &Path, reason: impl ToString) -> TlsError {
+    TlsError::Authority { path: directory.join(FILE_NAME), reason: reason.to_string() }
+}
+
+fn write(directory: &Path, pem: &str) -> io::Result<()> {
+    // The previous authority signed it.
+    let _removed = fs::remove_file(directory.join(CERTIFICATE_FILE_NAME));
+    os::replace_file(directory, FILE_NAME, pem.as_bytes())
+}
+
 struct P256<'a>(&'a [u8]);
 
 impl PublicKeyData for P256<'_> {
@@ -191,6 +218,21 @@ impl Certified {
         let age = self.since.elapsed().unwrap_or_default();
         age < CERTIFICATE_LIFETIME / 2 && names.iter().all(|name| self.names.contains(name))
     }
+}
+
+/// Whether the constraints of an authority's certificate, in DER, allow this address. Those of earlier releases have none for addresses.
+pub(super) fn permits(certificate: &[u8], ip: IpAddr) -> bool {
+    let Ok((_, certificate)) = x509_parser::parse_x509_certificate(certificate) else {
+        return false;
+    };
+    let constraints = certificate.name_constraints().ok().flatten();
+    let permitted = constraints.and_then(|constraints| constraints.value.permitted_subtrees.as_ref());
+    let networks = permitted.into_iter().flatten().filter_map(|subtree| match subtree.base {
+        GeneralName::IPAddress(network) => Some(network),
+        _ => None,
+    });
+    let mut networks = networks.peekable();
+    networks.peek().is_none() || networks.any(|network| is_in(ip, network))
 }
 
 /// Whether `ip` is in `network`, which is an address followed by a mask, as in X.509.
@@ -244,6 +286,14 @@ pub fn covers(host: &Host<String>) -> bool {
     match host {
         Host::Domain(name) => name.rsplit('.').next().is_some_and(|zone| ZONES.contains(&zone)),
         Host::Ipv4(_) | Host::Ipv6(_) => true,
+    }
+}
+
+pub(super) fn address_of(host: &Host<String>) -> Option<IpAddr> {
+    match host {
+        Host::Domain(_) => None,
+        Host::Ipv4(ip) => Some(IpAddr::V4(*ip)),
+        Host::Ipv6(ip) => Some(IpAddr::V6(*ip)),
     }
 }
 

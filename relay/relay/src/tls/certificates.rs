@@ -3,15 +3,14 @@
 use super::acme::{Acme, AcmeOptions};
 use super::authority::{self, Authority, Certified};
 use super::issued::{self, Issued};
+use super::shared_authority::SharedAuthority;
 use super::{ACME_TLS_ALPN, Resolver, provider};
-use bytes::Bytes;
 use node::wire::fragment::Fingerprint;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 use std::fmt;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +28,7 @@ pub enum Source {
     Files { certificate: PathBuf, key: PathBuf },
     /// A public authority.
     Acme(AcmeOptions),
-    /// The authority of another relay: see [`super::source_for`].
+    /// The authority that a link names: see [`super::source_for`].
     Issued(Issued),
 }
 
@@ -53,6 +52,16 @@ pub enum TlsError {
         "cannot order a certificate, because this machine has no root certificates: {0}. Install the package ca-certificates, or name a file with --acme-root"
     )]
     NoRoots(String),
+    #[error(
+        "this relay needs a certificate from another one, and --join has no address with https://: use the link that a running relay has printed"
+    )]
+    NoIssuer,
+    #[error("{0}")]
+    NotIssued(String),
+    #[error("the secret of this relay has been revoked: use the link that a running relay has printed")]
+    RevokedSecret,
+    #[error("the key that was received does not belong to this relay's authority")]
+    OtherKey,
 }
 
 pub struct Certificates {
@@ -61,17 +70,18 @@ pub struct Certificates {
 }
 
 enum Supplier {
-    /// `host`: an additional name or address, from the public URL.
     Own {
-        authority: Arc<Authority>,
-        host: Option<String>,
+        authority: Arc<SharedAuthority>,
+        /// Names and addresses to certify besides this machine's.
+        hosts: Vec<String>,
+        /// Supplies the certificate while this relay lacks the authority's key.
+        issued: Option<Box<Issued>>,
     },
     Files {
         certificate: PathBuf,
         key: PathBuf,
     },
     Acme(Box<Acme>),
-    Issued(Issued),
 }
 
 impl Certificates {
@@ -86,17 +96,19 @@ impl Certificates {
                 if let Some(host) = host.as_ref().filter(|host| !authority::covers(host)) {
                     return Err(TlsError::PublicName(host.to_string()));
                 }
-                let address = host.as_ref().and_then(|host| match host {
-                    Host::Domain(_) => None,
-                    Host::Ipv4(ip) => Some(IpAddr::V4(*ip)),
-                    Host::Ipv6(ip) => Some(IpAddr::V6(*ip)),
-                });
-                let authority = Authority::open(directory, address)?.into();
-                Supplier::Own { authority, host: host.map(plain) }
+                let authority = Authority::open(directory, host.as_ref().and_then(authority::address_of))?;
+                let authority = Arc::new(SharedAuthority::with_key(authority, directory));
+                Supplier::Own { authority, hosts: host.into_iter().map(plain).collect(), issued: None }
             }
             Source::Files { certificate, key } => Supplier::Files { certificate, key },
             Source::Acme(options) => Supplier::Acme(Acme::open(options, directory)?.into()),
-            Source::Issued(issued) => Supplier::Issued(issued),
+            // Other relays depend on this authority, so it is never replaced for a host that it may not certify.
+            Source::Issued(issued) => {
+                let authority = Arc::new(issued.shared_authority()?);
+                let hosts = host.into_iter().chain(issued.hosts());
+                let hosts = hosts.filter(|host| authority.may_certify(host)).map(plain).collect();
+                Supplier::Own { authority, hosts, issued: Some(Box::new(issued)) }
+            }
         };
         let resolver = Arc::new(Resolver::default());
         supplier.make()?.into_iter().for_each(|made| resolver.set_certificate(made));
@@ -106,12 +118,17 @@ impl Certificates {
     /// Starts a task that renews the certificate. The relay must already be listening, to answer ACME challenges.
     pub fn keep_up(mut self) {
         let resolver = Arc::downgrade(&self.resolver);
+        let authority = self.authority();
         drop(self.resolver);
         tokio::spawn(async move {
             while let Some(resolver) = resolver.upgrade() {
                 let pause = self.supplier.renew(&resolver).await;
                 drop(resolver);
-                tokio::time::sleep(pause).await;
+                if let Some(authority) = &authority {
+                    let _no_key = tokio::time::timeout(pause, authority.until_received()).await;
+                } else {
+                    tokio::time::sleep(pause).await;
+                }
             }
         });
     }
@@ -127,27 +144,16 @@ impl Certificates {
         config.into()
     }
 
-    /// The fingerprint of this or another relay's own authority, which clients pin.
+    /// The fingerprint of the relays' own authority, which clients pin.
     pub fn fingerprint(&self) -> Option<Fingerprint> {
-        match &self.supplier {
-            Supplier::Issued(issued) => Some(issued.authority),
-            _ => self.authority().map(|authority| authority.fingerprint()),
-        }
+        self.authority().map(|authority| authority.fingerprint())
     }
 
-    /// The certificate of that authority in DER, for users to install.
-    pub fn authority_certificate(&self) -> Option<Bytes> {
-        match &self.supplier {
-            Supplier::Issued(issued) => issued.authority_certificate().ok().map(Bytes::from),
-            _ => self.authority().map(|authority| Bytes::copy_from_slice(authority.certificate())),
-        }
-    }
-
-    /// The relay's own authority.
-    pub fn authority(&self) -> Option<Arc<Authority>> {
+    /// The relays' own authority.
+    pub fn authority(&self) -> Option<Arc<SharedAuthority>> {
         match &self.supplier {
             Supplier::Own { authority, .. } => Some(authority.clone()),
-            Supplier::Files { .. } | Supplier::Acme(_) | Supplier::Issued(_) => None,
+            Supplier::Files { .. } | Supplier::Acme(_) => None,
         }
     }
 }
@@ -166,7 +172,7 @@ impl Supplier {
     async fn renew(&mut self, resolver: &Resolver) -> Duration {
         let pause = match self {
             Supplier::Acme(acme) => return acme.renew(resolver).await,
-            Supplier::Issued(issued) => {
+            Supplier::Own { authority, issued: Some(issued), .. } if authority.signer().is_none() => {
                 issued.renew().await;
                 issued::CHECK_INTERVAL
             }
@@ -191,17 +197,21 @@ impl Supplier {
     /// `None` if the certificate has yet to be ordered.
     fn make(&self) -> Result<Option<Arc<CertifiedKey>>, TlsError> {
         match self {
-            Supplier::Own { authority, host } => {
-                let mut names = authority.names();
-                if let Some(host) = host.as_ref().filter(|host| !names.contains(host)) {
-                    names.push(host.clone());
+            Supplier::Own { authority, hosts, issued } => {
+                let Some(signer) = authority.signer() else {
+                    return issued.as_ref().map(|issued| issued.read()).transpose();
+                };
+                let mut names = signer.names();
+                for host in hosts {
+                    if !names.contains(host) {
+                        names.push(host.clone());
+                    }
                 }
-                let Certified { chain, key, .. } = authority.certify(&names)?;
+                let Certified { chain, key, .. } = signer.certify(&names)?;
                 let pair = CertifiedKey::from_der(chain, key, &provider());
                 Ok(Some(pair.map_err(|error| TlsError::Own(error.to_string()))?.into()))
             }
             Supplier::Acme(acme) => Ok(acme.saved()),
-            Supplier::Issued(issued) => issued.read().map(Some),
             Supplier::Files { certificate, key } => {
                 let unusable = |path: &Path, reason: &dyn fmt::Display| TlsError::File {
                     path: path.to_owned(),

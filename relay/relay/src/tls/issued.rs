@@ -1,10 +1,13 @@
 //! The certificate of a relay that joins one with its own authority. That authority signs it, so that a device trusts all relays once it
-//! trusts one. Neither relay's private key leaves its machine.
+//! trusts one. The relay needs it until it has linked to the others, and has received the authority's key from them.
 
 use super::authority::{Authority, fingerprint_of};
 use super::certificates::{Source, TlsError};
+use super::shared_authority::SharedAuthority;
 use super::{addresses, provider, trust};
 use crate::os;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use node::wire::fragment::Fingerprint;
 use node::wire::identity::RoomToken;
 use rcgen::KeyPair;
@@ -16,11 +19,18 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use url::{Host, Url};
 
 const LOG: &str = "relay::tls::issued";
 
 /// The route at which a relay with an authority certifies the P-256 public key in the body, for the address that the request comes from.
 pub const CERTIFICATE_PATH: &str = "/relays/certificate";
+
+/// The header with [`Issuers::mark`].
+pub const MARK_HEADER: &str = "wordraft-secret-mark";
+
+/// The error code for a request with a revoked secret.
+pub const REVOKED_CODE: &str = "secret_revoked";
 
 /// Its first line has the relay that issued the certificate, and the certified address. The certificate and its key follow.
 const FILE_NAME: &str = "issued.pem";
@@ -40,6 +50,8 @@ pub struct Issuers {
     /// From the link.
     pub authority: Option<Fingerprint>,
     pub token: Option<RoomToken>,
+    /// Lets a relay recognise the secret if it has been revoked.
+    pub mark: RoomToken,
     /// The address that this relay listens on.
     pub from: IpAddr,
 }
@@ -58,37 +70,61 @@ pub struct Issue {
 pub struct Issued {
     issuers: Issuers,
     directory: PathBuf,
-    pub(super) authority: Fingerprint,
+    authority: Fingerprint,
 }
 
-/// Where a relay gets its certificate. If none was given, and it joins or has joined by a link with another relay's authority, this
-/// waits until that one has issued it.
-pub async fn source_for(chosen: Option<Source>, issuers: Issuers, directory: &Path) -> Option<Source> {
+/// Where a relay gets its certificate. If none was given, and it joins or has joined by a link with an authority, this waits until it has
+/// a certificate from that authority, unless it has the key.
+pub async fn source_for(
+    chosen: Option<Source>,
+    issuers: Issuers,
+    directory: &Path,
+) -> Result<Option<Source>, TlsError> {
     let saved = std::fs::read(directory.join(AUTHORITY_FILE_NAME)).ok().map(|der| fingerprint_of(&der));
     let authority = match chosen {
         None => issuers.authority,
         Some(Source::Own) => issuers.authority.or(saved),
         Some(_) => None,
     };
-    let Some(authority) = authority else { return chosen };
-    if Authority::read_from(directory).is_ok_and(|own| own.fingerprint() == authority) {
-        return Some(Source::Own);
-    }
+    let Some(authority) = authority else { return Ok(chosen) };
     let issued = Issued { issuers, directory: directory.to_owned(), authority };
-    let mut last_error = None;
-    while saved != Some(authority) || issued.read().is_err() {
-        let Err(error) = issued.obtain().await else { break };
-        if last_error.replace(error.clone()).as_ref() != Some(&error) {
-            tracing::warn!(target: LOG, error, "waiting for a certificate: --join must name the relay that has the authority");
-        }
-        tokio::time::sleep(RETRY_DELAY).await;
+    let is_ready = issued.saved_key().is_some() || saved == Some(authority) && issued.read().is_ok();
+    if !is_ready {
+        issued.wait_for_certificate().await?;
     }
-    Some(Source::Issued(issued))
+    Ok(Some(Source::Issued(issued)))
 }
 
 impl Issued {
-    pub(super) fn authority_certificate(&self) -> std::io::Result<Vec<u8>> {
+    fn saved_key(&self) -> Option<Authority> {
+        Authority::read_from(&self.directory).ok().filter(|own| own.fingerprint() == self.authority)
+    }
+
+    fn authority_certificate(&self) -> std::io::Result<Vec<u8>> {
         std::fs::read(self.directory.join(AUTHORITY_FILE_NAME))
+    }
+
+    pub(super) fn shared_authority(&self) -> Result<SharedAuthority, TlsError> {
+        if let Some(authority) = self.saved_key() {
+            return Ok(SharedAuthority::with_key(authority, &self.directory));
+        }
+        let path = self.directory.join(AUTHORITY_FILE_NAME);
+        let certificate = self.authority_certificate();
+        let certificate = certificate.map_err(|error| TlsError::File { path, reason: error.to_string() })?;
+        Ok(SharedAuthority::without_key(certificate, &self.directory))
+    }
+
+    /// The hosts at which this relay may be reached, besides the addresses of its interfaces. Behind a forwarded port, it cannot tell which host in
+    /// `--join` is its own.
+    pub(super) fn hosts(&self) -> Vec<Host<String>> {
+        let listen = Some(self.issuers.from).filter(|from| !from.is_unspecified());
+        let addresses = listen.into_iter().chain(self.first_line().map(|(_, address)| address));
+        let addresses = addresses.map(|address| match address {
+            IpAddr::V4(ip) => Host::Ipv4(ip),
+            IpAddr::V6(ip) => Host::Ipv6(ip),
+        });
+        let urls = self.issuers.origins.iter().filter_map(|origin| Url::parse(origin).ok());
+        addresses.chain(urls.filter_map(|url| url.host().map(|host| host.to_owned()))).collect()
     }
 
     pub(super) fn read(&self) -> Result<Arc<CertifiedKey>, TlsError> {
@@ -117,32 +153,72 @@ impl Issued {
         if !(is_young && self.first_line().is_some_and(|(_, address)| is_mine(address)))
             && let Err(error) = self.obtain().await
         {
-            tracing::warn!(target: LOG, error, "cannot renew the certificate: is the relay that has the authority running?");
+            tracing::warn!(target: LOG, %error, "cannot renew the certificate: is a relay with the authority's key running?");
         }
     }
 
-    async fn obtain(&self) -> Result<(), String> {
-        let mut errors = Vec::new();
-        let origins = self.issuers.origins.iter().cloned().chain(self.first_line().map(|(origin, _)| origin));
-        for origin in origins.filter(|origin| origin.starts_with("https://")) {
-            let Err(error) = self.obtain_from(&origin).await else { return Ok(()) };
-            let cause = std::iter::successors(Some(&*error as &dyn Error), |error| (*error).source()).last();
-            errors.extend(cause.map(|cause| format!("{origin}: {cause}")));
+    /// Fails only if waiting cannot help.
+    async fn wait_for_certificate(&self) -> Result<(), TlsError> {
+        let mut last_error = None;
+        loop {
+            let error = match self.obtain().await {
+                Err(TlsError::NotIssued(error)) => error,
+                result => return result,
+            };
+            if last_error.as_ref() != Some(&error) {
+                tracing::warn!(target: LOG, error, "waiting for a certificate: --join must name a running relay that has the authority. If no relay is left, start the first one with --tls and without &ca=");
+            }
+            last_error = Some(error);
+            tokio::time::sleep(RETRY_DELAY).await;
         }
-        Err(errors.join("; "))
+    }
+
+    /// Asks all relays at once, since `--join` may name lost ones, and this one, which does not answer yet.
+    async fn obtain(&self) -> Result<(), TlsError> {
+        let mut origins = self.issuers.origins.clone();
+        origins.extend(self.first_line().map(|(origin, _)| origin));
+        origins.retain(|origin| origin.starts_with("https://"));
+        origins.sort();
+        origins.dedup();
+        if origins.is_empty() {
+            return Err(TlsError::NoIssuer);
+        }
+        let mut answers: FuturesUnordered<_> = origins.into_iter().map(|origin| self.ask(origin)).collect();
+        let mut errors = Vec::new();
+        while let Some(answer) = answers.next().await {
+            match answer {
+                Err(TlsError::NotIssued(error)) => errors.push(error),
+                result => return result,
+            }
+        }
+        errors.sort();
+        Err(TlsError::NotIssued(errors.join("; ")))
+    }
+
+    async fn ask(&self, origin: String) -> Result<(), TlsError> {
+        let Err(error) = self.obtain_from(&origin).await else { return Ok(()) };
+        if matches!(error.downcast_ref::<TlsError>(), Some(TlsError::RevokedSecret)) {
+            return Err(TlsError::RevokedSecret);
+        }
+        let cause = std::iter::successors(Some(&*error as &dyn Error), |error| (*error).source()).last();
+        Err(TlsError::NotIssued(cause.map(|cause| format!("{origin}: {cause}")).unwrap_or_default()))
     }
 
     async fn obtain_from(&self, origin: &str) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let Issuers { token, from, .. } = &self.issuers;
+        let Issuers { token, mark, from, .. } = &self.issuers;
         let client = reqwest::Client::builder().no_proxy().timeout(ANSWER_TIME_MAX);
         let client = client.local_address(Some(*from).filter(|from| !from.is_unspecified()));
         let client = client.tls_backend_preconfigured(trust::client_config(self.authority)).build()?;
         let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let request = client.post(format!("{origin}{CERTIFICATE_PATH}")).body(key.public_key_raw().to_vec());
+        let request = request.header(MARK_HEADER, mark.to_text());
         let answer =
             request.bearer_auth(token.as_ref().map(RoomToken::to_text).unwrap_or_default()).send().await?;
         if !answer.status().is_success() {
             let body: serde_json::Value = answer.json().await?;
+            if body["error"]["code"] == REVOKED_CODE {
+                return Err(TlsError::RevokedSecret.into());
+            }
             return Err(body["error"]["message"].as_str().unwrap_or("it has refused").into());
         }
         let Issue { address, certificate, authority } = answer.json().await?;

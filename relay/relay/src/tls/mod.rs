@@ -1,19 +1,21 @@
 //! TLS for the relay ([`certificates`]). The certificate comes from files, from a public authority ([`acme`]), or from
 //! the relay's own ([`authority`]), which clients pin by the fingerprint in a link ([`trust`]). That one also signs for
-//! the relays that join it ([`issued`]).
+//! the relays that join it ([`issued`]), until they have its key ([`shared_authority`]).
 
 mod acme;
 mod addresses;
 mod authority;
 mod certificates;
 mod issued;
+mod shared_authority;
 pub mod trust;
 
 pub use acme::AcmeOptions;
 pub use addresses::is_local;
 pub use authority::{Authority, covers as own_authority_covers};
 pub use certificates::{Certificates, Source, TlsError};
-pub use issued::{CERTIFICATE_PATH, Issue, Issuers, source_for};
+pub use issued::{CERTIFICATE_PATH, Issue, Issuers, MARK_HEADER, REVOKED_CODE, source_for};
+pub use shared_authority::SharedAuthority;
 
 use parking_lot::RwLock;
 use rustls::crypto::{CryptoProvider, ring};

@@ -86,7 +86,7 @@ pub enum RelayStateView {
 }
 
 impl From<RelayStatus> for RelayView {
-    fn from(RelayStatus { relay, address, state, members }: RelayStatus) -> RelayView {
+    fn from(RelayStatus { relay, address, state, members, .. }: RelayStatus) -> RelayView {
         let (state, away_seconds) = match state {
             RelayState::Here => (RelayStateView::Here, None),
             RelayState::Linked => (RelayStateView::Linked, None),
@@ -106,12 +106,12 @@ pub struct QuorumView {
     pub online: u32,
     /// The number of voters that form a majority.
     pub needed: u32,
-    /// How many more voters can fail before the quorum is lost.
+    /// How many more voters can fail before the quorum, or a part of a text, is lost.
     pub can_lose: u32,
     /// Machines with voters that are online.
     #[serde(default)]
     pub machines: u32,
-    /// How many of these machines can fail, in the worst case, before the quorum is lost.
+    /// How many of these machines can fail, in the worst case, before the quorum or a part of a text is lost.
     #[serde(default)]
     pub machines_can_lose: u32,
     /// A leader is known and a majority of the voters is online.

@@ -6,6 +6,7 @@ mod cluster;
 mod documents;
 mod jobs;
 mod keys;
+mod safety;
 
 pub use cluster::{
     ClusterView, Happened, LinkList, MemberAnswer, MemberList, MemberView, NoVoteView, OwnView, PolicyChange,
@@ -27,3 +28,4 @@ pub use questions::concordance::{LineList, LineView};
 pub use questions::dispersion::{GroupView, SpreadList, SpreadView};
 pub use questions::variety::{TogetherView, VarietyList, VarietyView, ZipfView};
 pub use questions::word_list::{FrequencyList, FrequencyView};
+pub use safety::{MachineList, MachineSafety};

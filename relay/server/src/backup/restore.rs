@@ -171,7 +171,9 @@ pub fn check_empty(data: &Path) -> Result<(), RestoreError> {
         Err(source) => return Err(unreadable(source).into()),
     };
     for entry in entries {
-        if entry.map_err(unreadable)?.file_name() != UNFINISHED {
+        let name = entry.map_err(unreadable)?.file_name();
+        // A new file system has `lost+found` at its root.
+        if name != UNFINISHED && name != "lost+found" {
             return Err(RestoreError::Occupied { path: data.to_owned() });
         }
     }

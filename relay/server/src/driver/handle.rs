@@ -141,10 +141,15 @@ impl NodeHandle {
     }
 
     /// `None` if the node has stopped. Exempt from the request limit, so an overloaded node still reports metrics.
-    pub async fn measure(&self) -> Option<Measured> {
+    pub async fn measures(&self) -> Option<Measures> {
         let (answer, answered) = oneshot::channel();
         self.commands.send(Command::Measure(answer)).ok()?;
-        let node = answered.await.ok()?;
+        answered.await.ok()
+    }
+
+    /// The same with those of the disk.
+    pub async fn measure(&self) -> Option<Measured> {
+        let node = self.measures().await?;
         let disk = self.disk.clone();
         let free = tokio::task::spawn_blocking(move || disk.room()).await.ok()?;
         let room = [node.store.room, free].into_iter().flatten().min();

@@ -142,3 +142,11 @@ pub(super) fn succession(directory: &DataDirectory) -> Result<Option<Succession>
     };
     read.map_err(|source| DataError::Unwritable { path, source })
 }
+
+/// Withdraws that record, so that the node does not take the room later, at a moment when the former cluster's voters are offline.
+pub(super) fn forget_succession(folder: &Path) -> io::Result<()> {
+    match fs::remove_file(folder.join(SUCCESSION_FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.and_then(|()| sync_folder(folder)),
+    }
+}

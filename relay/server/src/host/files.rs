@@ -3,12 +3,13 @@
 use super::{HostError, LOG, RelayOptions};
 use crate::driver::DataDirectory;
 use crate::http::origin::PublicUrl;
-use crate::secret::{self, Secrets};
-use node::wire::identity::{Identity, RoomToken};
+use crate::secret::{self, SecretOptions, Secrets};
+use node::wire::identity::Identity;
 use relay::broker::rooms::RoomRecords;
 use relay::os;
-use relay::tls::{self, Certificates, Issuers};
+use relay::tls::{self, CERTIFICATE_PATH, Certificates, Issuers};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 const KEY_FILE: &str = "relay.key";
 
@@ -21,7 +22,7 @@ pub(super) struct RelayFiles {
     pub identity: Identity,
     pub certificates: Option<Certificates>,
     pub records: RoomRecords,
-    pub secrets: Secrets,
+    pub secrets: Arc<Secrets>,
     /// The folders of the hosted nodes.
     pub nodes: Vec<PathBuf>,
 }
@@ -30,15 +31,16 @@ pub(super) struct RelayFiles {
 pub(super) async fn open(data: &Path, options: &RelayOptions) -> Result<RelayFiles, HostError> {
     let directory = DataDirectory::open(&data.join("relay"))?;
     let path = directory.path();
-    let secrets = secrets(path, options)?;
     let records = RoomRecords::open(path)?;
+    let secrets = Arc::new(secrets(path, options, &records)?);
     let issuers = Issuers {
         origins: options.join.origins.clone(),
         authority: options.join.authority,
-        token: secrets.current.as_deref().map(RoomToken::member),
+        token: secrets.token(),
+        mark: secrets.mark(CERTIFICATE_PATH.as_bytes()),
         from: options.listen.ip(),
     };
-    let source = tls::source_for(options.tls.clone(), issuers, path).await;
+    let source = tls::source_for(options.tls.clone(), issuers, path).await?;
     let host = options.public_url.as_ref().and_then(PublicUrl::host);
     let certificates = source.map(|source| Certificates::open(source, host, path)).transpose()?;
     let is_of_mesh = records.is_of_mesh() || !options.join.origins.is_empty();
@@ -46,27 +48,26 @@ pub(super) async fn open(data: &Path, options: &RelayOptions) -> Result<RelayFil
     Ok(RelayFiles { identity: identity(path), directory, certificates, records, secrets, nodes })
 }
 
-fn secrets(directory: &Path, options: &RelayOptions) -> Result<Secrets, HostError> {
+fn secrets(directory: &Path, options: &RelayOptions, records: &RoomRecords) -> Result<Secrets, HostError> {
     let RelayOptions { listen, public_url, secret_file, new_secret, join, .. } = options;
-    let only_here = listen.ip().is_loopback() && public_url.is_none() && join.secret.is_none();
-    let has_one = secret_file.is_some() || join.secret.is_some() || secret::file_in(directory).exists();
+    let is_given = secret_file.is_some() || join.secret.is_some();
+    let only_here = listen.ip().is_loopback() && public_url.is_none() && !is_given;
+    let has_one = is_given || secret::file_in(directory).exists();
+    let has_join = !join.origins.is_empty();
     if *new_secret && only_here {
         return Err(HostError::NoSecret);
     }
-    if !only_here && !has_one && !join.origins.is_empty() {
+    if has_join && !only_here && !has_one {
         return Err(HostError::JoinNeedsSecret);
     }
-    if let (Some(given), None) = (&join.secret, secret_file) {
-        secret::adopt(directory, given)?;
-    }
-    if *new_secret {
-        secret::make(directory)?;
-    }
-    let secrets = Secrets::read(only_here, secret_file.as_deref(), directory)?;
-    if secret_file.is_some() && join.secret.is_some() && join.secret != secrets.current {
-        return Err(HostError::TwoSecrets);
-    }
-    Ok(secrets)
+    let options = SecretOptions {
+        file: secret_file.as_deref(),
+        link: join.secret.as_deref(),
+        wants_new: *new_secret,
+        only_here,
+        is_joining: has_join && records.are_empty() && !records.is_of_mesh(),
+    };
+    Ok(Secrets::open(directory, options)?)
 }
 
 /// The relay's key, created on first use. Without it, the others take the relay for a new one at the same address, which is harmless.

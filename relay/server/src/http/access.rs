@@ -167,6 +167,9 @@ impl FromRequestParts<Shared> for MetricsReader {
 /// Authorises a request, and picks the node that serves it.
 async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<(NodeHandle, Permission)> {
     let permission = check(state, room, headers)?;
+    if let Some(hub) = state.hub.as_ref().filter(|_| *room == state.room) {
+        hub.until_founding_delay_ends(room).await;
+    }
     let node = match &state.other_rooms {
         Some(other_rooms) if *room != state.room => node_of_other(other_rooms, room).await,
         _ => node(state).await.ok_or_else(|| no_member(room)),

@@ -4,12 +4,13 @@ use super::access::{Access, Id, Permit};
 use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
+use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use super::{Shared, relays};
 use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, RelayView, Transfer};
 use crate::backup::{Backup, collect};
-use crate::driver::NodeHandle;
+use crate::driver::{NodeEnd, NodeHandle};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -19,6 +20,7 @@ use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
 use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
+use node::wire::session::Refusal;
 use relay::entrance::{Entrance, Origin};
 use serde::Deserialize;
 use std::convert::Infallible;
@@ -32,17 +34,24 @@ use utoipa::IntoParams;
 pub async fn show(
     access: Access,
     State(state): State<Shared>,
+    sender: Sender,
     _: NoParameters,
 ) -> ApiResult<Json<ClusterView>> {
-    Ok(Json(complete(access.node.cluster().await?, &access, &state).await))
+    Ok(Json(sender.cluster(complete(access.node.cluster().await?, &access, &state).await)))
 }
 
 /// Adds what only this server knows to a node's view: the relays, and its own problems.
-pub async fn complete(view: node::api::ClusterView, access: &Access, state: &Shared) -> ClusterView {
-    let (view, room) = (ClusterView::new(view, &access.node.connected_since().await), &access.room);
-    let mut own = if *room == state.room { stopped(&state.nodes).await } else { Vec::new() };
-    if state.hub.as_ref().is_some_and(|hub| hub.is_claimed(room)) {
-        own.push(room_claimed());
+pub async fn complete(mut view: node::api::ClusterView, access: &Access, state: &Shared) -> ClusterView {
+    let room = &access.room;
+    state.hub.iter().for_each(|hub| relays::explain(&mut view, hub, room));
+    let view = ClusterView::new(view, &access.node.connected_since().await);
+    let mut own = Vec::new();
+    // The relays' settings are not the business of other rooms.
+    if *room == state.room {
+        for node in state.nodes.iter().filter(|node| node.has_ended()) {
+            own.push(node_stopped(node, &node.ended().await));
+        }
+        own.extend(state.mesh.iter().flat_map(|mesh| mesh.problems()));
     }
     let mesh = state.hub.as_ref().map(|hub| hub.mesh_status(room));
     own.extend(mesh.iter().flat_map(|mesh| relays::problems(mesh, view.cluster.is_some())));
@@ -53,31 +62,22 @@ pub async fn complete(view: node::api::ClusterView, access: &Access, state: &Sha
     ClusterView { warning, problems, relays, ..view }
 }
 
-/// Nodes of this process that have ended, and why.
-async fn stopped(nodes: &[NodeHandle]) -> Vec<Problem> {
-    let mut stopped = Vec::new();
-    for node in nodes.iter().filter(|node| node.has_ended()) {
-        let name = node.profile().name;
-        let message = format!("{name}, a node of this relay, has stopped: {}.", node.ended().await);
-        stopped.push(Problem {
-            code: ProblemCode::NodeStopped,
-            member: Some(node.id()),
-            message,
-            remedy: None,
-        });
-    }
-    stopped
-}
-
-fn room_claimed() -> Problem {
-    let remedy = "Start the other servers of that cluster, too: once a majority is connected, the room is theirs again, with all data. \
-                  If they are lost, wait: after five minutes this new cluster keeps the room.";
+pub(crate) fn node_stopped(node: &NodeHandle, end: &NodeEnd) -> Problem {
+    let (why, remedy) = match end {
+        NodeEnd::Refused(Refusal::OtherCluster { node, room }) => (
+            format!("its data belongs to cluster {node}, and the room to cluster {room}"),
+            Some(
+                "To let it join the room's cluster, stop that relay, and start it with an empty folder. Keep the old folder if you need its data.",
+            ),
+        ),
+        // The other messages include their remedy.
+        end => (end.to_string(), None),
+    };
     Problem {
-        code: ProblemCode::RoomClaimed,
-        member: None,
-        message: "A server of an earlier cluster is waiting for this room, and nothing can be stored yet."
-            .to_owned(),
-        remedy: Some(remedy.to_owned()),
+        code: ProblemCode::NodeStopped,
+        member: Some(node.id()),
+        message: format!("{}, a node of this relay, has stopped: {why}.", node.profile().name),
+        remedy: remedy.map(str::to_owned),
     }
 }
 
@@ -109,6 +109,7 @@ pub async fn members(access: Access, _: NoParameters) -> ApiResult<Json<MemberLi
 pub async fn transfer(
     access: Access,
     _: NoParameters,
+    sender: Sender,
     key: IdempotencyKey,
     Buffered(body): Buffered<Bytes, BytesRejection>,
 ) -> ApiResult<Json<ClusterView>> {
@@ -126,7 +127,8 @@ pub async fn transfer(
         return Err(ApiError::bad_request(message).hint(r#"send {"to":"NODE"}"#));
     }
     access.node.transfer_leadership(to).await?;
-    Ok(Json(ClusterView::new(access.node.cluster().await?, &access.node.connected_since().await)))
+    let view = ClusterView::new(access.node.cluster().await?, &access.node.connected_since().await);
+    Ok(Json(sender.cluster(view)))
 }
 
 /// Pardon a member

@@ -125,13 +125,14 @@ impl JobWatch {
 pub async fn of_cluster(
     access: Access,
     State(state): State<Shared>,
+    sender: Sender,
     _: NoParameters,
 ) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
     let events = access.node.events();
     let first = access.node.cluster().await?;
     let mut check = interval(RELAY_CHECK_INTERVAL);
     check.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut watch = ClusterWatch { access, state, events, check, relays: Vec::new() };
+    let mut watch = ClusterWatch { access, state, sender, events, check, relays: Vec::new() };
     let first = stream::iter([Ok(watch.cluster_event(first).await)]);
     Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
 }
@@ -142,6 +143,7 @@ const RELAY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 struct ClusterWatch {
     access: Access,
     state: Shared,
+    sender: Sender,
     events: Receiver<Event>,
     check: Interval,
     /// The relays in the latest `cluster` event, with their states and numbers of members.
@@ -175,7 +177,7 @@ impl ClusterWatch {
 
     async fn cluster_event(&mut self, view: node::api::ClusterView) -> sse::Event {
         self.relays = self.current_relays();
-        event("cluster", &cluster::complete(view, &self.access, &self.state).await)
+        event("cluster", &self.sender.cluster(cluster::complete(view, &self.access, &self.state).await))
     }
 
     fn current_relays(&self) -> Vec<(RelayId, Discriminant<RelayState>, usize)> {

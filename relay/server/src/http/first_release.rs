@@ -1,10 +1,11 @@
-//! Compatibility with programs of the first release. They send no `User-Agent`, and do not understand all of today's answers.
+//! Compatibility with earlier programs, which do not understand all of today's answers. Those of the first release send no `User-Agent`.
 
 use super::idempotency;
-use crate::api::JobView;
+use crate::api::{ClusterView, JobView};
 use axum::extract::FromRequestParts;
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
+use node::api::ProblemCode;
 use node::state_machine::Job;
 use std::convert::Infallible;
 use words::Mode;
@@ -17,6 +18,8 @@ pub struct Sender {
     pub is_command: bool,
     /// It uploads a file exactly as such a program does, and expects one document for it.
     pub expects_one_text: bool,
+    /// It is the command line of 0.2.0, which rejects a status with a problem code that it does not know.
+    has_few_problem_codes: bool,
 }
 
 impl<S: Send + Sync> FromRequestParts<S> for Sender {
@@ -30,7 +33,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Sender {
         let names = parameters.map(|parameter| parameter.split('=').next().unwrap_or_default());
         let expects_one_text =
             is_nameless && !parts.headers.contains_key(idempotency::HEADER) && names.eq(["name", "keep"]);
-        Ok(Sender { is_nameless, is_command, expects_one_text })
+        let has_few_problem_codes = name.is_some_and(|name| name.as_bytes().starts_with(b"wordraft/0.2."));
+        Ok(Sender { is_nameless, is_command, expects_one_text, has_few_problem_codes })
     }
 }
 
@@ -40,5 +44,22 @@ impl Sender {
         let view = JobView::from(job);
         let mode = if self.is_nameless && view.mode.is_words() { Mode::Unicode } else { view.mode };
         JobView { mode, ..view }
+    }
+
+    /// Gives later problems the nearest code that the sender knows. Their messages stay.
+    pub fn cluster(&self, mut view: ClusterView) -> ClusterView {
+        for problem in view.problems.iter_mut().filter(|_| self.has_few_problem_codes) {
+            problem.code = match problem.code {
+                ProblemCode::CopiesMissing => ProblemCode::CatchingUp,
+                ProblemCode::VotersExcluded => ProblemCode::OneServerVotes,
+                ProblemCode::UnsafeSetting
+                | ProblemCode::OtherSecret
+                | ProblemCode::LinkRefused
+                | ProblemCode::AuthorityAtRisk
+                | ProblemCode::Unknown => ProblemCode::RelayAway,
+                known => known,
+            };
+        }
+        view
     }
 }

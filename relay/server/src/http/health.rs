@@ -1,6 +1,7 @@
 //! Liveness and readiness probes, for supervisors and load balancers.
 
-use super::Shared;
+use super::{Shared, relays};
+use crate::driver::NodeHandle;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -47,7 +48,8 @@ pub struct NotReady {
 
 /// Check that the process is ready
 ///
-/// It is ready when each of its nodes has a leader and a quorum, and no other problem prevents it from serving. A relay
+/// It is ready when each of its nodes has a leader and a quorum, and no other problem prevents it from serving. After its start,
+/// a node must also have received its vote and its copies of texts, so that the next machine can be replaced. A relay
 /// without nodes is always ready.
 #[utoipa::path(
     get, path = "/readyz", tag = "server", operation_id = "ready",
@@ -56,7 +58,11 @@ pub struct NotReady {
 pub async fn ready(State(state): State<Shared>) -> Result<Json<Ready>, (StatusCode, Json<NotReady>)> {
     for node in &state.nodes {
         match tokio::time::timeout(ANSWER_TIMEOUT, node.cluster()).await {
-            Ok(Ok(view)) => check(view)?,
+            Ok(Ok(mut view)) => {
+                state.hub.iter().for_each(|hub| relays::explain(&mut view, hub, &state.room));
+                check(view)?;
+                check_joined(node).await?;
+            }
             // The message says why the node has stopped, and what to do.
             Ok(Err(error)) if node.has_ended() => return Err(not_ready(error.message, None, None)),
             _ => return Err(not_ready("a node of this process does not answer".to_owned(), None, None)),
@@ -72,6 +78,12 @@ fn check(view: ClusterView) -> Result<(), (StatusCode, Json<NotReady>)> {
     }
     let reason = trouble.unwrap_or_else(|| "there is no leader, or no majority".to_owned());
     Err(not_ready(reason, remedy, code))
+}
+
+async fn check_joined(node: &NodeHandle) -> Result<(), (StatusCode, Json<NotReady>)> {
+    let Some(joining) = node.measures().await.and_then(|measures| measures.joining) else { return Ok(()) };
+    let remedy = "It serves requests meanwhile. Wait before you stop another machine.".to_owned();
+    Err(not_ready(joining.to_string(), Some(remedy), Some(TroubleCode::CatchingUp)))
 }
 
 fn not_ready(

@@ -30,7 +30,7 @@ const OF_THE_RELAY: [Metric<Traffic>; 4] = [
     }),
 ];
 
-const OF_THE_MESH: [Metric<MeshStatus>; 2] = [
+const OF_THE_MESH: [Metric<MeshStatus>; 3] = [
     gauge("relays_known", "Relays of this cluster, including this one.", |of| {
         (of.relays.len() as u64).into()
     }),
@@ -39,12 +39,15 @@ const OF_THE_MESH: [Metric<MeshStatus>; 2] = [
             of.relays.iter().filter(|relay| matches!(relay.state, RelayState::Here | RelayState::Linked));
         (linked.count() as u64).into()
     }),
+    gauge("relays_with_other_cluster", "Relays that have another cluster in the main room.", |of| {
+        (of.relays.iter().filter(|relay| relay.rival.is_some()).count() as u64).into()
+    }),
 ];
 
 const OF_ALL_NODES: [Metric<Option<Measured>>; 1] =
     [gauge("node_up", "1 while the node runs and answers.", |of| of.is_some().into())];
 
-const OF_A_NODE: [Metric<Measured>; 25] = [
+const OF_A_NODE: [Metric<Measured>; 26] = [
     gauge("raft_has_leader", "1 while the node knows who leads.", |of| of.node.has_leader.into()),
     gauge("raft_is_leader", "1 while the node leads.", |of| of.node.is_leader.into()),
     counter("raft_leader_changes_total", "Leader changes that the node has seen.", |of| {
@@ -68,10 +71,10 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
     }),
     gauge("voters", "Members that vote.", |of| of.node.quorum.voters.into()),
     gauge("voters_online", "Voters that are connected.", |of| of.node.quorum.online.into()),
-    gauge("failure_tolerance", "Voters that can fail without a loss of quorum.", |of| {
+    gauge("failure_tolerance", "Voters that can fail without a loss of quorum or data.", |of| {
         of.node.quorum.can_lose.into()
     }),
-    gauge("machine_failure_tolerance", "Machines that can fail without a loss of quorum.", |of| {
+    gauge("machine_failure_tolerance", "Machines that can fail without a loss of quorum or data.", |of| {
         of.node.quorum.machines_can_lose.into()
     }),
     gauge("servers_offline", "Offline non-voting servers seen within the last hour.", |of| {
@@ -95,6 +98,9 @@ const OF_A_NODE: [Metric<Measured>; 25] = [
     }),
     gauge("store_room_bytes", "Remaining capacity, given the store's limit and disk.", |of| {
         of.room.map_or(Value::None, Value::from)
+    }),
+    gauge("blocks_lacking_copies", "Parts of texts and results that have too few copies.", |of| {
+        of.node.safety.blocks_lacking_copies().into()
     }),
     gauge("texts_lost", "Texts with parts that no member has.", |of| of.node.texts_lost.into()),
     gauge("texts_unavailable", "Texts with parts that are only on offline members.", |of| {

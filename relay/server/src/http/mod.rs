@@ -34,6 +34,7 @@ pub(crate) mod page;
 mod query;
 mod redirect;
 mod relays;
+mod safety;
 mod schemas;
 #[cfg(test)]
 mod tests;
@@ -42,6 +43,7 @@ mod uploads;
 mod words;
 
 use crate::driver::NodeHandle;
+use crate::mesh::Mesh;
 use axum::Router;
 use base::ids::RoomName;
 use description::Described;
@@ -62,6 +64,7 @@ pub use crate::other_rooms::OtherRooms;
 pub use access::CLUSTER_HEADER;
 pub use client::{KEY_HEADER, NAME_HEADER};
 pub use cluster::BYTES_HEADER;
+pub(crate) use cluster::node_stopped;
 pub(crate) use error::ApiResult;
 pub use error::{ApiError, Reason};
 pub use faults::FaultList;
@@ -85,6 +88,7 @@ pub struct AppState {
     pub chaos: Option<Arc<Chaos>>,
     /// Set if this process is the relay.
     pub hub: Option<Arc<Hub>>,
+    pub(crate) mesh: Option<Arc<Mesh>>,
     pub entrance: Entrance,
     pub uploads: OpenUploads,
 }
@@ -128,6 +132,7 @@ fn described(state: &AppState) -> Described {
         .of_room(Manage, routes!(kv::put, kv::remove))
         .of_room(View, routes!(cluster::show))
         .of_room(View, routes!(cluster::members))
+        .of_room(View, routes!(safety::show))
         .of_room(View, routes!(events::of_cluster))
         .of_room(View, routes!(events::of_page))
         .of_room(Contribute, routes!(cluster::links))

@@ -4,6 +4,8 @@
 //! valid, so that a stranger gets nothing to guess the secret from.
 
 use super::Mesh;
+use super::details::Peer;
+use super::rejection::{MeshError, Rejection};
 use super::socket::Socket;
 use base::codec::{self, DecodeError};
 use base::ids::{Hash, RelayId, RoomName};
@@ -15,26 +17,12 @@ use relay::broker::hub::PeerLink;
 use relay::os::random_bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use std::time::SystemTime;
-
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum MeshError {
-    #[error("{0}")]
-    Unreachable(String),
-    #[error("it does not answer in time")]
-    Late,
-    #[error("the connection broke")]
-    Broken,
-    /// An operator has to act.
-    #[error("{0}")]
-    Refused(String),
-}
 
 pub(super) enum Answered {
     Myself,
     /// `is_linked`: it has taken this connection as the link. Otherwise it keeps another one.
     Relay {
-        relay: RelayId,
+        peer: Peer,
         is_linked: bool,
     },
 }
@@ -53,7 +41,8 @@ struct Greeting {
 struct Credentials {
     /// A signature of both greetings.
     proof: Proof,
-    /// A MAC of both greetings for each secret that the relay has: the current one, and possibly the previous.
+    /// A MAC of both greetings for each secret that the relay has: the current one, and possibly the previous. The last is the
+    /// [mark](crate::secret::Secrets::mark) of the current one, which earlier releases neither send nor need.
     tags: Vec<RoomToken>,
 }
 
@@ -74,97 +63,112 @@ fn statement(from: &Greeting, to: &Greeting) -> Nonce {
 impl Mesh {
     /// The dialling side.
     pub(super) async fn greet(&self, socket: &mut Socket, address: &str) -> Result<Answered, MeshError> {
-        let own = self.greeting(address);
-        send(socket, &own).await?;
-        let other: Greeting = receive(socket).await?;
+        let (own, other) = self.exchange_greetings(socket, address).await?;
         if self.is_myself(&other)? {
             return Ok(Answered::Myself);
         }
         send(socket, &self.credentials(&own, &other)).await?;
-        let (credentials, is_linked) = receive::<Answer>(socket).await?.map_err(MeshError::Refused)?;
-        self.verify(&credentials, &other, &own).map_err(MeshError::Refused)?;
-        Ok(Answered::Relay { relay: other.relay(), is_linked })
+        let answer: Answer = receive(socket).await?;
+        let (credentials, is_linked) = answer.map_err(|text| Rejection::from_text(&text))?;
+        let peer = self.verify(&credentials, &other, &own, socket.is_encrypted)?;
+        Ok(Answered::Relay { peer, is_linked })
+    }
+
+    /// The relay that claims to be at the far end. It proves nothing, and gets no link.
+    pub(super) async fn identify(&self, socket: &mut Socket, address: &str) -> Result<RelayId, MeshError> {
+        let (_, other) = self.exchange_greetings(socket, address).await?;
+        Ok(if self.is_myself(&other)? { self.me() } else { other.relay() })
     }
 
     /// The side that was dialled. `None` if that was this relay itself, or one that has a link already.
-    pub(super) async fn answer(&self, socket: &mut Socket) -> Result<Option<(RelayId, PeerLink)>, MeshError> {
-        let own = self.greeting("");
-        send(socket, &own).await?;
-        let other: Greeting = receive(socket).await?;
+    pub(super) async fn answer(&self, socket: &mut Socket) -> Result<Option<(Peer, PeerLink)>, MeshError> {
+        let (own, other) = self.exchange_greetings(socket, "").await?;
         if self.is_myself(&other)? {
             return Ok(None);
         }
-        let linked = self.verify(&receive(socket).await?, &other, &own).and_then(|()| {
+        let credentials: Credentials = receive(socket).await?;
+        let linked = self.verify(&credentials, &other, &own, socket.is_encrypted).and_then(|peer| {
             self.was_dialled_at(&other.address);
-            match self.hub.link(other.relay(), false) {
-                Ok(link) => Ok(Some((other.relay(), link))),
+            match self.hub.link(peer.relay, false) {
+                Ok(link) => Ok(Some((peer, link))),
                 Err(Refusal::AlreadyConnected | Refusal::ShuttingDown) => Ok(None),
-                Err(refusal) => Err(refusal.to_string()),
+                Err(refusal) => Err(Rejection::Other(refusal.to_string())),
             }
         });
         let answer: Answer = match &linked {
             Ok(link) => Ok((self.credentials(&own, &other), link.is_some())),
-            Err(reason) => Err(reason.clone()),
+            Err(rejection) => Err(rejection.to_string()),
         };
         send(socket, &answer).await?;
-        linked.map_err(MeshError::Refused)
+        linked.map_err(MeshError::Rejected)
     }
 
-    fn greeting(&self, address: &str) -> Greeting {
+    /// Returns this relay's greeting, and the other's.
+    async fn exchange_greetings(
+        &self,
+        socket: &mut Socket,
+        address: &str,
+    ) -> Result<(Greeting, Greeting), MeshError> {
         let (key, room) = (self.options.identity.public_key(), self.options.room.clone());
-        Greeting { key, nonce: random_bytes(), run: self.run, room, address: address.to_owned() }
+        let own = Greeting { key, nonce: random_bytes(), run: self.run, room, address: address.to_owned() };
+        send(socket, &own).await?;
+        Ok((own, receive(socket).await?))
     }
 
     /// Fails if the two relays cannot be linked at all.
-    fn is_myself(&self, other: &Greeting) -> Result<bool, MeshError> {
-        let (own, room) = (&self.options.room, &other.room);
-        if room != own {
-            let reason = format!("its main room is {room}, and this relay's is {own}: use the same for all");
-            return Err(MeshError::Refused(reason));
+    fn is_myself(&self, other: &Greeting) -> Result<bool, Rejection> {
+        let (ours, theirs) = (&self.options.room, &other.room);
+        if theirs != ours {
+            return Err(Rejection::OtherRoom { ours: ours.to_string(), theirs: theirs.to_string() });
         }
         let has_my_key = other.key == self.options.identity.public_key();
         if has_my_key && other.run != self.run {
-            let reason =
-                "one of the two runs on a copy of the other's data folder: start it with an empty folder";
-            return Err(MeshError::Refused(reason.to_owned()));
+            return Err(Rejection::CopiedFolder);
         }
         Ok(has_my_key)
     }
 
-    /// The tokens that admit this relay. Without a secret, all relays run on one machine, and share a public one.
+    /// The tokens that admit this relay, the current one first. A secret that has been replaced admits only known relays.
     fn tokens(&self, relay: RelayId) -> Vec<RoomToken> {
-        let is_valid = |until: &SystemTime| SystemTime::now() < *until && self.hub.knows(relay);
-        let former = self.options.former_token.clone().filter(|(_, until)| is_valid(until));
-        let current = self.options.token.clone().unwrap_or_else(|| RoomToken::member(""));
-        [current].into_iter().chain(former.map(|(token, _)| token)).collect()
+        let secrets = &self.options.secrets;
+        let is_known = self.hub.knows(relay);
+        let current = Some(secrets.key()).filter(|_| is_known || !secrets.is_outdated());
+        current.into_iter().chain(secrets.former().filter(|_| is_known)).map(RoomToken::member).collect()
     }
 
     fn credentials(&self, own: &Greeting, other: &Greeting) -> Credentials {
         let statement = statement(own, other);
+        let tokens = self.tokens(other.relay());
+        let mark = self.options.secrets.mark(&statement);
         Credentials {
             proof: self.options.identity.prove(&own.room, &statement),
-            tags: self.tokens(other.relay()).iter().map(|token| token.tag(&statement)).collect(),
+            tags: tokens.iter().map(|token| token.tag(&statement)).chain([mark]).collect(),
         }
     }
 
+    /// A relay that has the same secret confirms it.
     fn verify(
         &self,
         Credentials { proof, tags }: &Credentials,
         other: &Greeting,
         own: &Greeting,
-    ) -> Result<(), String> {
-        let statement = statement(other, own);
+        is_encrypted: bool,
+    ) -> Result<Peer, Rejection> {
+        let (statement, secrets) = (statement(other, own), &self.options.secrets);
         if !other.key.verify(&own.room, &statement, proof) {
-            return Err(Refusal::BadProof.to_string());
+            return Err(Rejection::Other(Refusal::BadProof.to_string()));
         }
         let is_shown = |token: &RoomToken| tags.iter().take(2).any(|tag| token.tag(&statement).admits(tag));
-        match self.tokens(other.relay()).iter().any(is_shown) {
-            true => Ok(()),
-            false => Err(
-                "the two relays have different secrets: give --join the whole link, with the part after #"
-                    .to_owned(),
-            ),
+        if !self.tokens(other.relay()).iter().any(is_shown) {
+            let is_revoked = tags.last().is_some_and(|mark| secrets.is_revoked_mark(mark, &statement));
+            return Err(if is_revoked { Rejection::RevokedSecret } else { Rejection::OtherSecret });
         }
+        let current = RoomToken::member(secrets.key()).tag(&statement);
+        let has_same_secret = tags.first().is_some_and(|tag| current.admits(tag));
+        if has_same_secret {
+            secrets.confirm();
+        }
+        Ok(Peer::new(other.relay(), has_same_secret, is_encrypted))
     }
 }
 
@@ -173,10 +177,9 @@ async fn send(socket: &mut Socket, message: &impl Serialize) -> Result<(), MeshE
 }
 
 async fn receive<T: DeserializeOwned>(socket: &mut Socket) -> Result<T, MeshError> {
-    codec::decode(MESH_VERSION, &socket.receive().await?, limits::HELLO_BYTES_MAX).map_err(|error| match error {
-        DecodeError::Version { ours, theirs } => MeshError::Refused(format!(
-            "it speaks version {theirs} of the protocol between relays, and this relay version {ours}: update the older one"
-        )),
-        error => MeshError::Refused(format!("it is not a wordraft relay: {error}")),
+    let decoded = codec::decode(MESH_VERSION, &socket.receive().await?, limits::HELLO_BYTES_MAX);
+    decoded.map_err(|error| match error {
+        DecodeError::Version { ours, theirs } => Rejection::Version { ours, theirs }.into(),
+        error => Rejection::NoRelay(error.to_string()).into(),
     })
 }

@@ -1,6 +1,8 @@
 //! Carries the messages of a link, with the pieces and keep-alives of a member's connection. Both ends work alike.
 
-use super::handshake::MeshError;
+use super::Mesh;
+use super::details::Peer;
+use super::rejection::MeshError;
 use crate::driver::Raw;
 use axum::extract::ws::{self, WebSocket};
 use base::limits;
@@ -16,68 +18,100 @@ use relay::broker::hub::PeerLink;
 use relay::broker::mailbox::pass;
 use std::pin::Pin;
 use tokio::time::{MissedTickBehavior, interval, timeout};
-use tokio_tungstenite::tungstenite;
+use tokio_tungstenite::{MaybeTlsStream, tungstenite};
 
-type Outgoing = Pin<Box<dyn Sink<Bytes, Error = MeshError> + Send>>;
-type Incoming = Pin<Box<dyn Stream<Item = Bytes> + Send>>;
+type Outgoing = Pin<Box<dyn Sink<Payload, Error = MeshError> + Send>>;
+type Incoming = Pin<Box<dyn Stream<Item = Payload> + Send>>;
 
-/// The binary messages of a WebSocket, whichever side has opened it.
+enum Payload {
+    /// The handshake, and the broker's messages.
+    Binary(Bytes),
+    /// A relay's details.
+    Text(String),
+}
+
+/// The messages of a WebSocket, whichever side has opened it.
 pub(super) struct Socket {
     outgoing: Outgoing,
     incoming: Incoming,
+    pub is_encrypted: bool,
 }
 
 impl Socket {
-    pub fn accepted(socket: WebSocket) -> Socket {
-        Socket::new(socket, ws::Message::Binary, |message| match message {
-            ws::Message::Binary(bytes) => Some(bytes),
+    pub fn accepted(socket: WebSocket, is_encrypted: bool) -> Socket {
+        let wrap: fn(Payload) -> ws::Message = |payload| match payload {
+            Payload::Binary(bytes) => ws::Message::Binary(bytes),
+            Payload::Text(text) => ws::Message::Text(text.into()),
+        };
+        Socket::new(socket, is_encrypted, wrap, |message| match message {
+            ws::Message::Binary(bytes) => Some(Payload::Binary(bytes)),
+            ws::Message::Text(text) => Some(Payload::Text(text.as_str().to_owned())),
             _ => None,
         })
     }
 
     pub fn dialled(socket: Raw) -> Socket {
-        Socket::new(socket, tungstenite::Message::Binary, |message| {
-            message.is_binary().then(|| message.into_data())
+        let is_encrypted = !matches!(socket.get_ref(), MaybeTlsStream::Plain(_));
+        let wrap: fn(Payload) -> tungstenite::Message = |payload| match payload {
+            Payload::Binary(bytes) => tungstenite::Message::Binary(bytes),
+            Payload::Text(text) => tungstenite::Message::Text(text.into()),
+        };
+        Socket::new(socket, is_encrypted, wrap, |message| match message {
+            tungstenite::Message::Binary(bytes) => Some(Payload::Binary(bytes)),
+            tungstenite::Message::Text(text) => Some(Payload::Text(text.as_str().to_owned())),
+            _ => None,
         })
     }
 
     fn new<M: Send + 'static, E: Send + 'static>(
         socket: impl Sink<M> + Stream<Item = Result<M, E>> + Send + 'static,
-        wrap: fn(Bytes) -> M,
-        unwrap: fn(M) -> Option<Bytes>,
+        is_encrypted: bool,
+        wrap: fn(Payload) -> M,
+        unwrap: fn(M) -> Option<Payload>,
     ) -> Socket {
         let (sink, stream) = socket.split();
-        let outgoing = sink.sink_map_err(|_| MeshError::Broken).with(move |bytes| ready(Ok(wrap(bytes))));
+        let outgoing = sink.sink_map_err(|_| MeshError::Broken).with(move |payload| ready(Ok(wrap(payload))));
         let messages = stream.take_while(|message| ready(message.is_ok()));
         let incoming = messages.filter_map(move |message| ready(message.ok().and_then(unwrap)));
-        Socket { outgoing: Box::pin(outgoing), incoming: Box::pin(incoming) }
+        Socket { outgoing: Box::pin(outgoing), incoming: Box::pin(incoming), is_encrypted }
     }
 
     pub async fn send(&mut self, message: Vec<u8>) -> Result<(), MeshError> {
-        self.outgoing.send(message.into()).await
+        self.outgoing.send(Payload::Binary(message.into())).await
     }
 
+    /// The next message of the handshake.
     pub async fn receive(&mut self) -> Result<Bytes, MeshError> {
-        self.incoming.next().await.ok_or(MeshError::Broken)
+        match self.incoming.next().await {
+            Some(Payload::Binary(bytes)) => Ok(bytes),
+            Some(Payload::Text(_)) | None => Err(MeshError::Broken),
+        }
     }
 
     /// Runs until the link ends, and says why. `None` if this relay has replaced it, or is shutting down.
-    pub async fn carry(mut self, link: &PeerLink) -> Option<String> {
+    pub async fn carry(mut self, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Option<String> {
         tokio::select! {
             biased;
             reason = link.mailbox.until_cut() => (reason == Refusal::TooSlow).then(|| "it is too slow".to_owned()),
-            Err(error) = read(&mut self.incoming, link) => Some(error.to_string()),
-            Err(error) = write(&mut self.outgoing, link) => Some(error.to_string()),
+            Err(error) = read(&mut self.incoming, link, mesh, peer) => Some(error.to_string()),
+            Err(error) = write(&mut self.outgoing, link, mesh, peer) => Some(error.to_string()),
         }
     }
 }
 
-async fn read(incoming: &mut Incoming, link: &PeerLink) -> Result<(), MeshError> {
-    let malformed = |error: &dyn std::fmt::Display| MeshError::Refused(error.to_string());
+async fn read(incoming: &mut Incoming, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Result<(), MeshError> {
+    let malformed = |error: &dyn std::fmt::Display| MeshError::Malformed(error.to_string());
     let mut joiner = Joiner::default();
     loop {
         let next = timeout(limits::SILENCE_MAX, incoming.next()).await.map_err(|_| MeshError::Late)?;
-        let message = match joiner.take(next.ok_or(MeshError::Broken)?).map_err(|error| malformed(&error))? {
+        let bytes = match next.ok_or(MeshError::Broken)? {
+            Payload::Binary(bytes) => bytes,
+            Payload::Text(details) => {
+                mesh.receive_details(peer, &details);
+                continue;
+            }
+        };
+        let message = match joiner.take(bytes).map_err(|error| malformed(&error))? {
             Arrived::Nothing => continue,
             Arrived::Whole(bytes) => Message::decode(&bytes),
             Arrived::Joined(joined) => Message::join(joined),
@@ -87,16 +121,20 @@ async fn read(incoming: &mut Incoming, link: &PeerLink) -> Result<(), MeshError>
 }
 
 /// `Ok` if the broker has cut the link.
-async fn write(outgoing: &mut Outgoing, link: &PeerLink) -> Result<(), MeshError> {
+async fn write(outgoing: &mut Outgoing, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Result<(), MeshError> {
     let mut cutter = Cutter::new(SESSION_VERSION);
     let mut alive = interval(limits::KEEP_ALIVE_INTERVAL);
     alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut details = mesh.own_details.subscribe();
+    // The details come first, so that a new relay has the revoked secrets and the authority's key before it takes part.
+    outgoing.send(Payload::Text(mesh.details_for(peer))).await?;
     loop {
         tokio::select! {
-            _ = alive.tick() => outgoing.send(Bytes::from_static(&SIGN_OF_LIFE)).await?,
+            _ = alive.tick() => outgoing.send(Payload::Binary(Bytes::from_static(&SIGN_OF_LIFE))).await?,
+            Ok(()) = details.changed() => outgoing.send(Payload::Text(mesh.details_for(peer))).await?,
             message = link.mailbox.next_message(&mut cutter) => {
                 let Ok(message) = message else { return Ok(()) };
-                pass(outgoing, message, |bytes| bytes, &mut cutter, link.mailbox.is_empty()).await?;
+                pass(outgoing, message, Payload::Binary, &mut cutter, link.mailbox.is_empty()).await?;
             }
         }
     }

@@ -194,7 +194,7 @@ pub fn restore(arguments: RestoreArguments, output: &mut Output) -> Result<(), F
     bar.finish_and_clear();
     let (manifest, bytes, cluster) = restored.map_err(|error| not_restored(&name, error))?;
     print_message!(
-        "wordraft: {} has {}. Start it: wordraft relay --data {}",
+        "wordraft: {} has {}. Start it: wordraft relay --data {}\n  Other machines join it with empty folders: do not restore the backup there, too.",
         data.display(),
         contents(&manifest),
         data.display()

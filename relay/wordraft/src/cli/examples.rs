@@ -39,6 +39,8 @@ const OTHERS: &[Example] = &[
     ("Join it from another machine", "WORDRAFT_RELAY='http://HOST:3000/r/lobby#SECRET' wordraft node"),
     ("Print a view-only link that expires in a week", "wordraft link --watch --until 7d"),
     ("Check the cluster from a script", "wordraft status --json"),
+    ("Wait until this machine may be restarted", "wordraft safe-to stop --wait"),
+    ("Check whether another machine's disk may be replaced", "wordraft safe-to wipe 10.0.0.6:3000"),
     ("Back up a running cluster", "wordraft backup monday.backup"),
     ("Check the backup", "wordraft backup check monday.backup"),
     ("Restore it into a new folder", "wordraft restore monday.backup --data restored"),

@@ -184,6 +184,11 @@ impl Failure {
         Failure { message: format!("{}; it has been like this for {minutes} minutes", self.message), ..self }
     }
 
+    /// The same obstacle, after a wait for it to go has run out.
+    pub fn timed_out(self) -> Failure {
+        Failure { kind: Kind::TimedOut, ..self }
+    }
+
     pub fn kind(&self) -> Kind {
         self.kind
     }

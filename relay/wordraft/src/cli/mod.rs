@@ -47,6 +47,7 @@ mod replay;
 mod report;
 mod retry;
 mod rollback;
+mod safety;
 mod sample;
 mod signals;
 mod size;
@@ -106,6 +107,7 @@ enum Command {
     Members(status::MembersArguments),
     Relays(relays::Arguments),
     Leader(status::LeaderArguments),
+    SafeTo(safety::Arguments),
     Backup(backup::BackupArguments),
     Restore(backup::RestoreArguments),
     Recover(recover::Arguments),
@@ -208,6 +210,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Members(arguments) => status::members(global, arguments, output).await,
         Command::Relays(arguments) => relays::run(global, arguments, output).await,
         Command::Leader(arguments) => status::leader(global, arguments, output).await,
+        Command::SafeTo(arguments) => safety::run(global, arguments, output).await,
         Command::Backup(arguments) => backup::backup(global, arguments, output).await,
         Command::Restore(arguments) => backup::restore(arguments, output),
         Command::Recover(arguments) => recover::run(global, arguments, output).await,

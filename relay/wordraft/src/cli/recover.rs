@@ -97,7 +97,10 @@ fn findings(survivor: &IdleNode, missing: &Missing) -> String {
         let jobs = few(results.iter().map(JobId::to_string));
         let _ = writeln!(text, "- parts of the results of these jobs: {jobs}");
     }
-    text.push_str("If the other voters are only offline, start them instead, and nothing is lost.");
+    text.push_str(
+        "If the other voters are only offline, start them instead, and nothing is lost.\n\
+         If they are running, and this server only cannot reach them, you will have two clusters.",
+    );
     text
 }
 

@@ -14,7 +14,7 @@ use node::program::Level;
 use node::wire::fragment::Pass;
 use node::wire::host::is_loopback;
 use server::driver::{DataError, StartError};
-use server::host::{self, HostError, Join, RelayOptions, RunningRelay};
+use server::host::{self, HostError, Join, RelayOptions, RunningRelay, SecretError};
 use server::http::origin::PublicUrl;
 use server::machine;
 use std::io::IsTerminal as _;
@@ -30,7 +30,7 @@ pub struct Arguments {
     /// Listen on this address; port 0 chooses a free port
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
     listen: SocketAddr,
-    /// Link to the relays of this link. It may name several, including this one: http://HOST:PORT,HOST:PORT/r/ROOM#SECRET
+    /// Link to the relays of this link. Name all of them, including this one: http://HOST:PORT,HOST:PORT/r/ROOM#SECRET
     #[arg(long, value_name = "LINK", env = "WORDRAFT_JOIN")]
     join: Option<Link>,
     /// Number of nodes to run in this process [default: 3, or 1 with --join]
@@ -45,8 +45,8 @@ pub struct Arguments {
     /// File with the room's secret [default: a generated one; none on a loopback address]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// Generate a new secret, which revokes all existing links
-    #[arg(long, conflicts_with = "secret_file")]
+    /// Generate a new secret, which revokes all existing links. With --secret-file, it is written to that file
+    #[arg(long)]
     new_secret: bool,
     /// The relay's public URL, behind a proxy or forwarded port. The room then always has a secret
     #[arg(long, value_name = "URL")]
@@ -78,6 +78,9 @@ impl Arguments {
                 format!("{listen} is only reachable from this machine, so the relay cannot be announced");
             return Err(Failure::usage(message)
                 .hint("use an address that others can reach, such as --listen 0.0.0.0:3000"));
+        }
+        if nodes == Some(0) && self.store_max.is_some() {
+            tracing::warn!("--store-max is ignored: a relay with --nodes 0 stores no texts");
         }
         let (tls, public_url) = self.tls.with(self.public_url)?;
         let only_here = listen.ip().is_loopback() && public_url.is_none();
@@ -111,7 +114,7 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
     if new_secret {
         tracing::warn!(
             "the room has a new secret: all earlier links are revoked. Tabs and machines that had one \
-             keep their data, and come back with the new link"
+             keep their data, and come back with the new link. Leave --new-secret out at the next start"
         );
     }
     announce(&running, format, output)?;
@@ -251,8 +254,11 @@ fn not_started(error: HostError) -> Failure {
         HostError::MemcachedNeedsNode
         | HostError::NoSecret
         | HostError::JoinNeedsSecret
-        | HostError::TwoSecrets
-        | HostError::Tls(TlsError::PublicName(_)) => Failure::usage(error.to_string()),
+        | HostError::Secret(SecretError::TwoSecrets)
+        | HostError::Tls(TlsError::PublicName(_) | TlsError::NoIssuer) => Failure::usage(error.to_string()),
+        HostError::Secret(SecretError::FileUnwritable { .. }) | HostError::Tls(TlsError::RevokedSecret) => {
+            Failure::not_allowed(error.to_string())
+        }
         _ => Failure::failed(error.to_string()),
     }
 }

@@ -24,28 +24,38 @@ enum Command {
         // Not `relay`, which is the id of the option --relay.
         #[arg(value_name = "RELAY")]
         which: String,
+        /// Remove it although half of the relays or more are away. Use this only if they are lost for good
+        #[arg(long)]
+        force: bool,
     },
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let client = Client::new(global.relay.clone())?;
     let ClusterView { relays, .. } = client.get("cluster").await?;
-    let Command::Remove { which } = arguments.command else {
+    let Command::Remove { which, force } = arguments.command else {
         return if output.is_json() {
             output.json(&serde_json::json!({"relays": relays}))
         } else {
             write(&relays, output)
         };
     };
-    let is_at = |address: &String| *address == which || address.ends_with(&format!("://{which}"));
-    let found =
-        relays.iter().find(|it| it.relay.to_string() == which || it.address.as_ref().is_some_and(is_at));
-    let RelayView { relay, .. } = found.ok_or_else(|| {
+    let RelayView { relay, .. } = relays.iter().find(|relay| is_called(relay, &which)).ok_or_else(|| {
         Failure::new(Kind::NotFound, format!("there is no relay \"{}\"", printable(&which)))
             .hint("`wordraft relays ls` lists their ids and addresses")
     })?;
-    client.delete(&format!("cluster/relays/{relay}")).await?;
+    // Earlier relays do not know the parameter.
+    client.delete(&format!("cluster/relays/{relay}{}", if force { "?force=true" } else { "" })).await?;
+    if relays.len() <= 3 {
+        print_message!("wordraft: warning: fewer than three relays are left, so new rooms need all of them");
+    }
     if output.is_json() { output.json(&serde_json::json!({"removed": relay})) } else { Ok(()) }
+}
+
+/// Whether this is the relay's id, or its address with or without the scheme.
+pub fn is_called(relay: &RelayView, name: &str) -> bool {
+    let is_at = |address: &String| address == name || address.ends_with(&format!("://{name}"));
+    relay.relay.to_string() == name || relay.address.as_ref().is_some_and(is_at)
 }
 
 pub fn write(relays: &[RelayView], output: &mut Output) -> Result<(), Failure> {

@@ -5,7 +5,7 @@ use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::size::{show, thousands};
 use super::text_table::{Align, TextTable};
-use super::{Global, relays, time, watch};
+use super::{Global, relays, safety, time, watch};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::program::Program;
@@ -142,6 +142,12 @@ pub async fn members(
         MembersCommand::Remove { member } => {
             let node = find(&view, &member)?.node;
             client.delete(&format!("cluster/members/{node}")).await?;
+            safety::warn_of_loss(&client, &view, node).await;
+            if view.incomplete.iter().any(|text| text.missing > text.lost) {
+                print_message!(
+                    "wordraft: warning: some texts have parts that only offline members hold. Keep its data folder"
+                );
+            }
             if output.is_json() { output.json(&serde_json::json!({"removed": node})) } else { Ok(()) }
         }
         MembersCommand::Set { member, policy } => {
@@ -150,6 +156,9 @@ pub async fn members(
             let request =
                 client.request(Method::PUT, &format!("cluster/members/{node}/policy")).json(&change);
             client.send(request).await?;
+            if matches!(policy, PolicyArgument::NonVoter | PolicyArgument::Blocked) {
+                safety::warn_of_loss(&client, &view, node).await;
+            }
             let set = serde_json::json!({"node": node, "policy": change.policy});
             if output.is_json() { output.json(&set) } else { Ok(()) }
         }
@@ -171,7 +180,13 @@ pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Ou
                 None => None,
             };
             let request = client.request(Method::POST, "cluster/transfer").json(&Transfer { to });
-            write_leader(&client.fetch(request).await?, output)
+            let view: ClusterView = client.fetch(request).await?;
+            if leader_of(&view).is_some_and(|leader| leader.clock_ahead_seconds != 0) {
+                print_message!(
+                    "wordraft: warning: the new leader's clock is wrong, so keys expire at the wrong time"
+                );
+            }
+            write_leader(&view, output)
         }
     }
 }

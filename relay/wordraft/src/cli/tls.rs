@@ -38,6 +38,7 @@ pub struct TlsChoice {
 impl TlsChoice {
     /// The certificate source and the public URL, which defaults to the name given to `--acme`.
     pub fn with(self, public_url: Option<PublicUrl>) -> Result<(Option<Source>, Option<PublicUrl>), Failure> {
+        self.warn_of_ignored_options();
         let TlsChoice { tls, tls_cert, tls_key, acme, acme_directory, acme_email, acme_root } = self;
         let public_url = match (&acme, public_url) {
             (Some(name), None) => format!("https://{name}").parse().ok(),
@@ -62,6 +63,20 @@ impl TlsChoice {
             return Err(Failure::usage(message).hint("it must begin with https://"));
         }
         Ok((source, public_url))
+    }
+
+    /// clap waives `requires` if the required option conflicts with one that is given.
+    fn warn_of_ignored_options(&self) {
+        if self.tls_key.is_some() && self.tls_cert.is_none() {
+            tracing::warn!("--tls-key is ignored without --tls-cert: leave it out");
+        }
+        let has_acme_options =
+            self.acme_email.is_some() || self.acme_root.is_some() || self.acme_directory != LETS_ENCRYPT;
+        if has_acme_options && self.acme.is_none() {
+            tracing::warn!(
+                "--acme-directory, --acme-email and --acme-root are ignored without --acme: leave them out"
+            );
+        }
     }
 }
 

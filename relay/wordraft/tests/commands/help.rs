@@ -16,7 +16,8 @@ async fn the_examples_work_in_order() {
     let secret_file = folder.path().join("secret");
     std::fs::write(&secret_file, SECRET.repeat(3)).unwrap();
     let relay = TestRelay::start_with(1, &["--secret-file", secret_file.to_str().unwrap()]).await;
-    let servers = [examples::of("wordraft relay"), examples::of("wordraft node")].concat();
+    // These need several machines.
+    let servers = ["wordraft relay", "wordraft node", "wordraft safe-to"].map(examples::of).concat();
     for (_, line) in examples::of("wordraft").into_iter().filter(|example| !servers.contains(example)) {
         let mut shell = tokio::process::Command::new("/bin/sh");
         shell.args(["-c", line]).current_dir(&folder).env("PATH", Path::new(PROGRAM).parent().unwrap());

@@ -96,9 +96,9 @@ async fn a_new_relay_gives_its_room_to_members_that_have_data() {
     }
 }
 
-/// One of three voters is not enough to get the room back, and a client writes meanwhile.
+/// One of three voters is back, and clients keep asking.
 #[tokio::test]
-async fn nothing_is_stored_in_a_new_room_while_a_server_with_data_waits_for_the_others() {
+async fn nothing_is_read_or_stored_in_a_new_room_while_a_server_with_data_waits_for_the_others() {
     let (relay, others) = three_voters().await;
     let change = KeyChange::put("colour".parse().unwrap(), "red".into());
     others[0].0.request(Request::ChangeKey { change }).await.unwrap();
@@ -112,15 +112,11 @@ async fn nothing_is_stored_in_a_new_room_while_a_server_with_data_waits_for_the_
     options.listen = address;
     let new = host::start(options).await.unwrap();
     let room = Http::new(&format!("http://{address}/api/v1/rooms/lobby"));
-    until("a problem that is told", PATIENCE, async || {
-        let problems = room.get("cluster").await.map(|answer| answer.json()["problems"].clone());
-        let is_told = |problems: &serde_json::Value| problems.to_string().contains("room_claimed");
-        problems.as_ref().is_ok_and(is_told).then_some(()).ok_or(problems)
-    })
-    .await;
-    let refused = room.put("kv/colour", "blue").await.unwrap();
-    assert_eq!(refused.status, 503, "{}", refused.text());
-    assert!(refused.text().contains("earlier cluster"), "{}", refused.text());
+    let (read, write, backup) =
+        tokio::join!(room.get("kv/colour"), room.put("kv/colour", "blue"), room.get("backup"));
+    for refused in [read, write, backup].map(Result::unwrap) {
+        assert_eq!(refused.status, 503, "{}", refused.text());
+    }
 
     let second = start_in(second_home.path(), &way, "Attic").await;
     assert_eq!(wait_for_value(&new.nodes[0]).await, "red");

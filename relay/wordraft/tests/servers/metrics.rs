@@ -47,6 +47,11 @@ fn is_well(look: &Look) -> bool {
         && look.sum("wordraft_trouble") == 0.0
 }
 
+/// Until the loss is confirmed, its blocks count as lacking copies.
+fn has_lost_a_text(look: &Look) -> bool {
+    look.sum("wordraft_texts_lost") == 1.0 && look.sum("wordraft_blocks_lacking_copies") == 0.0
+}
+
 /// Like [`assert_alerts`], but without what a busy machine causes by itself, unless the test expects that alert.
 fn assert_caused(before: &Look, after: &Look, expected: &[&str]) {
     let mut after = after.clone();
@@ -248,9 +253,7 @@ async fn a_store_is_full_and_then_its_disk_forgets() {
         let _broken = server.get(&format!("{ROOM}/documents/{id}/content")).await;
     }
     // It was the only copy.
-    let is_seen = |look: &Look| {
-        look.sum("wordraft_blocks_damaged_total") == 1.0 && look.sum("wordraft_texts_lost") == 1.0
-    };
+    let is_seen = |look: &Look| look.sum("wordraft_blocks_damaged_total") == 1.0 && has_lost_a_text(look);
     let after = see(&server, "the damage", is_seen).await;
     assert_caused(&before, &after, &["WordraftBlocksDamaged", "WordraftTextsLost"]);
 }
@@ -267,7 +270,7 @@ async fn the_only_copy_of_a_text_is_lost() {
     }
     let relay = server::host::start(kit::options(1, directory.path())).await.unwrap();
     let server = Http::new(&format!("http://{}", relay.addr));
-    let after = see(&server, "the loss", |look| look.sum("wordraft_texts_lost") == 1.0).await;
+    let after = see(&server, "the loss", has_lost_a_text).await;
     let mut before = after.clone();
     before.series.retain(|series, _| !series.starts_with("wordraft_trouble"));
     before.series.insert("wordraft_texts_lost{node=\"1\"}".to_owned(), 0.0);
@@ -364,6 +367,11 @@ async fn what_no_test_can_bring_about() {
     let mut look = before.clone();
     look.series.insert("wordraft_members_lost_entries{node=\"1\"}".to_owned(), 1.0);
     assert_alerts(&before, &look, &["WordraftEntriesLost"]);
+
+    let mut look = before.clone();
+    look.series.insert("wordraft_blocks_lacking_copies{node=\"1\"}".to_owned(), 12.0);
+    look.series.insert("wordraft_relays_with_other_cluster".to_owned(), 1.0);
+    assert_alerts(&before, &look, &["WordraftCopiesMissing", "WordraftTwoClusters"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

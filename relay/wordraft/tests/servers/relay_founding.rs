@@ -79,6 +79,28 @@ async fn a_machine_with_an_empty_disk_founds_nothing_while_the_others_are_silent
 }
 
 #[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
+async fn an_emptied_machine_whose_join_names_only_itself_founds_nothing() {
+    let [mut first, mut second, mut third] = [(); 3].map(|()| Machine::local());
+    let link = first.link();
+    [&mut first, &mut second, &mut third].into_iter().for_each(|machine| machine.join(&link));
+    second.cluster().see_voters(3).await;
+    first.cluster().put("lock", "held").await;
+    second.process().pause();
+    third.process().pause();
+    first.lose_disk();
+    first.restart();
+    first
+        .cluster()
+        .see("why it waits", |view| view["problems"].to_string().contains("names only itself"))
+        .await;
+    assert_eq!(first.room().put("kv/lock", "taken").await.unwrap().status, 503);
+    second.process().resume();
+    third.process().resume();
+    assert_eq!(first.cluster().get("lock").await, "held");
+}
+
+#[tokio::test]
 async fn a_relay_that_reaches_itself_by_a_shared_name_founds_nothing() {
     let mut machine = Machine::local();
     machine.start(&["--join", &machine.link(), "--public-url", &format!("http://{}", machine.address)]);

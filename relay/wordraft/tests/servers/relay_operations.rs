@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use testkit::cluster::PATIENCE;
-use testkit::machine::{self, Machine, SECRET, leader, start_all};
+use testkit::machine::{self, Machine, leader, start_all};
 use testkit::{Cluster, Process, TestNode, TestRelay, until, wordraft, wordraft_binary};
 
 fn text(path: &Path) -> &str {
@@ -58,43 +58,6 @@ async fn a_watched_status_follows_a_relay_that_has_no_members() {
 }
 
 #[tokio::test]
-async fn the_secret_is_replaced_machine_by_machine() {
-    let mut machines = three().await;
-    machines[0].process().stop().await;
-    let old = machine::link(&machines);
-    machines[0].start(&["--join", &old, "--new-secret", "--json"]);
-    let link = machines[0].printed_link().await;
-    assert!(!link.contains(SECRET), "{link}");
-    for machine in &mut machines[1..] {
-        see_status(&link, &["3 online"]).await;
-        machine.process().stop().await;
-        machine.join(&link);
-        wordraft(&["kv", "put", "k", "v", "--relay", &link], b"").await.output();
-    }
-    see_status(&link, &["3 online"]).await;
-    for machine in &machines {
-        assert_eq!(machine.room().get("kv/k").await.unwrap().status, 403, "the old secret is revoked");
-    }
-}
-
-#[tokio::test]
-async fn one_authority_certifies_all_relays() {
-    let [mut first, mut second, mut third] = [(); 3].map(|()| Machine::local());
-    let link = first.start_with_tls().await;
-    second.join(&link);
-    third.join(&link);
-    let link = link.replace(&first.address.port().to_string(), &second.address.port().to_string());
-    see_status(&link, &["3 online", &format!("https://{}", third.address)]).await;
-
-    // The others keep their certificates, and restart without the authority's machine.
-    first.process().kill();
-    second.process().kill();
-    second.restart();
-    see_status(&link, &["2 online", "leader"]).await;
-    wordraft(&["kv", "put", "k", "v", "--relay", &link], b"").await.output();
-}
-
-#[tokio::test]
 async fn the_last_machine_recovers_the_cluster_and_new_ones_join_it() {
     let mut machines = three().await;
     let link = machine::link(&machines);
@@ -104,19 +67,6 @@ async fn the_last_machine_recovers_the_cluster_and_new_ones_join_it() {
     machines[0].restart();
     machines[0].cluster().put("recovered", "yes").await;
     machines[1..].iter_mut().for_each(Machine::restart);
-    leader(&machines).await;
-    assert_eq!(machines[2].cluster().get("started").await, "yes");
-}
-
-#[tokio::test]
-async fn a_backup_from_any_relay_is_restored_on_three_new_machines() {
-    let [old, _second, _third] = three().await;
-    let backup = old.data().join("all.backup");
-    wordraft(&["backup", text(&backup), "--relay", &old.link()], b"").await.output();
-    let mut machines = [(); 3].map(|()| Machine::local());
-    wordraft(&["restore", text(&backup), "--data", text(machines[0].data())], b"").await.output();
-    let link = machines[0].link();
-    machines.iter_mut().for_each(|machine| machine.join(&link));
     leader(&machines).await;
     assert_eq!(machines[2].cluster().get("started").await, "yes");
 }

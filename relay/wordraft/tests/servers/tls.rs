@@ -1,6 +1,8 @@
-//! A relay with TLS: who trusts it, and what those find who come without.
+//! Relays with TLS: who trusts them, what those find who come without, and how several share one authority.
 
 use crate::kit::{PATIENCE, TestRelay};
+use crate::relay_secrets::{cluster, make_new_secret};
+use crate::relay_settings::{restart, see_logged, see_problem, see_three_in_order};
 use node::NodeConfig;
 use node::wire::fragment::{Fingerprint, Fragment};
 use relay::tls::{Source, trust};
@@ -8,6 +10,8 @@ use reqwest::{Client, StatusCode, header, redirect};
 use server::driver::{Connection, NodeHandle, NodeOptions, RelayAddress, start_node};
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
+use testkit::machine::{self, Machine, SECRET, leader};
+use testkit::wordraft;
 use tokio::time::timeout;
 
 async fn start() -> (TestRelay, Fingerprint) {
@@ -106,4 +110,130 @@ async fn with_a_certificate_that_all_trust_everybody_is_sent_to_tls() {
     let answer = request.header(header::HOST, "words.example").send().await.unwrap();
     assert_eq!(answer.status(), StatusCode::PERMANENT_REDIRECT);
     assert_eq!(answer.headers()[header::LOCATION], "https://words.example/r/lobby?record");
+}
+
+/// The link to all of these machines, with the authority in `printed`.
+fn link_with_authority(machines: &[Machine], printed: &str) -> String {
+    let (_, authority) = printed.split_once("&ca=").expect("the link names the authority");
+    format!("{}&ca={authority}", machine::link(machines).replace("http://", "https://"))
+}
+
+/// Three machines, of which the first has made the authority. Also returns the link to all of them.
+async fn three_with_tls() -> ([Machine; 3], String) {
+    let mut machines = [(); 3].map(|()| Machine::local());
+    let printed = machines[0].start_with_tls().await;
+    machines[0].cluster().put("started", "yes").await;
+    machines[1..].iter_mut().for_each(|machine| machine.join(&printed));
+    leader(&machines).await;
+    let link = link_with_authority(&machines, &printed);
+    (machines, link)
+}
+
+fn has_key(machine: &Machine) -> bool {
+    machine.data().join("relay/authority.pem").exists()
+}
+
+/// Reads the first key over TLS, from this machine only.
+async fn assert_trusted(machine: &Machine, link: &str) {
+    let own = link_with_authority(std::slice::from_ref(machine), link);
+    assert_eq!(machine.cluster().get("started").await, "yes");
+    assert_eq!(wordraft(&["kv", "get", "started", "--relay", &own], b"").await.output().trim(), "yes");
+}
+
+#[tokio::test]
+async fn the_machine_that_made_the_authority_returns_with_an_empty_disk() {
+    let (mut machines, link) = three_with_tls().await;
+    machines[0].lose_disk();
+    machines[0].join(&link);
+    see_three_in_order(&machines[0].cluster()).await;
+    assert_trusted(&machines[0], &link).await;
+    assert!(machines.iter().all(has_key));
+}
+
+#[tokio::test]
+#[ignore = "follows the manual with real processes: cargo xtask test operations"]
+async fn the_authority_outlives_every_disk() {
+    let (mut machines, link) = three_with_tls().await;
+    for machine in &mut machines {
+        machine.lose_disk();
+        machine.start(&["--tls", "--join", &link]);
+        see_three_in_order(&machine.cluster()).await;
+        assert_trusted(machine, &link).await;
+    }
+
+    // A relay needs no other one for its certificate.
+    machines[..2].iter_mut().for_each(|machine| machine.process().kill());
+    machines[1].restart();
+    assert_trusted(&machines[1], &link).await;
+}
+
+/// A relay of 4b76708 that has joined has the same files: a certificate, and no key.
+#[tokio::test]
+#[ignore = "follows the manual with real processes: cargo xtask test operations"]
+async fn a_relay_without_the_key_gets_it_only_with_the_current_secret() {
+    let (mut machines, link) = three_with_tls().await;
+    let [first, second, third] = &mut machines;
+    for machine in [&mut *second, &mut *third] {
+        machine.process().stop().await;
+        std::fs::remove_file(machine.data().join("relay/authority.pem")).unwrap();
+    }
+    let secret = make_new_secret(first, &link).await;
+    second.restart();
+    see_problem(&second.cluster(), "other_secret", &["old links work here"]).await;
+    see_problem(&second.cluster(), "authority_at_risk", &[&first.address.to_string()]).await;
+    assert!(!has_key(second));
+
+    let mut stranger = Machine::local();
+    stranger.join(&link);
+    assert_eq!(stranger.process().end().await.code(), Some(4));
+    see_logged(&mut stranger, "", "has been revoked").await;
+
+    let link = link.replace(SECRET, &secret);
+    third.join(&link);
+    restart(second, &["--join", &link]).await;
+    restart(first, &["--join", &link]).await;
+    for machine in &machines {
+        see_three_in_order(&cluster(machine, &secret)).await;
+    }
+    testkit::until("the keys", PATIENCE, async || {
+        machines.iter().all(has_key).then_some(()).ok_or("not all")
+    })
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "follows the manual with real processes: cargo xtask test operations"]
+async fn the_same_command_with_tls_everywhere_is_named_and_its_remedy_works() {
+    for (scheme, warning, code, phrase) in [
+        ("http://", "not encrypted", "authority_at_risk", "Only the relay"),
+        ("https://", "no &ca=", "link_refused", "unknown authority"),
+    ] {
+        let mut machines = [(); 3].map(|()| Machine::local());
+        let link = machine::link(&machines).replace("http://", scheme);
+        machines.iter_mut().for_each(|machine| machine.start(&["--tls", "--json", "--join", &link]));
+        for machine in &mut machines {
+            see_logged(machine, "WARN", warning).await;
+            see_problem(&machine.cluster(), "unsafe_setting", &[warning]).await;
+            see_problem(&machine.cluster(), code, &[phrase]).await;
+        }
+
+        let printed = machines[0].printed_link().await;
+        let link = link_with_authority(&machines, &printed);
+        for machine in &mut machines {
+            restart(machine, &["--tls", "--json", "--join", &link]).await;
+            machine.printed_link().await;
+        }
+        for machine in &machines {
+            see_three_in_order(&machine.cluster()).await;
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "follows the manual with real processes: cargo xtask test operations"]
+async fn a_relay_that_could_never_get_its_certificate_does_not_start() {
+    let mut machine = Machine::local();
+    machine.join(&format!("{}&ca={}", machine.link(), Fingerprint::new([7; 32])));
+    assert_eq!(machine.process().end().await.code(), Some(2));
+    see_logged(&mut machine, "", "no address with https://").await;
 }

@@ -54,6 +54,13 @@ struct Status {
     round: u64,
 }
 
+impl Status {
+    /// Whether the relay has saved that it is one of several. Until then it may decide alone, with a ballot that it has used before.
+    fn is_of_mesh(&self) -> bool {
+        self.round > 0 || self.relays.len() > 1
+    }
+}
+
 #[derive(Debug, Default)]
 struct Reported {
     status: Status,
@@ -80,7 +87,7 @@ impl Ledger {
             proposals: BTreeMap::new(),
             promised_at: BTreeMap::new(),
         };
-        ledger.advance(now, |_| false);
+        ledger.advance(now);
         ledger.status = ledger.own_status();
         ledger
     }
@@ -97,11 +104,13 @@ impl Ledger {
         self.next.rooms.len() >= limits::ROOMS_MAX && !self.next.rooms.contains_key(name)
     }
 
-    /// The cluster that a linked relay has on record for the room, if both have one on disk and they differ.
-    pub fn other_cluster(&self, relay: RelayId, name: &RoomName) -> Option<ClusterId> {
-        let own = self.saved.register(name).chosen.kept()?;
-        let other = self.peers.get(&relay)?.registers.get(name)?.chosen.kept()?;
-        (other.cluster != own.cluster).then_some(other.cluster)
+    /// The cluster that another relay has on disk for the room, if it differs from this relay's.
+    pub fn rival(&self, relay: RelayId, name: &RoomName) -> Option<ClusterId> {
+        self.saved.rivals.get(&relay)?.get(name).copied()
+    }
+
+    pub fn is_disputed(&self, name: &RoomName) -> bool {
+        self.next.rivals.values().any(|rooms| rooms.contains_key(name))
     }
 
     pub fn has_unsaved(&self) -> bool {
@@ -164,18 +173,32 @@ impl Ledger {
         self.peers.remove(&relay);
     }
 
-    /// Takes every step that the reports allow. `is_alive`: whether a majority of the room's voters is connected.
-    pub fn advance(&mut self, now: Time, is_alive: impl Fn(&RoomName) -> bool) {
+    /// Takes every step that the reports allow.
+    pub fn advance(&mut self, now: Time) {
         self.update_roster(now);
         let reported = self.peers.values().flat_map(|peer| peer.registers.keys());
         let names: BTreeSet<RoomName> = reported.chain(self.proposals.keys()).cloned().collect();
         for name in &names {
-            self.absorb(name, now, || is_alive(name));
+            self.absorb(name, now);
             self.pursue(name, now);
             self.learn(name);
         }
+        self.note_rivals();
         self.delete_free_rooms();
         self.note_changes();
+    }
+
+    /// Keeps a record of each relay with another cluster, until it has the same or is removed.
+    fn note_rivals(&mut self) {
+        for (relay, peer) in &self.peers {
+            let rival = |(name, reported): (&RoomName, &Register)| {
+                Some((name.clone(), self.next.register(name).chosen.rival(&reported.chosen)?))
+            };
+            let rooms = peer.registers.iter().filter_map(rival).collect();
+            self.next.rivals.insert(*relay, rooms);
+        }
+        let others: BTreeSet<RelayId> = self.others().collect();
+        self.next.rivals.retain(|relay, rooms| !rooms.is_empty() && others.contains(relay));
     }
 
     fn note_changes(&mut self) {

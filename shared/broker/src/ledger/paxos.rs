@@ -45,18 +45,36 @@ impl Ledger {
         self.note_changes();
     }
 
+    /// Accepts an owner with data for a free room, at a new relay that cannot decide yet. The others accept it, too, before they may vote,
+    /// so their first proposal continues from it. If several relays have one, the highest ballot wins.
+    pub fn nominate(&mut self, name: &RoomName, owner: Owner) {
+        // As a successor, it would replace a living cluster without any relay having checked that this is lost.
+        let version = Version::lone(Some(Owner { former: None, ..owner }), Some(self.config.me));
+        let is_new = !self.next.established && self.next.register(name) == Register::default();
+        if is_new && version.kept().is_some() && !self.config.broken(Mutation::LinksUnrecorded) {
+            let register = Register { promised: version.ballot, accepted: version, ..Register::default() };
+            self.next.rooms.insert(name.clone(), register);
+            self.note_changes();
+        }
+    }
+
     pub fn is_deciding(&self, name: &RoomName) -> bool {
-        self.proposals.contains_key(name)
-            || self.next.register(name).chosen != self.saved.register(name).chosen
+        self.proposals.contains_key(name) || self.has_unsaved_owner(name)
+    }
+
+    pub fn has_unsaved_owner(&self, name: &RoomName) -> bool {
+        self.next.register(name).chosen != self.saved.register(name).chosen
     }
 
     /// The acceptor: takes over what the others have chosen, accepted and promised.
-    pub(super) fn absorb(&mut self, name: &RoomName, now: Time, is_alive: impl Fn() -> bool) {
-        for reported in self.peers.values().filter_map(|peer| peer.registers.get(name)) {
+    pub(super) fn absorb(&mut self, name: &RoomName, now: Time) {
+        let peers = self.peers.values().filter(|peer| peer.status.is_of_mesh());
+        for reported in peers.filter_map(|peer| peer.registers.get(name)) {
             let own = self.next.register(name);
-            let clusters = own.chosen.kept().zip(reported.chosen.kept());
-            // After a mistaken `recover` elsewhere, a person has to choose between the two clusters.
-            if clusters.is_some_and(|(own, other)| own.cluster != other.cluster) && is_alive() {
+            // A cluster on disk yields only to a decision that this relay has voted for. Otherwise an operator has to choose.
+            let has_voted =
+                own.accepted == reported.chosen || self.config.broken(Mutation::AdoptsAnySuccessor);
+            if own.chosen.rival(&reported.chosen).is_some() && !has_voted {
                 continue;
             }
             if reported.chosen.replaces(&own.chosen) {

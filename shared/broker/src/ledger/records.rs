@@ -20,6 +20,9 @@ pub struct Records {
     pub(super) rooms: BTreeMap<RoomName, Register>,
     /// Clusters that have stored nothing, oldest first.
     pub(super) unused: VecDeque<ClusterId>,
+    /// The relays that have other clusters on disk than this one, with these rooms and clusters.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) rivals: BTreeMap<RelayId, BTreeMap<RoomName, ClusterId>>,
 }
 
 /// A relay as it describes itself. Relays pass these on, and the latest wins.
@@ -110,6 +113,12 @@ impl Version {
 
     pub(super) fn kept(&self) -> Option<Owner> {
         self.owner.filter(|owner| owner.stage == Stage::Kept)
+    }
+
+    /// The other version's cluster, if both are on disk and they differ.
+    pub(super) fn rival(&self, other: &Version) -> Option<ClusterId> {
+        let (own, other) = self.kept().zip(other.kept())?;
+        (own.cluster != other.cluster).then_some(other.cluster)
     }
 
     /// Whether this chosen version replaces another. Ballots order the versions of relays that have decided together. Relays that

@@ -64,7 +64,19 @@ impl Ledger {
 
     /// Whether this relay has never decided with others, and has none to wait for.
     pub fn is_alone(&self) -> bool {
-        !self.next.is_of_mesh() && (self.next.established || self.unreached.is_empty())
+        let has_history = || !self.next.unused.is_empty() || self.next.owners().next().is_some();
+        // An empty relay that has reached only itself may have lost its disk, and be known to others that are not in its `--join`.
+        let is_first =
+            || self.config.join.is_empty() || has_history() || self.config.broken(Mutation::OwnLinkFounds);
+        !self.next.is_of_mesh() && (self.next.established || self.unreached.is_empty() && is_first())
+    }
+
+    /// Whether this relay, or a linked one, takes part in decisions.
+    pub fn is_voting(&self, relay: RelayId) -> bool {
+        match self.peers.get(&relay) {
+            Some(peer) => peer.status.established,
+            None => relay == self.config.me && (self.saved.established || self.is_alone()),
+        }
     }
 
     pub fn can_decide(&self) -> bool {
@@ -140,8 +152,9 @@ impl Ledger {
         };
         // Without a majority, it is this relay that has been away.
         let is_overdue = |record: &RelayRecord| now.since(record.seen) >= AWAY_MAX && self.can_decide();
-        let lost =
-            self.relays().filter(|(relay, record)| has_successor(*relay, record) || is_overdue(record));
+        let lost = self.relays().filter(|(relay, record)| {
+            has_successor(*relay, record) || is_overdue(record) && !self.next.rivals.contains_key(relay)
+        });
         for relay in lost.map(|(relay, _)| relay).collect::<Vec<RelayId>>() {
             self.remove(relay);
         }

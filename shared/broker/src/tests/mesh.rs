@@ -36,14 +36,33 @@ fn running() -> Scene {
 
 impl Scene {
     fn link(&mut self, one: usize, other: usize) -> &mut Scene {
+        self.dial(one, other);
+        let id = self.brokers[one].config.me;
+        self.brokers[other].reached(&one.to_string(), id);
+        self.read()
+    }
+
+    /// Connects two relays, without delivering a message yet.
+    fn dial(&mut self, one: usize, other: usize) -> &mut Scene {
         let queues = [FakeLink::default(), FakeLink::default()];
         for (side, (here, there)) in [(one, other), (other, one)].into_iter().enumerate() {
             let id = self.brokers[there].config.me;
             let connection = self.brokers[here].link(id, side == 0, queues[side].clone()).unwrap();
-            self.brokers[here].reached(&there.to_string(), id);
             self.wires.insert((there, here), (queues[1 - side].clone(), connection));
         }
-        self.read()
+        let id = self.brokers[other].config.me;
+        self.brokers[one].reached(&other.to_string(), id);
+        self
+    }
+
+    fn restart(&mut self, index: usize) -> &mut Scene {
+        let records = self.kill(index).brokers[index].ledger.unsaved().clone();
+        self.brokers[index] = started(index as u8, index, &ALL, records);
+        self
+    }
+
+    fn clusters(&self) -> Vec<Option<ClusterId>> {
+        self.brokers.iter().map(|broker| broker.cluster_of(&self.room)).collect()
     }
 
     fn cut(&mut self, one: usize, other: usize) -> &mut Scene {
@@ -108,9 +127,12 @@ fn of_two_proposals_at_the_same_time_one_wins_everywhere() {
 fn a_majority_of_the_relays_founds_and_reserves_a_room_and_a_minority_does_not() {
     let mut scene = three();
     scene.cut(2, 0).cut(2, 1).at(2).enter_as('c', fresh(3), server('c', "")).expect(&["c refused: Founding"]);
-    scene.at(0).enter_as('a', fresh(1), server('a', "a")).founded('a').cut(0, 1).skip();
-    scene.say('a', ClientFrame::Reserve).expect(&[]);
-    scene.link(0, 2).say('a', ClientFrame::Reserve).expect(&["record 1", "a < Reserved"]);
+    scene.at(0).enter_as('a', fresh(1), server('a', "a")).founded('a').skip();
+    // A cluster that may not write must not answer reads either.
+    scene.cut(0, 1).expect(&["a cut: Founding"]);
+    scene.enter_as('a', member(1), server('a', "a")).expect(&["a refused: Founding"]);
+    scene.link(0, 2).enter_as('a', member(1), server('a', "a")).skip();
+    scene.say('a', ClientFrame::Reserve).expect(&["record 1", "a < Reserved"]);
 }
 
 #[test]
@@ -216,15 +238,112 @@ fn a_new_relay_that_has_founded_alone_gives_way_to_the_cluster_with_data() {
 }
 
 #[test]
-fn a_returning_relay_adopts_a_recovered_cluster_unless_it_has_a_majority_of_the_former() {
+fn two_living_clusters_stay_reported_until_the_relays_of_one_are_emptied() {
     let mut scene = running();
     let mut recovered = scene.kill(0).brokers[0].ledger.unsaved().clone();
     recovered.recover(&RoomName::default(), cluster(9), cluster(1));
     scene.brokers[0] = started(0, 0, &ALL, recovered);
-    scene.skip().link(0, 1).expect(&[]);
+    scene.skip().link(0, 1).link(0, 2).expect(&[]);
     assert_eq!(scene.states(1)[0], RelayState::OtherCluster(cluster(9)));
-    let refusal = Refusal::OtherCluster { node: cluster(1), room: cluster(9) };
-    scene.at(1).kill(2).expect(&["record 9", "b < c left", &format!("b cut: {refusal:?}")]);
+
+    let rival = |scene: &Scene| scene.brokers[1].mesh_status(&scene.room).relays[0].rival;
+    scene.restart(1);
+    assert_eq!(rival(&scene), Some(cluster(9)), "before it has a link");
+    scene.link(0, 1).link(1, 2).wait(Duration::from_secs(60));
+    assert_eq!(scene.clusters(), [9, 1, 1].map(|number| Some(cluster(number))));
+    let successor = Claim::Successor { cluster: cluster(9), former: cluster(1), voters: [node('a')].into() };
+    scene.skip().at(1).enter('s', successor);
+    scene.expect(&["s refused: Founding"]);
+    scene.kill(0).wait(Duration::from_secs(8 * 24 * 60 * 60));
+    assert_eq!(rival(&scene), Some(cluster(9)), "after a week");
+
+    scene.brokers[0] = started(7, 0, &ALL, Records::default());
+    scene.link(0, 1).link(0, 2);
+    assert_eq!((rival(&scene), scene.clusters()), (None, vec![Some(cluster(1)); 3]));
+}
+
+#[test]
+fn a_new_relay_with_a_recovered_node_does_not_take_the_room_from_a_living_cluster() {
+    let first = started(0, 0, &[], records(1, Stage::Kept));
+    let mut scene = Scene::of(vec![
+        first,
+        started(1, 1, &["0"], Records::default()),
+        started(2, 2, &ALL, Records::default()),
+    ]);
+    scene.link(0, 1).enter_as('a', member(1), server('a', "a"));
+    let successor = Claim::Successor { cluster: cluster(9), former: cluster(1), voters: [node('a')].into() };
+    scene.at(2).enter_as('s', successor, server('s', "s")).link(2, 0).link(2, 1);
+    assert_eq!(scene.clusters(), [Some(cluster(1)); 3]);
+}
+
+#[test]
+fn relays_that_have_voted_for_a_successor_adopt_it() {
+    let mut scene = running();
+    scene.leave('a').leave('b').wait(ARRIVAL_MAX);
+    let voters = ['a', 'b', 'c'].map(node).into();
+    scene.at(0).enter('a', Claim::Successor { cluster: cluster(9), former: cluster(1), voters });
+    assert_eq!(scene.clusters(), [Some(cluster(9)); 3]);
+}
+
+#[test]
+fn a_restored_cluster_gets_the_room_although_empty_nodes_ask_first() {
+    for restored in [&[0][..], &[2], &[0, 1, 2]] {
+        let mut scene = three_apart();
+        for &at in restored {
+            scene.at(at).enter_as('r', member(10 + at as u8), server('r', "r"));
+        }
+        scene.link(0, 1).link(0, 2).link(1, 2).at(1).enter_as('x', fresh(1), server('x', ""));
+        let clusters = scene.clusters();
+        let is_restored = |at: &usize| clusters == [Some(cluster(10 + *at as u8)); 3];
+        assert!(restored.iter().any(is_restored), "{restored:?}: {clusters:?}");
+    }
+}
+
+#[test]
+fn an_empty_relay_that_names_only_itself_founds_nothing_until_another_has_linked() {
+    let mut scene =
+        Scene::of((0..2).map(|index| started(index as u8, index, &["0"], Records::default())).collect());
+    scene.wait(SLEEP_MAX).enter('a', fresh(1)).expect(&["a refused: Founding"]);
+    scene.link(0, 1).enter('a', fresh(1)).expect(&["a < welcome, founder of 1, present []"]);
+
+    let mut scene = Scene::of(vec![started(0, 0, &["0"], records(1, Stage::Kept))]);
+    scene.room = "attic".parse().unwrap();
+    scene.enter('a', fresh(2)).expect(&["a < welcome, founder of 2, present []"]);
+}
+
+#[test]
+fn a_decision_that_a_lone_relay_makes_during_its_first_link_reaches_the_other() {
+    let mut scene =
+        Scene::of(vec![started(0, 0, &[], Records::default()), started(1, 1, &["0"], Records::default())]);
+    scene.enter_as('a', fresh(1), server('a', ""));
+    // The first relay has sent its report, and confirms the founding before the other's arrives.
+    scene.dial(1, 0).founded('a');
+    assert_eq!(scene.brokers[1].owner_of(&scene.room).map(|owner| owner.stage), Some(Stage::Unused));
+}
+
+#[test]
+fn a_relay_that_is_cut_off_stops_a_cluster_without_a_disk_and_takes_it_back() {
+    let mut scene = three();
+    scene.enter('A', fresh(1)).founded('A').cut(0, 1).skip().cut(0, 2).expect(&["A cut: Deserted"]);
+    scene.enter('A', member(1)).expect(&["A refused: Deserted"]);
+    scene
+        .link(0, 1)
+        .link(0, 2)
+        .wait(RETURN_MAX / 2)
+        .at(1)
+        .enter('B', fresh(2))
+        .expect(&["B refused: Deserted"]);
+    scene.at(0).enter('A', member(1)).expect(&["A < welcome, member of 1, present []"]);
+}
+
+#[test]
+fn half_of_four_relays_may_not_remove_the_others() {
+    let all = ["0", "1", "2", "3"];
+    let mut scene =
+        Scene::of((0..4).map(|index| started(index as u8, index, &all, Records::default())).collect());
+    scene.link(0, 1).link(0, 2).link(0, 3).kill(3);
+    assert!(scene.brokers[0].mesh_status(&scene.room).may_remove());
+    assert!(!scene.kill(2).brokers[0].mesh_status(&RoomName::default()).may_remove());
 }
 
 #[test]
@@ -233,8 +352,7 @@ fn a_cluster_in_memory_outlives_its_relay_and_a_free_room_leaves_no_record() {
     scene.enter('A', fresh(1)).founded('A').kill(0).wait(Duration::from_secs(60)).skip();
     scene.at(1).enter('B', fresh(2)).expect(&["B refused: Deserted"]);
     scene.enter('A', member(1)).expect(&["A < welcome, member of 1, present []"]);
-    scene.brokers[0] = started(0, 0, &ALL, scene.brokers[0].ledger.unsaved().clone());
-    scene.link(0, 1).link(0, 2).leave('A');
+    scene.restart(0).link(0, 1).link(0, 2).leave('A').wait(RETURN_MAX);
     for broker in &scene.brokers {
         assert!(broker.rooms.is_empty() && !format!("{:?}", broker.ledger.unsaved()).contains("lobby"));
     }

@@ -5,7 +5,7 @@ mod reservation;
 mod scene;
 mod takeover;
 
-use crate::room::{RETURN_MAX, SLEEP_MAX};
+use crate::room::{ARRIVAL_MAX, RETURN_MAX, SLEEP_MAX};
 use crate::*;
 use base::limits;
 use node::wire::invitation::Permission;
@@ -105,7 +105,8 @@ fn a_successor_takes_the_room_once_the_majority_of_before_is_gone() {
     scene
         .enter('a', successor(3))
         .expect(&[&format!("a refused: {:?}", Refusal::NotLost { room: cluster(3) })]);
-    scene.leave('c').log.clear();
+    scene.leave('c').skip().enter('a', successor(3));
+    scene.expect(&["a refused: Founding"]).wait(ARRIVAL_MAX);
     let pupil = Profile { permission: Permission::Contribute, ..profile('a') };
     scene.enter_as('a', successor(3), pupil);
     assert!(scene.log.contains("only those who manage"), "{}", std::mem::take(&mut scene.log));

@@ -44,21 +44,47 @@ fn what_a_cluster_may_have_stored_keeps_its_room() {
 }
 
 #[test]
-fn a_majority_that_was_here_before_gets_the_room_back_from_a_cluster_without_data() {
+fn one_server_with_data_gets_the_room_back_from_a_cluster_without() {
     let mut scene = unused();
-    let waits = format!("refused: {:?}", Refusal::Outnumbered { room: cluster(1) });
-    for who in ['a', 'a', 'b'] {
-        scene.enter_as(who, member(7), server(who, "abcde")).expect(&[&format!("{who} {waits}")]);
-    }
-    scene.say('x', ClientFrame::Reserve).expect(&[]);
-    scene.enter_as('c', member(7), server('c', "abcde")).expect(&[
+    let waits = format!("a refused: {:?}", Refusal::Outnumbered { room: cluster(1) });
+    scene.enter_as('a', member(7), server('a', "abc")).expect(&[&waits, "record 7", "x cut: Founding"]);
+    // Neither time nor its absence gives the room away again.
+    scene.wait(SLEEP_MAX * 2).enter_as('x', member(1), server('x', "x")).expect(&["x refused: Founding"]);
+    scene.enter_as('a', member(7), server('a', "abc")).enter_as('x', member(1), server('x', "x")).expect(&[
+        "a < welcome, member of 7, present []",
+        "a < x joined",
+        "x < welcome, follows a into 7, present [a]",
+    ]);
+}
+
+const DELAY: Duration = Duration::from_secs(2);
+
+/// A relay that may replace a lost one, and whose own node has just founded cluster 1.
+fn replaced() -> Scene {
+    let config = Config { founding_delay: DELAY, ..Config::new(relay(0)) };
+    let mut scene = Scene::of(vec![Broker::new(config, Records::default(), START)]);
+    scene.enter_as('x', fresh(1), server('x', "")).founded('x');
+    scene.expect(&["x < welcome, founder of 1, present []"]);
+    scene
+}
+
+#[test]
+fn a_new_relay_confirms_a_founding_only_if_no_server_with_data_has_returned() {
+    replaced().wait(DELAY).expect(&["x < it is recorded"]);
+    let mut scene = replaced();
+    scene.enter_as('a', member(7), server('a', "abc")).skip();
+    scene.wait(DELAY).expect(&["record 7", "x cut: Founding"]);
+}
+
+#[test]
+fn a_majority_that_returns_in_time_outranks_a_single_server_of_another_cluster() {
+    let mut scene = replaced();
+    scene.enter_as('s', member(5), server('s', "stu")).enter_as('a', member(7), server('a', "abc")).skip();
+    scene.enter_as('b', member(7), server('b', "abc")).wait(DELAY).expect(&[
         "record 7",
-        "c < welcome, member of 7, present []",
+        "b < welcome, member of 7, present []",
         "x cut: Founding",
     ]);
-    scene
-        .enter_as('x', member(1), server('x', "x"))
-        .expect(&["c < x joined", "x < welcome, follows c into 7, present [c]"]);
 }
 
 /// A browser may still have what it stored when another relay had this address.

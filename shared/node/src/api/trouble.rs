@@ -145,6 +145,16 @@ impl Trouble {
         }
     }
 
+    /// The remedy for a client whose request has failed. Only operators should consider a recovery, and the status says when.
+    pub(crate) fn hint(&self) -> String {
+        match self {
+            Trouble::NoMajority(lack) if !lack.in_memory => {
+                format!("{} `wordraft status` says what to do otherwise.", lack.until_back())
+            }
+            other => other.remedy(),
+        }
+    }
+
     /// Explains how the trouble ends, and what the user can do.
     pub fn remedy(&self) -> String {
         match self {
@@ -313,7 +323,7 @@ impl fmt::Display for NoMajority {
 }
 
 impl NoMajority {
-    fn remedy(&self) -> String {
+    fn until_back(&self) -> String {
         let short = self.needed.saturating_sub(self.online) as usize;
         let who = match self.missing.as_slice() {
             several if several.len() <= short => list(several, "is", "are"),
@@ -322,20 +332,21 @@ impl NoMajority {
                 format!("{short} of {} {is}", several.join(", "))
             }
         };
-        if self.in_memory {
-            return format!(
-                "The cluster continues as soon as {who} back. No member has a disk, so closed tabs return as new members. After half a minute, the remaining members continue with their data. They wait up to 5 minutes for machines that may be suspended."
-            );
-        }
-        let otherwise = match self.has_server {
-            true => {
-                "stop one of the remaining servers, and rebuild the cluster from its data: wordraft recover --data DIR"
+        let the = if self.in_memory { "The" } else { "Nothing is lost: the" };
+        format!("{the} cluster continues as soon as {who} back.")
+    }
+
+    fn remedy(&self) -> String {
+        let otherwise = match self {
+            NoMajority { in_memory: true, .. } => {
+                "No member has a disk, so closed tabs return as new members. After half a minute, the remaining members continue with their data. They wait up to 5 minutes for machines that may be suspended."
             }
-            false => "start a new room",
+            NoMajority { has_server: true, .. } => {
+                "Only if their disks are lost for good, stop one of the remaining servers, and run `wordraft recover --data DIR`. That gives up the changes that only they had, and makes a second cluster if they are still running."
+            }
+            _ => "If they will not return, start a new room.",
         };
-        format!(
-            "Nothing is lost: the cluster continues as soon as {who} back. If they will not return, {otherwise}"
-        )
+        format!("{} {otherwise}", self.until_back())
     }
 }
 

@@ -150,7 +150,7 @@ pub enum ProblemCode {
     MemberQuarantined,
     /// One of the relay's own nodes has stopped.
     NodeStopped,
-    /// Servers of an earlier cluster wait for the room, and nothing can be stored there yet.
+    /// The room belongs to a cluster of which no member is connected.
     RoomClaimed,
     /// A known relay has no link to this one.
     RelayAway,
@@ -158,6 +158,21 @@ pub enum ProblemCode {
     TwoClusters,
     /// Too few relays are linked to found a cluster or a room.
     FoundingWaits,
+    /// Parts of texts or results have too few copies.
+    CopiesMissing,
+    /// The cluster survives no failure, because a manager has excluded a server from voting.
+    VotersExcluded,
+    /// An option of the relay puts data or privacy at risk.
+    UnsafeSetting,
+    /// Another relay has a different secret.
+    OtherSecret,
+    /// Another relay answers, but the two cannot be linked.
+    LinkRefused,
+    /// Only one of several relays has the certificate authority.
+    AuthorityAtRisk,
+    /// A problem that only a later release knows.
+    #[serde(other)]
+    Unknown,
 }
 
 impl From<TroubleCode> for ProblemCode {
@@ -188,7 +203,7 @@ pub struct QuorumView {
     pub voters: u32,
     pub online: u32,
     pub needed: u32,
-    /// The number of further voters that can fail without losing the quorum.
+    /// The number of further voters that can fail without losing the quorum or a part of a text.
     pub can_lose: u32,
     /// The number of machines with online voters, and how many of them can fail in the worst case.
     #[serde(default)]

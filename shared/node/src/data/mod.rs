@@ -23,10 +23,12 @@ use crate::contract::{
 use crate::program::Level;
 use crate::state_machine::{Change, JobState};
 use crate::wire::peer::{
-    BlockMessage, BlockRefusal, IncompleteText, JobProgress, Manifest, PeerMessage, StoreStatus, TaskMessage,
+    BlockMessage, BlockRefusal, CopyCount, IncompleteText, JobProgress, Manifest, PeerMessage, StoreStatus,
+    TaskMessage,
 };
 use base::ids::NodeId;
 use base::time::Time;
+use blocks::census::Census;
 use blocks::holdings::HolderMap;
 use blocks::repair::Repair;
 use blocks::{BlockEvent, Blocks};
@@ -64,6 +66,7 @@ struct LeaderState {
     repair: Repair,
     retention: Retention,
     losses: LossDetector,
+    census: Census,
     /// All connected members have the list of incomplete texts.
     has_broadcast: bool,
 }
@@ -245,6 +248,7 @@ impl DataPlane {
                     if let Some(leading) = &mut self.leading {
                         leading.repair.schedule_scan(manifest, context.now);
                         leading.losses.schedule_scan(*id, context.now);
+                        leading.census.added(manifest, context.now);
                     }
                 }
                 Change::DocumentRemoved(id) => {
@@ -284,6 +288,7 @@ impl DataPlane {
             leading.scheduler.job_ended(id);
             leading.holders.forget(Manifest::Partials(id));
             leading.repair.schedule_scan(Manifest::Table(id), context.now);
+            leading.census.added(Manifest::Table(id), context.now);
         }
     }
 
@@ -337,10 +342,13 @@ impl DataPlane {
                 self.announce(context, held);
             }
         }
-        if let Some(LeaderState { scheduler, holders, repair, retention, losses, .. }) = &mut self.leading {
+        if let Some(LeaderState { scheduler, holders, repair, retention, losses, census, .. }) =
+            &mut self.leading
+        {
             scheduler.tick(context, holders);
             repair.tick(context, &mut self.blocks, holders);
             retention.tick(context, holders);
+            census.tick(context, holders, &self.incomplete);
             let found = losses.tick(context, holders);
             scheduler.fail_jobs_with_lost_input(context, holders, losses);
             found.into_iter().for_each(|texts| self.broadcast_incomplete(context, texts));
@@ -413,11 +421,13 @@ impl DataPlane {
         let scheduler = self.leading.as_ref().and_then(|leading| leading.scheduler.deadline());
         let repair = self.leading.as_ref().and_then(|leading| leading.repair.deadline());
         let losses = self.leading.as_ref().and_then(|leading| leading.losses.deadline());
+        let census = self.leading.as_ref().and_then(|leading| leading.census.deadline());
         let parts = [
             (scheduler, DeadlineReason::Scheduler),
             (self.cutter.deadline(), DeadlineReason::Scheduler),
             (repair, DeadlineReason::Blocks),
             (losses, DeadlineReason::Blocks),
+            (census, DeadlineReason::Blocks),
             (self.blocks.deadline(), DeadlineReason::Blocks),
             (self.uploads.deadline(), DeadlineReason::Blocks),
             (self.worker.deadline(), DeadlineReason::Blocks),
@@ -440,6 +450,11 @@ impl DataPlane {
     #[cfg(test)]
     pub fn ranges_done(&self, job: base::ids::JobId) -> Option<(usize, usize)> {
         self.leading.as_ref()?.scheduler.ranges_done(job)
+    }
+
+    /// Leader only: the latest count of copies.
+    pub fn copies(&self) -> Option<&CopyCount> {
+        self.leading.as_ref()?.census.latest()
     }
 
     /// Leader only: the progress of running jobs, for gossip and local clients.

@@ -3,7 +3,7 @@
 //! - Nodes join as learners and are promoted once caught up and stable. Offline voters are replaced or demoted.
 //! - The number of voters is odd and at most [`limits::VOTERS_MAX`]. Once it reaches three, it never falls below.
 //! - Servers rank above tabs. Three or more *anchor* the quorum: they form a majority, so all tabs can close at once.
-//! - Once servers run on three machines, no machine has a majority.
+//! - Once servers run on three machines, no machine has a majority, even while some of them are offline.
 //! - Invited members never vote. Tabs that no operator has named vote only after a trial period, and so does a sixth or
 //!   seventh server: a class that leaves together must not take the majority with it. Managers can choose or exclude voters.
 //! - Diskless members vote only if no member has a disk, since their acknowledgements are not durable.
@@ -183,8 +183,6 @@ impl Facts<'_> {
         gone.sort_unstable();
         eligible.sort_unstable();
         let mut reserve: Vec<Rank> = eligible.iter().chain(&gone).copied().collect();
-        // A voter that lost entries could help elect a leader that lacks committed ones.
-        reserve.retain(|rank| !self.is_incomplete(rank.node));
         let promotable =
             self.membership.learners.iter().filter(|learner| self.is_promotable(**learner, config));
         eligible.extend(promotable.map(|learner| self.rank(*learner, config)));
@@ -209,9 +207,47 @@ impl Facts<'_> {
                 return Some(self.membership.voters.clone());
             }
         }
+        let is_spread = self.is_spread(config);
+        if is_spread {
+            self.keep_offline_machines(&mut eligible, &reserve);
+        }
         eligible.sort_unstable();
-        let chosen = self.not_below_the_floor(with_servers_on_trial(eligible), &reserve, config);
+        let chosen = with_servers_on_trial(eligible, is_spread);
+        let chosen = self.not_below_the_floor(chosen, &reserve, is_spread, config);
         (!chosen.is_empty()).then_some(chosen)
+    }
+
+    /// Whether no machine has a majority of the votes, and that has to stay so. Only an operator takes a machine out of the cluster.
+    fn is_spread(&self, config: &NodeConfig) -> bool {
+        let is_staying_server = |node: &NodeId| {
+            let seen = self.candidates.get(node).filter(|seen| seen.kind == Kind::Server && !seen.observer);
+            seen.is_some_and(|seen| seen.policy != Some(MemberPolicy::NonVoter))
+                && self.is_regular(*node)
+                && !self.unwanted.contains(node)
+                && !self.leaving.contains(node)
+        };
+        let machine = |node: NodeId| self.rank(node, config).machine;
+        let voters = machines::count(self.membership.voters.iter().copied().map(machine));
+        let servers =
+            machines::count(self.membership.members().into_iter().filter(is_staying_server).map(machine));
+        machines::is_spread(&voters, &servers) && !config.broken(Mutation::OfflineMachinesIgnored)
+    }
+
+    /// Lets an offline server keep its vote if that would otherwise go to a second server on one of two remaining machines.
+    fn keep_offline_machines(&self, eligible: &mut Vec<Rank>, voters: &[Rank]) {
+        let stays = |rank: &&Rank| {
+            rank.class == Class::Server && !self.is_online(rank.node) && !self.unwanted.contains(&rank.node)
+        };
+        for offline in voters.iter().filter(stays).filter(|rank| !self.is_incomplete(rank.node)) {
+            let machines = servers_on_machines(eligible);
+            let is_shared = machines.values().any(|servers| *servers > 1);
+            if is_shared
+                && machines.len() < machines::SHARING_MACHINES
+                && !machines.contains_key(&offline.machine)
+            {
+                eligible.push(*offline);
+            }
+        }
     }
 
     fn is_fit_voter(&self, node: NodeId, config: &NodeConfig) -> bool {
@@ -281,9 +317,11 @@ impl Facts<'_> {
         &self,
         chosen: BTreeSet<NodeId>,
         reserve: &[Rank],
+        is_spread: bool,
         config: &NodeConfig,
     ) -> BTreeSet<NodeId> {
-        let had_it = reserve.len() >= config.autopilot.voters_floor;
+        // Two voters are what is left of three while one is sent the entries that it lost.
+        let had_it = reserve.len() >= config.autopilot.voters_floor || self.membership.voters.len() == 2;
         let floor = if had_it && !config.broken(Mutation::VotersShrinkToOne) {
             config.autopilot.voters_floor
         } else {
@@ -291,11 +329,12 @@ impl Facts<'_> {
         };
         let may_stay = reserve.iter().any(|rank| rank.node == self.leader);
         let mut chosen = if chosen.len() > 1 || !may_stay { chosen } else { BTreeSet::from([self.leader]) };
-        for rank in reserve {
-            if chosen.len() >= floor {
-                break;
+        // A voter that lost entries could help elect a leader that lacks committed ones.
+        for rank in reserve.iter().filter(|rank| !self.is_incomplete(rank.node)) {
+            let shares_machine = chosen.iter().any(|voter| self.rank(*voter, config).machine == rank.machine);
+            if chosen.len() < floor && !(is_spread && shares_machine) {
+                chosen.insert(rank.node);
             }
-            chosen.insert(rank.node);
         }
         chosen
     }
@@ -359,10 +398,10 @@ pub(crate) fn majority(voters: usize) -> usize {
 }
 
 /// Chooses the voters with as many of the servers on trial as leave at most [`SERVERS_WITHOUT_TRIAL`] servers voting.
-fn with_servers_on_trial(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
+fn with_servers_on_trial(mut ranked: Vec<Rank>, is_spread: bool) -> BTreeSet<NodeId> {
     let is_server = |rank: &Rank| rank.class == Class::Server;
     loop {
-        let chosen = anchored_and_odd(ranked.clone());
+        let chosen = anchored_and_odd(ranked.clone(), is_spread);
         let servers = ranked.iter().filter(|rank| is_server(rank) && chosen.contains(&rank.node)).count();
         match ranked.iter().rposition(|rank| is_server(rank) && rank.is_unproven) {
             Some(last) if servers > SERVERS_WITHOUT_TRIAL => ranked.remove(last),
@@ -371,12 +410,14 @@ fn with_servers_on_trial(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
     }
 }
 
+fn servers_on_machines(ranked: &[Rank]) -> BTreeMap<Machine, usize> {
+    machines::count(ranked.iter().filter(|rank| rank.class == Class::Server).map(|rank| rank.machine))
+}
+
 /// Takes as many of the best-ranked members as the rules allow.
-fn anchored_and_odd(mut ranked: Vec<Rank>) -> BTreeSet<NodeId> {
+fn anchored_and_odd(mut ranked: Vec<Rank>, is_spread: bool) -> BTreeSet<NodeId> {
     let is_server = |rank: &Rank| rank.class == Class::Server;
-    let share = machines::votes_max(&machines::count(
-        ranked.iter().filter(|rank| is_server(rank)).map(|rank| rank.machine),
-    ));
+    let share = machines::votes_max(&servers_on_machines(&ranked), is_spread);
     let mut votes: BTreeMap<Machine, usize> = BTreeMap::new();
     ranked.retain(|rank| {
         let on_machine = votes.entry(rank.machine).or_default();

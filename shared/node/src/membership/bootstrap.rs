@@ -92,9 +92,9 @@ impl Bootstrap {
         }
     }
 
-    /// A room that is not reserved may go to another cluster now, and this one must not answer reads in its place.
-    pub fn disconnected(&mut self, is_reserved: bool) {
-        self.confirmed &= is_reserved;
+    /// A room that is not reserved for a cluster on disk may go to another now, and this one must not answer in its place.
+    pub fn disconnected(&mut self, keeps_room: bool) {
+        self.confirmed &= keeps_room;
         self.announce_after = None;
     }
 }

@@ -25,6 +25,9 @@ const UNWANTED_FOR: Duration = Duration::from_secs(5);
 /// The minimum interval between commands that expire keys and sessions.
 const KEY_EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
 
+/// A voter is behind if it lacks an entry that was committed this long ago. A number of entries would depend on the load.
+const BEHIND_AFTER: Duration = Duration::from_secs(2);
+
 #[derive(Debug, Default)]
 pub(crate) struct LeaderDuties {
     /// The term in which this node leads.
@@ -47,6 +50,9 @@ pub(crate) struct LeaderDuties {
     /// When to expire keys and sessions next.
     keys_due: Option<Time>,
     keys_not_before: Time,
+    /// The commit index at least [`BEHIND_AFTER`] ago, and a later one with its time.
+    old_commit: Index,
+    recent_commit: (Index, Time),
 }
 
 impl LeaderDuties {
@@ -80,6 +86,7 @@ impl LeaderDuties {
         if self.term != Some(env.term) {
             // Observations are not replicated, so a new leader detects failures from scratch.
             *self = LeaderDuties { term: Some(env.term), due: Some(env.now), ..LeaderDuties::default() };
+            self.recent_commit.0 = consensus.status().commit;
         }
         self.expire_keys(env);
         let is_settled = consensus.status().is_settled();
@@ -98,10 +105,54 @@ impl LeaderDuties {
         // This runs first, so that no node is admitted that lacks a level about to be reached.
         self.keep_records(env);
         self.observe(env, consensus.status());
+        if env.now.since(self.recent_commit.1) >= BEHIND_AFTER {
+            self.old_commit =
+                std::mem::replace(&mut self.recent_commit, (consensus.status().commit, env.now)).0;
+        }
         let second_disk = self.second_disk.update(env, consensus.status(), &self.candidates);
         consensus.raft.set_required_learner(second_disk);
         self.adjust_membership(env, consensus);
         self.expire(env);
+    }
+
+    /// The voters that could not help to commit an entry now.
+    pub fn behind(&self, env: &Env, status: &Status) -> BTreeSet<NodeId> {
+        let is_behind = |voter: &NodeId| {
+            let lacks_entries = |peer: &PeerStatus| peer.matched < self.old_commit || peer.loss.is_some();
+            env.unresponsive.contains(voter) || status.peers.get(voter).is_some_and(lacks_entries)
+        };
+        status.membership.all_voters().into_iter().filter(is_behind).collect()
+    }
+
+    /// The servers that have caught up, and that the autopilot will not give a vote by itself.
+    pub fn joined(&self, env: &Env, status: &Status) -> BTreeSet<NodeId> {
+        if !status.is_settled() {
+            return BTreeSet::new();
+        }
+        // What it will decide once all learners have caught up, and offline voters have stayed away.
+        let mut candidates = self.candidates.clone();
+        for candidate in candidates.values_mut() {
+            (candidate.caught_up_since, candidate.incomplete) = (Some(env.now), false);
+        }
+        let (settings, none) = (&env.config.autopilot, &BTreeSet::new());
+        let later = Facts {
+            now: env.now + settings.dead_voter_after.max(settings.stable_after),
+            leader: env.me,
+            membership: &status.membership,
+            candidates: &candidates,
+            unwanted: none,
+            leaving: none,
+        };
+        let next_voters = decide(&later, &env.config).map(|change| change.voters).unwrap_or_default();
+        let has_log = |node: NodeId| {
+            let is_current = |peer: &PeerStatus| {
+                peer.state == PeerState::Replicate && peer.matched >= self.old_commit && peer.loss.is_none()
+            };
+            node == env.me || env.is_online(node) && status.peers.get(&node).is_some_and(is_current)
+        };
+        let servers = self.candidates.iter().filter(|(_, candidate)| candidate.kind == Kind::Server);
+        let awaits_vote = |node: &NodeId| next_voters.contains(node) && !status.membership.is_voter(*node);
+        servers.map(|(node, _)| *node).filter(|node| has_log(*node) && !awaits_vote(node)).collect()
     }
 
     fn observe(&mut self, env: &Env, status: &Status) {
@@ -174,7 +225,7 @@ impl LeaderDuties {
             .iter()
             .copied()
             .filter(|voter| fit(*voter))
-            .min_by_key(|node| (leader_rank(env.profile_of(*node)), *node))
+            .min_by_key(|node| (leader_rank(env, *node), *node))
     }
 
     /// Proposes updates to the member records, and retries them until they are applied.

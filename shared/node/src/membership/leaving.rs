@@ -94,7 +94,7 @@ impl Leavers {
                 let peer = status.peers.get(voter)?;
                 let is_up_to_date = peer.state == PeerState::Replicate && peer.matched >= status.commit;
                 (peer.active && is_up_to_date)
-                    .then(|| (leader_rank(env.profile_of(*voter)), Reverse(peer.matched), *voter))
+                    .then(|| (leader_rank(env, *voter), Reverse(peer.matched), *voter))
             });
         let ranked: BTreeSet<_> = fit.collect();
         ranked.into_iter().map(|(_, _, voter)| voter).collect()

@@ -5,7 +5,7 @@ use base::limits;
 use std::collections::BTreeMap;
 
 /// With this many machines, votes can be spread so that none has a majority.
-const SHARING_MACHINES: usize = 3;
+pub(crate) const SHARING_MACHINES: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Machine {
@@ -32,16 +32,23 @@ pub(crate) fn count(machines: impl IntoIterator<Item = Machine>) -> BTreeMap<Mac
     counts
 }
 
-/// The voters allowed per machine so that none has a majority of the servers' votes. No cap below three machines.
-pub(crate) fn votes_max(servers: &BTreeMap<Machine, usize>) -> usize {
-    if servers.len() < SHARING_MACHINES {
+/// The voters allowed per machine so that none has a majority of the servers' votes. No cap below three machines, unless the votes
+/// are spread already and only some of these machines are offline (`is_spread`).
+pub(crate) fn votes_max(servers: &BTreeMap<Machine, usize>, is_spread: bool) -> usize {
+    if servers.len() < SHARING_MACHINES && !is_spread {
         return limits::VOTERS_MAX;
     }
     let is_shared = |share: &usize| {
         let votes: usize = servers.values().map(|count| count.min(share)).sum();
-        *share <= (votes.min(limits::VOTERS_MAX) - 1) / 2
+        *share <= votes.min(limits::VOTERS_MAX).saturating_sub(1) / 2
     };
     (1..=limits::VOTERS_MAX).rev().find(is_shared).unwrap_or(1)
+}
+
+/// Whether no machine has more than half of the votes, while the servers run on at least three.
+pub(crate) fn is_spread(voters: &BTreeMap<Machine, usize>, servers: &BTreeMap<Machine, usize>) -> bool {
+    let votes: usize = voters.values().sum();
+    servers.len() >= SHARING_MACHINES && voters.values().all(|own| *own <= votes / 2)
 }
 
 /// The number of machines that can fail in the worst case while `needed` voters stay online.
@@ -76,7 +83,7 @@ mod tests {
             (&[7, 7, 7], 3),
             (&[9, 1, 1, 1, 1], 3),
         ] {
-            assert_eq!(votes_max(&machines(servers)), expected, "{servers:?}");
+            assert_eq!(votes_max(&machines(servers), false), expected, "{servers:?}");
         }
     }
 

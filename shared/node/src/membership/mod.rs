@@ -10,11 +10,13 @@ mod second_disk;
 pub(super) mod takeover;
 pub(super) mod transfer;
 
-use crate::wire::session::Profile;
-use base::ids::Kind;
+use crate::context::Env;
+use base::ids::{Kind, NodeId};
 
-/// Leader preference, lowest first: members with a disk, then servers before visible tabs before hidden tabs.
-fn leader_rank(profile: Option<&Profile>) -> (bool, bool, bool) {
-    profile
-        .map_or((true, true, false), |profile| (!profile.durable, profile.kind == Kind::Tab, profile.hidden))
+/// Leader preference, lowest first: members with a right clock, since keys expire by it; then those with a disk; then servers before
+/// visible tabs before hidden tabs.
+fn leader_rank(env: &Env, node: NodeId) -> (bool, (bool, bool, bool)) {
+    let profile = env.profile_of(node);
+    let kind = profile.map(|profile| (!profile.durable, profile.kind == Kind::Tab, profile.hidden));
+    (env.wrong_clocks.contains(&node), kind.unwrap_or((true, true, false)))
 }

@@ -8,11 +8,8 @@ use crate::contract::{Ready, RelayNotice};
 use crate::state_machine::Command;
 use base::time::{Duration, Time};
 
-/// The retry interval. A relay that has just started may still be waiting for an earlier cluster's members.
+/// The retry interval: the relays may be unable to decide for a moment.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(200);
-
-/// A relay that does not know of another cluster has answered by then.
-const WITHHELD_AFTER: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Default)]
 pub(crate) struct Reservation {
@@ -20,8 +17,6 @@ pub(crate) struct Reservation {
     /// A command waits for it.
     is_wanted: bool,
     asked_at: Option<Time>,
-    /// Since when a command has waited for it.
-    waiting_since: Option<Time>,
 }
 
 impl Reservation {
@@ -38,11 +33,6 @@ impl Reservation {
         self.is_reserved = true;
     }
 
-    /// The relay keeps the room for the members of another cluster.
-    pub fn is_withheld(&self, now: Time) -> bool {
-        !self.is_reserved && self.waiting_since.is_some_and(|since| now.since(since) >= WITHHELD_AFTER)
-    }
-
     /// Whether the leader may propose the command. If not, a reservation is requested and the sender must retry.
     pub fn admits(&mut self, command: &Command, config: &NodeConfig) -> bool {
         let admits = self.is_reserved || !command.stores() || config.broken(Mutation::StoresUnreserved);
@@ -54,7 +44,6 @@ impl Reservation {
         let is_due = self.asked_at.is_none_or(|at| now.since(at) >= ASK_AGAIN_AFTER);
         if std::mem::take(&mut self.is_wanted) && !self.is_reserved && is_due {
             self.asked_at = Some(now);
-            self.waiting_since.get_or_insert(now);
             ready.to_relay.push(RelayNotice::Reserve);
         }
     }

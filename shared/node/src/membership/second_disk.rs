@@ -55,7 +55,7 @@ impl SecondDisk {
         }
         self.chosen = chosen.or_else(|| {
             let learners = status.membership.learners.iter().copied().filter(is_fit);
-            let node = learners.min_by_key(|node| (leader_rank(env.profile_of(*node)), *node))?;
+            let node = learners.min_by_key(|node| (leader_rank(env, *node), *node))?;
             Some(SyncLearner { node, target: status.last.index, since: now })
         });
         self.chosen.map(|learner| learner.node)

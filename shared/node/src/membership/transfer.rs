@@ -232,5 +232,5 @@ fn best_other_voter(env: &Env) -> Option<NodeId> {
     voters
         .copied()
         .filter(|voter| env.is_online(*voter))
-        .min_by_key(|voter| (leader_rank(env.profile_of(*voter)), *voter))
+        .min_by_key(|voter| (leader_rank(env, *voter), *voter))
 }

@@ -5,29 +5,58 @@ use base::ids::NodeId;
 use base::time::Time;
 use std::collections::{BTreeMap, VecDeque};
 
-/// Samples kept per clock. Network delay makes a clock look slow, so the maximum is used.
-const READINGS: usize = 5;
+/// A delay makes a clock look slow, so the highest of this many readings is used.
+const READINGS_MAX: usize = 32;
+
+/// A clock that looks slow is judged only by this many readings.
+const READINGS_MIN: usize = 5;
+
+/// No message is this late: its connection would have timed out.
+const DELAY_MILLIS_MAX: i64 = 60_000;
 
 const SECOND_MILLIS: i64 = 1000;
 
-/// As the leader: how many milliseconds each member's clock was ahead of this node's.
+/// As the leader: how each member's clock compares with this node's.
 #[derive(Debug, Default)]
-pub(crate) struct Clocks(BTreeMap<NodeId, VecDeque<i64>>);
+pub(crate) struct Clocks(BTreeMap<NodeId, Readings>);
+
+#[derive(Debug, Default)]
+struct Readings {
+    /// When the member connected. It may have been restarted with another clock.
+    since: Option<Time>,
+    /// How many milliseconds its clock was ahead, the latest first.
+    ahead: VecDeque<i64>,
+}
+
+impl Readings {
+    /// `None` while delays could explain them.
+    fn best(&self) -> Option<i64> {
+        let best = *self.ahead.iter().max()?;
+        let may_be_delay = (-DELAY_MILLIS_MAX..=-SECOND_MILLIS).contains(&best);
+        (!may_be_delay || self.ahead.len() >= READINGS_MIN).then_some(best)
+    }
+}
 
 impl Clocks {
     /// Records the time that a member has just reported.
     pub fn read(&mut self, env: &Env, node: NodeId, time: Time) {
         let millis = |time: Time| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
+        let (ahead, since) = (millis(time) - millis(env.now), env.present_since.get(&node).copied());
         let readings = self.0.entry(node).or_default();
-        readings.truncate(READINGS - 1);
-        readings.push_front(millis(time) - millis(env.now));
+        let is_same_connection = std::mem::replace(&mut readings.since, since) == since;
+        readings
+            .ahead
+            .retain(|earlier| is_same_connection && earlier.saturating_sub(ahead) <= DELAY_MILLIS_MAX);
+        readings.ahead.truncate(READINGS_MAX - 1);
+        readings.ahead.push_front(ahead);
     }
 
-    /// The skew in seconds of each clock that differs from the majority by a second or more.
-    pub fn differing(&mut self, env: &Env) -> BTreeMap<NodeId, i64> {
+    /// The skew in seconds of each clock that can be judged: 0 unless it differs from the majority by a second or more.
+    pub fn skews(&mut self, env: &Env) -> BTreeMap<NodeId, i64> {
         self.0.retain(|node, _| env.peers.contains_key(node));
-        let others = self.0.iter().filter_map(|(node, readings)| Some((*node, *readings.iter().max()?)));
-        differing(&others.chain([(env.me, 0)]).collect::<Vec<_>>())
+        let others = self.0.iter().filter_map(|(node, readings)| Some((*node, readings.best()?)));
+        let clocks: Vec<(NodeId, i64)> = others.chain([(env.me, 0)]).collect();
+        clocks.iter().map(|(node, _)| (*node, 0)).chain(differing(&clocks)).collect()
     }
 }
 

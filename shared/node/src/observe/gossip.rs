@@ -8,9 +8,11 @@ use crate::consensus::Consensus;
 use crate::context::Env;
 use crate::contract::Ready;
 use crate::data::DataPlane;
+use crate::membership::leader::LeaderDuties;
 use crate::program::Level;
 use crate::wire::peer::{
     Gossip as Message, JobProgress, LostEntries, MachineStatus, MachineView, NodeStatus, PeerMessage,
+    Redundancy,
 };
 use base::ids::NodeId;
 use base::limits;
@@ -34,7 +36,7 @@ pub(crate) struct Gossip {
 #[derive(Clone, Debug, PartialEq)]
 enum Update {
     ToLeader(NodeId, NodeStatus),
-    ToAll(Vec<(NodeId, NodeStatus)>, Vec<(NodeId, MachineView)>),
+    ToAll(Vec<(NodeId, NodeStatus)>, Vec<(NodeId, MachineView)>, Redundancy),
 }
 
 impl Gossip {
@@ -71,12 +73,15 @@ impl Gossip {
             }
             Message::Machines(machines) if is_from_leader => {
                 self.machines = machines.into_iter().take(limits::ROOM_MEMBERS_MAX).collect();
+                self.note_wrong_clocks(env);
             }
+            Message::Redundancy(redundancy) if is_from_leader => env.redundancy = redundancy,
             // From a former leader.
             Message::Statuses(_)
             | Message::Progress(_)
             | Message::Machines(_)
             | Message::LostEntries(_)
+            | Message::Redundancy(_)
             | Message::Votes(_) => {}
             // The node answers these itself.
             Message::Ask(_) | Message::Answer(..) => {}
@@ -99,6 +104,7 @@ impl Gossip {
         env: &mut Env,
         consensus: &Consensus,
         data: &DataPlane,
+        duties: &LeaderDuties,
         ready: &mut Ready,
     ) -> bool {
         if self.due.is_some_and(|due| due > env.now) {
@@ -117,6 +123,13 @@ impl Gossip {
             peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();
         self.send_progress(env, data, ready);
         self.update_machines(env);
+        if env.leader == Some(env.me) {
+            // The last leader's count stands until this one has its own.
+            let copies = data.copies().or(env.redundancy.copies.as_ref()).cloned();
+            let status = consensus.raft.status();
+            let (behind, joined) = (duties.behind(env, &status), duties.joined(env, &status));
+            env.redundancy = Redundancy { behind, joined, copies };
+        }
         self.send_lost_entries(env, ready);
         // Members ignore the report until they have heard from the new leader.
         if consensus.status().ready
@@ -139,9 +152,10 @@ impl Gossip {
                     env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
                 }
             }
-            Update::ToAll(statuses, machines) => {
+            Update::ToAll(statuses, machines, redundancy) => {
                 broadcast(env, Message::Statuses(statuses.clone()), |_, _| true, ready);
                 broadcast(env, Message::Machines(machines.clone()), knows_machines, ready);
+                broadcast(env, Message::Redundancy(redundancy.clone()), knows_redundancy, ready);
             }
         }
         self.sent = Some((update, env.now));
@@ -153,24 +167,31 @@ impl Gossip {
         if leader == env.me {
             let statuses = self.statuses.iter().map(|(node, status)| (*node, *status)).collect();
             let machines = self.machines.iter().map(|(node, machine)| (*node, *machine)).collect();
-            return Some(Update::ToAll(statuses, machines));
+            return Some(Update::ToAll(statuses, machines, env.redundancy.clone()));
         }
         self.statuses.get(&env.me).map(|status| Update::ToLeader(leader, *status))
     }
 
     /// Updates the local free disk space and, on the leader, all clock skews.
-    fn update_machines(&mut self, env: &Env) {
+    fn update_machines(&mut self, env: &mut Env) {
         if env.leader == Some(env.me) {
-            let differing = self.clocks.differing(env);
+            let skews = self.clocks.skews(env);
             self.machines.retain(|node, _| *node == env.me || env.peers.contains_key(node));
             self.machines.entry(env.me).or_default();
             for (node, machine) in &mut self.machines {
-                machine.clock_ahead_seconds = differing.get(node).copied().unwrap_or_default();
+                // The last leader's finding stands until this one has enough readings.
+                machine.clock_ahead_seconds = skews.get(node).copied().unwrap_or(machine.clock_ahead_seconds);
             }
+            self.note_wrong_clocks(env);
         } else {
             self.clocks = Clocks::default();
         }
         self.machines.entry(env.me).or_default().disk_free = self.own_disk_free();
+    }
+
+    fn note_wrong_clocks(&self, env: &mut Env) {
+        let wrong = self.machines.iter().filter(|(_, machine)| machine.clock_ahead_seconds != 0);
+        env.wrong_clocks = wrong.map(|(node, _)| *node).collect();
     }
 
     fn own_disk_free(&self) -> Option<u64> {
@@ -239,6 +260,10 @@ pub(crate) fn note_full(env: &mut Env, node: NodeId, status: &NodeStatus) {
 
 fn knows_machines(env: &Env, node: NodeId) -> bool {
     env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::RETENTION))
+}
+
+fn knows_redundancy(env: &Env, node: NodeId) -> bool {
+    env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::REDUNDANCY))
 }
 
 fn broadcast(env: &mut Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {

@@ -5,9 +5,18 @@ use super::names::name_of;
 use crate::api::trouble::Trouble;
 use crate::api::{MemberView, Problem, ProblemCode, RoleView};
 use crate::context::Env;
+use crate::membership::machines::SHARING_MACHINES;
+use crate::safety::Safety;
+use crate::state_machine::MemberPolicy;
 use base::ids::{Kind, NodeId};
+use std::collections::BTreeSet;
 
-pub(crate) fn problems(env: &Env, trouble: Option<&Trouble>, members: &[MemberView]) -> Vec<Problem> {
+pub(crate) fn problems(
+    env: &Env,
+    trouble: Option<&Trouble>,
+    members: &[MemberView],
+    safety: &Safety,
+) -> Vec<Problem> {
     let trouble = trouble.map(|trouble| Problem {
         code: trouble.code().into(),
         member: None,
@@ -31,7 +40,40 @@ pub(crate) fn problems(env: &Env, trouble: Option<&Trouble>, members: &[MemberVi
             .into_iter()
             .flatten()
     });
-    trouble.into_iter().chain(warning).chain(offline).chain(servers).chain(others).collect()
+    // Only a leader counts copies and moves votes.
+    let risks = [copies_missing(safety), voters_excluded(env, members)].into_iter().flatten();
+    let risks = risks.filter(|_| env.leader.is_some());
+    trouble.into_iter().chain(warning).chain(offline).chain(risks).chain(servers).chain(others).collect()
+}
+
+fn copies_missing(safety: &Safety) -> Option<Problem> {
+    let message = match safety.blocks_lacking_copies() {
+        0 => return None,
+        1 => "One part of a text or result has too few copies.".to_owned(),
+        blocks => format!("{blocks} parts of texts or results have too few copies."),
+    };
+    let remedy = "The cluster copies them to the members that have space. Wait for that before you replace a disk: `wordraft safe-to wipe --wait`.";
+    Some(Problem { code: ProblemCode::CopiesMissing, member: None, message, remedy: Some(remedy.to_owned()) })
+}
+
+/// The servers could survive a failure, if a manager had not excluded one from voting.
+fn voters_excluded(env: &Env, members: &[MemberView]) -> Option<Problem> {
+    let servers: Vec<&MemberView> = members.iter().filter(|member| member.kind == Kind::Server).collect();
+    let excluded = servers.iter().find(|server| server.policy == Some(MemberPolicy::NonVoter))?;
+    let voters = &env.membership.voters;
+    let of_servers: BTreeSet<_> = servers.iter().map(|server| env.machine_of(server.node)).collect();
+    let of_voters: BTreeSet<_> = voters.iter().map(|voter| env.machine_of(*voter)).collect();
+    let what = if voters.len() == 1 && servers.len() >= env.config.autopilot.voters_floor {
+        "only one member votes"
+    } else if of_voters.len() < SHARING_MACHINES && of_servers.len() >= SHARING_MACHINES {
+        "one machine has most of the votes"
+    } else {
+        return None;
+    };
+    let message =
+        format!("{} is excluded from voting, so {what}: its failure would stop the cluster.", excluded.name);
+    let remedy = format!("Add a server, or use `wordraft members set {} auto`.", excluded.node);
+    problem(ProblemCode::VotersExcluded, excluded, message, remedy)
 }
 
 /// Offline servers that no longer vote. Their records are kept for an hour.

@@ -2,7 +2,7 @@
 
 use super::key_changes::KeyChanges;
 use super::names::{is_observer, kind_of, name_of};
-use super::view::quorum;
+use super::view;
 use crate::api::{Event, Happening, What};
 use crate::context::Env;
 use crate::contract::Ready;
@@ -130,7 +130,7 @@ impl Timeline {
     }
 
     fn check_quorum(&mut self, env: &Env, ready: &mut Ready) {
-        let quorum = quorum(env);
+        let quorum = view::votes(env);
         let lost = quorum.online < quorum.needed;
         if lost != self.quorum_lost {
             self.quorum_lost = lost;

@@ -12,6 +12,7 @@ use crate::context::Env;
 use crate::contract::Ready;
 use crate::membership::autopilot::majority;
 use crate::membership::machines::{self, Machine};
+use crate::safety::Safety;
 use crate::state_machine::PolicyRecord;
 use crate::wire::peer::{IncompleteText, MachineView, NodeStatus, Votes};
 use base::ids::{ClusterId, NodeId};
@@ -81,13 +82,14 @@ impl ViewPublisher {
 pub(crate) fn cluster_view(env: &Env, view_inputs: &ViewInputs<'_>) -> ClusterView {
     let trouble = diagnose(env, view_inputs);
     let members = members(env, view_inputs);
+    let safety = Safety::of(env, view_inputs.incomplete);
     ClusterView {
         node: env.me,
         cluster: view_inputs.cluster,
         term: env.term.get(),
         leader: env.leader.filter(|leader| env.is_online(*leader)),
-        quorum: quorum(env),
-        problems: problems(env, trouble.as_ref(), &members),
+        quorum: quorum(env, &safety),
+        problems: problems(env, trouble.as_ref(), &members, &safety),
         members,
         trouble: trouble.as_ref().map(Trouble::to_string),
         remedy: trouble.as_ref().map(Trouble::remedy),
@@ -122,8 +124,13 @@ fn incomplete(env: &Env, text: &IncompleteText) -> IncompleteView {
     }
 }
 
-/// The state of the quorum. During a membership change, that of the voter set with the smallest margin.
-pub(crate) fn quorum(env: &Env) -> QuorumView {
+pub(crate) fn quorum(env: &Env, safety: &Safety) -> QuorumView {
+    let (voters, machines) = safety.tolerance();
+    QuorumView { can_lose: voters as u32, machines_can_lose: machines as u32, ..votes(env) }
+}
+
+/// The state of the quorum without its tolerance. During a membership change, that of the voter set with the smallest margin.
+pub(super) fn votes(env: &Env) -> QuorumView {
     let of = |voters: &BTreeSet<NodeId>| {
         let online = voters.iter().filter(|voter| env.is_online(**voter)).count() as u32;
         let needed = if voters.is_empty() { 0 } else { majority(voters.len()) as u32 };
@@ -133,9 +140,9 @@ pub(crate) fn quorum(env: &Env) -> QuorumView {
             voters: voters.len() as u32,
             online,
             needed,
-            can_lose: online.saturating_sub(needed),
+            can_lose: 0,
             machines: machines.len() as u32,
-            machines_can_lose: machines::spare(&machines, needed as usize) as u32,
+            machines_can_lose: 0,
             healthy: env.leader.is_some() && needed > 0 && online >= needed,
         }
     };

@@ -78,7 +78,10 @@ fn no_vote(member: &MemberView, members: &[MemberView]) -> NoVote {
         |members: &[&MemberView]| machines::count(members.iter().map(|member| machine_of(member)));
     let able_servers: Vec<&MemberView> = able.iter().copied().filter(is_server).collect();
     let counts = on_machines(&able_servers);
-    let share = machines::votes_max(&counts);
+    let voters: Vec<&MemberView> = servers.iter().chain(&tabs).copied().collect();
+    let all_servers: Vec<&MemberView> = members.iter().copied().filter(is_server).collect();
+    let is_spread = machines::is_spread(&on_machines(&voters), &on_machines(&all_servers));
+    let share = machines::votes_max(&counts, is_spread);
     if is_server(&member)
         && on_machines(&servers).get(&machine_of(member)).is_some_and(|votes| *votes >= share)
     {

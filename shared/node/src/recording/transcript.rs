@@ -248,6 +248,7 @@ impl Transcriber {
                     Gossip::Ask(_) => "asks how this node sees the cluster",
                     Gossip::Answer(..) => "how it sees the cluster",
                     Gossip::Votes(_) => "who voted for it",
+                    Gossip::Redundancy(_) => "which logs and copies are complete",
                     Gossip::LostEntries(_) => "members that have lost log entries",
                 };
                 routine(Topic::Gossip, text)

@@ -58,6 +58,8 @@ impl Desk {
             full: Default::default(),
             unresponsive: Default::default(),
             lost_entries: Default::default(),
+            redundancy: Default::default(),
+            wrong_clocks: Default::default(),
             trouble: None,
             submissions: Vec::new(),
             forwarding: Forwarding::default(),

@@ -123,12 +123,31 @@ fn no_machine_has_a_majority_where_three_can_share_the_votes() {
         ("S+L1 S+v1 S+v1 S+l2 S+l3", "S+v S+l S+l S+v S+v"),
         ("S+L1 S+l1 S+l1 S+v2 S+v3", ""),
         ("S+L1 S+v1 S+v1 S+l2 S+l3 S+l4", "S+v S+v S+l S+v S+v S+v"),
-        // One of the three machines is lost for longer than a restart takes.
-        ("S+L1 S+l1 S+l1 S+v2 S-v3", "S+v S+v S+l S+v S-."),
         // Tabs are fewer than the servers that vote.
         ("S+L1 S+v1 S+v1 S+l2 S+l3 T+l T+l T+l", "S+v S+l S+l S+v S+v T+v T+v T+l"),
         ("S+L1 S+v1 S+l2 S+l2 S+l3 S+l3", "S+v S+v S+v S+v S+v S+l"),
     ]);
+}
+
+#[test]
+fn no_machine_takes_the_majority_while_another_is_offline() {
+    check(&[
+        ("S+L1 S+l1 S+l1 S+v2 S-v3", ""),
+        ("S+L1 S+v1 S+v2 S+v2 S-v3", ""),
+        // Tabs could be closed one by one, so it does not lose its vote to them either.
+        ("S+L1 S+l1 S+l1 S+v2 S-v3 T+l T+l T+l", "S+v S+l S+l S+v S-v T+v T+v T+l"),
+        ("S+L1 S+v1 S+l1 S+v2 S+v3 S-v4", "S+v S+l S+l S+v S+v S-."),
+        ("S+L1 S+v1 S+l1 S+v2 S-v3 S-v4", "S+v S+l S+l S+v S-v S-."),
+        // A new server takes its place, on the same machine or on another.
+        ("S+L1 S+l1 S+v2 S-v3 S+l3", "S+v S+l S+v S-. S+v"),
+        ("S+L1 S+l1 S+v2 S-v3 S+l4", "S+v S+l S+v S-. S+v"),
+        ("S+L1 S+l1 S+l1 S+v2 S!v3", "S+v S+l S+l S+v S!l"),
+        ("S+L1 S+l1 S+l1 S+v2 S!l3", ""),
+        ("S+L1 S+v1 S+v2 S+v2 S!v3", "S+v S+l S+v S+l S!l"),
+        // The third machine has never had a vote.
+        ("S+L1 S+v1 S+v1 S+l2 S5l3", ""),
+    ]);
+    assert_eq!(plan("S+L1 S+l1 S+v2 S-v3", &[3]), "S+v S+v S+v S-.", "an operator removes the machine");
 }
 
 #[test]
@@ -193,8 +212,11 @@ fn who_has_lost_a_part_of_its_log_does_not_vote() {
     check(&[
         ("S+L S+v S+v S!v S+v", "S+v S+v S+v S!l S+l"),
         ("S+L S+v S+v S!v S+v S+l", "S+v S+v S+v S!l S+v S+v"),
-        // Two voters would need each other.
-        ("S+L S!v S+v", "S+v S!l S+l"),
+        // The other two keep their votes, so that neither acknowledges anything alone.
+        ("S+L S!v S+v", "S+v S!l S+v"),
+        ("S+L S!l S+v", ""),
+        ("S+L S*l S+v", ""),
+        ("S+L S+l S+v", "S+v S+v S+v"),
         ("S+L S!l S+l", ""),
         // The other one cannot be asked, so nothing is decided without it.
         ("S+L S!v S-v", ""),

@@ -27,6 +27,7 @@ mod policies;
 mod ranges;
 mod requests;
 mod results;
+mod safety;
 mod second_disk;
 mod standstill;
 mod stories;

@@ -14,6 +14,7 @@ use base::time::Time;
 use bytes::Bytes;
 use serde::de::{Deserializer, Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -255,6 +256,30 @@ pub enum Gossip {
     LostEntries(Vec<(NodeId, LostEntries)>),
     /// From a new leader to all members, and again when more votes arrive.
     Votes(Votes),
+    /// From the leader, with `Statuses`, to the members that speak [`Level::REDUNDANCY`](crate::program::Level::REDUNDANCY).
+    Redundancy(Redundancy),
+}
+
+/// What only the leader knows of the [cluster's safety](crate::safety).
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Redundancy {
+    /// Voters that do not answer, or lack entries that were committed seconds ago.
+    pub behind: BTreeSet<NodeId>,
+    /// Servers that have caught up, and have their vote if they are to get one.
+    pub joined: BTreeSet<NodeId>,
+    /// `None` until a leader has counted them.
+    pub copies: Option<CopyCount>,
+}
+
+/// The copies of all texts and results.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CopyCount {
+    /// The voters at the time of the count. Any majority of them has every block, apart from those in `thin`.
+    pub voters: BTreeSet<NodeId>,
+    /// For each of the other blocks, the voters that have it.
+    pub thin: BTreeSet<BTreeSet<NodeId>>,
+    /// The number of blocks that need more copies.
+    pub lacking: u64,
 }
 
 /// How a leader was elected. It also voted for itself.

@@ -293,7 +293,7 @@ pub enum Refusal {
         "this node's data belongs to cluster {node}, the room to cluster {room}: use another room or another data directory"
     )]
     OtherCluster { node: ClusterId, room: ClusterId },
-    #[error("another node is creating the room: try again in a moment")]
+    #[error("the room is being founded, or its relay waits for other relays: try again in a moment")]
     Founding,
     #[error("the relay cannot save the room's owner: its disk may be full, see its log")]
     NotRecorded,

@@ -3,12 +3,13 @@
 use super::dial::{self, Socket};
 use super::{Introduction, LOG, LinkError, RelayAddress, TransportEvent, Uplink, Way, known};
 use crate::driver::handle::Connection;
+use crate::driver::idle;
 use base::backoff::Backoff;
 use base::ids::RoomName;
 use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
 use node::wire::identity::Identity;
-use node::wire::session::{Refusal, RelayFrame, Welcome};
+use node::wire::session::{Claim, Refusal, RelayFrame, Welcome};
 use relay::broker::hub::Hub;
 use relay::broker::{Admitted, Evidence};
 use relay::os::random_bytes;
@@ -44,6 +45,7 @@ impl Connector {
         let mut backoff = Backoff::new(Rng::new(random_bytes()));
         loop {
             let trouble = self.run_hosted(hub, room, &mut backoff).await.err()?;
+            self.withdraw_if_not_lost(&trouble);
             if let Some(refusal) = trouble.is_final(self.was_admitted) {
                 return Some(refusal);
             }
@@ -59,6 +61,7 @@ impl Connector {
         let mut last_refusal = None;
         loop {
             let trouble = self.run_remote(address, &mut relays).await.err()?;
+            self.withdraw_if_not_lost(&trouble);
             let failure = match trouble.is_final(self.was_admitted) {
                 // The other relays would take longer to say the same.
                 Some(refusal @ Refusal::InUse { .. }) => return Some(refusal),
@@ -78,6 +81,20 @@ impl Connector {
         }
     }
 
+    /// The cluster that `wordraft recover` has given up is alive. It keeps its room, whenever this node is started again.
+    fn withdraw_if_not_lost(&self, trouble: &LinkError) {
+        if !matches!(trouble, LinkError::Refused(Refusal::NotLost { .. })) {
+            return;
+        }
+        let claim = &mut self.link.introduction.lock().claim;
+        if let Claim::Successor { cluster, .. } = *claim {
+            *claim = Claim::Member(cluster);
+        }
+        if let Err(error) = idle::forget_succession(&self.folder) {
+            tracing::error!(target: LOG, %error, "cannot delete succession.json: do not start this node again with its folder");
+        }
+    }
+
     fn report_error(&self, trouble: &LinkError) {
         let now = Connection::Connecting { trouble: Some(trouble.to_string()) };
         let before = self.connection.borrow().clone();
@@ -86,6 +103,10 @@ impl Connector {
             match before {
                 Connection::Connected => {
                     tracing::warn!(target: LOG, %node, %trouble, "lost the relay, trying again")
+                }
+                // Every first start has this for a moment.
+                _ if *trouble == LinkError::Refused(Refusal::Founding) => {
+                    tracing::debug!(target: LOG, %node, %trouble, "not connected, trying again")
                 }
                 _ => tracing::info!(target: LOG, %node, %trouble, "not connected, trying again"),
             }

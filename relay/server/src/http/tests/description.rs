@@ -46,6 +46,7 @@ fn every_route_is_described() {
         token: None,
         chaos: None,
         hub: None,
+        mesh: None,
         entrance: entrance(),
         uploads: OpenUploads::open(PathBuf::new(), RoomName::default()),
     };

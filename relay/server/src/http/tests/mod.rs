@@ -49,6 +49,7 @@ impl Server {
             token,
             chaos: None,
             hub: None,
+            mesh: None,
             entrance: entrance(),
             uploads: OpenUploads::open(folder.path().join("uploads"), RoomName::default()),
         });

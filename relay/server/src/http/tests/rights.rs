@@ -85,7 +85,7 @@ async fn every_route_asks_for_what_it_says() {
              delete cluster/relays/{relay}, delete kv/{key}, get backup, get cluster/faults, get lab, post cluster/faults, post cluster/transfer, \
              post lab/faults, post lab/predictions, post lab/voters, put cluster/members/{node}/policy, put kv/{key}",
             "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz",
-            "view: get cluster, get cluster/events, get cluster/live, get cluster/members, get compare, get dispersion, \
+            "view: get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
              get documents, get documents/{document}, get frequencies, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
              get stop-words, get variety, get words",
         ]

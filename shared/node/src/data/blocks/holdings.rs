@@ -4,7 +4,7 @@ use super::backlog::{Backlog, PAGE_INTERVAL, Walk};
 use crate::context::Context;
 use crate::contract::{BlockName, Ticket};
 use crate::data::blocks::inventory::Inventory;
-use crate::state_machine::{JobState, State};
+use crate::state_machine::{BlockRef, JobState, State};
 use crate::steps;
 use crate::wire::peer::Manifest;
 use base::ids::{JobId, NodeId};
@@ -17,19 +17,20 @@ use std::collections::{BTreeMap, BTreeSet};
 const HOLDINGS_BYTES_MAX: usize = limits::JOB_TASKS_MAX / 8;
 
 /// The blocks of a text or a table, in order; empty if it does not exist. The state does not list partials.
-pub(crate) fn blocks_of(state: &State, manifest: Manifest) -> Vec<BlockName> {
+pub(crate) fn refs_of(state: &State, manifest: Manifest) -> &[BlockRef] {
     steps::step();
-    let content = |blocks: &[crate::state_machine::BlockRef]| blocks.iter().map(BlockName::of_ref).collect();
     match manifest {
-        Manifest::Document(id) => {
-            state.documents.get(&id).map(|document| content(&document.blocks)).unwrap_or_default()
-        }
+        Manifest::Document(id) => state.documents.get(&id).map_or(&[], |document| &document.blocks),
         Manifest::Table(id) => match state.jobs.get(&id).map(|job| &job.state) {
-            Some(JobState::Done(result)) => content(&result.table),
-            _ => Vec::new(),
+            Some(JobState::Done(result)) => &result.table,
+            _ => &[],
         },
-        Manifest::Partials(_) => Vec::new(),
+        Manifest::Partials(_) => &[],
     }
+}
+
+pub(crate) fn blocks_of(state: &State, manifest: Manifest) -> Vec<BlockName> {
+    refs_of(state, manifest).iter().map(BlockName::of_ref).collect()
 }
 
 pub(crate) fn manifests(state: &State) -> impl Iterator<Item = Manifest> {
@@ -53,6 +54,7 @@ pub(crate) struct HolderMap {
     held: BTreeMap<Manifest, BTreeMap<NodeId, Vec<u8>>>,
     /// Manifests that were not in the state when they were announced.
     ahead: BTreeSet<Manifest>,
+    version: u64,
 }
 
 impl HolderMap {
@@ -72,14 +74,23 @@ impl HolderMap {
 
     /// Replaces a node's bitmap for a manifest. Returns whether it changed.
     pub fn set(&mut self, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
-        if bits.iter().all(|byte| *byte == 0) || bits.len() > HOLDINGS_BYTES_MAX {
-            return self.held.get_mut(&manifest).and_then(|nodes| nodes.remove(&node)).is_some();
-        }
-        let before = self.held.entry(manifest).or_default().insert(node, bits.to_vec());
-        before.is_none_or(|before| before != bits)
+        let has_changed = if bits.iter().all(|byte| *byte == 0) || bits.len() > HOLDINGS_BYTES_MAX {
+            self.held.get_mut(&manifest).and_then(|nodes| nodes.remove(&node)).is_some()
+        } else {
+            let before = self.held.entry(manifest).or_default().insert(node, bits.to_vec());
+            before.is_none_or(|before| before != bits)
+        };
+        self.version += u64::from(has_changed && !matches!(manifest, Manifest::Partials(_)));
+        has_changed
+    }
+
+    /// Grows whenever the holders of a text or a table change.
+    pub fn version(&self) -> u64 {
+        self.version
     }
 
     pub fn add(&mut self, node: NodeId, manifest: Manifest, index: u32) {
+        self.version += 1;
         let bits = self.held.entry(manifest).or_default().entry(node).or_default();
         let byte = index as usize / 8;
         if byte < HOLDINGS_BYTES_MAX {
@@ -108,6 +119,7 @@ impl HolderMap {
     }
 
     pub fn forget(&mut self, manifest: Manifest) {
+        self.version += 1;
         self.held.remove(&manifest);
     }
 }

@@ -4,6 +4,7 @@
 
 pub(crate) mod backlog;
 mod capacity;
+pub(crate) mod census;
 mod fetching;
 mod gc;
 pub(crate) mod holdings;
@@ -11,6 +12,7 @@ mod inventory;
 mod operations;
 pub(crate) mod placement;
 pub(crate) mod repair;
+pub(crate) mod replication;
 mod scrub;
 mod serving;
 #[cfg(test)]

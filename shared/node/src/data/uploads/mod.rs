@@ -1,6 +1,7 @@
 //! Uploads. Each chunk is replicated to its holders before the manifest is committed, so a committed text is durable.
 
 mod chunk;
+mod finishing;
 mod refusals;
 #[cfg(test)]
 mod tests;
@@ -17,6 +18,7 @@ use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::limits;
 use base::time::Time;
 use chunk::{Chunk, LATE_HOLDER_TIME, Next, PUT_TIMEOUT};
+use finishing::Finishing;
 use std::collections::{BTreeMap, VecDeque};
 
 #[derive(Debug, Default)]
@@ -168,19 +170,34 @@ impl Uploads {
             return Err(refusals::chunk_lost(position));
         }
         upload.is_finished = true;
-        // A retry uses the same document id, so the state machine adds it only once.
-        let (id_of_text, name, retention) = (upload.document, upload.name.clone(), upload.retention);
+        if upload.waits_for_copies(context, id, &origin) {
+            self.wake = None;
+            return Ok(None);
+        }
+        self.command(context, upload_id, origin)
+            .into_iter()
+            .for_each(|command| context.submit(command, Some(id)));
+        self.forget_if_committed(context, upload_id);
+        Ok(None)
+    }
+
+    /// A retry uses the same document id, so the state machine adds the text only once.
+    fn command(&self, context: &Context<'_>, upload_id: UploadId, origin: Option<Origin>) -> Option<Command> {
+        let upload = self.uploads.get(&upload_id)?;
+        let (id, name, retention) = (upload.document, upload.name.clone(), upload.retention);
         let blocks = upload.stored.values().map(|stored| stored.block).collect();
-        let command = match origin.and_then(|origin| origin.at_level(context.state.programs.level())) {
-            Some(origin) => Command::AddText { id: id_of_text, name, blocks, retention, origin },
-            None => Command::AddDocument { id: id_of_text, name, blocks, retention },
-        };
-        context.submit(command, Some(id));
-        if context.state.documents.contains_key(&upload.document) {
-            // The document already exists, so no `DocumentAdded` will arrive to end this upload.
+        Some(match origin.and_then(|origin| origin.at_level(context.state.programs.level())) {
+            Some(origin) => Command::AddText { id, name, blocks, retention, origin },
+            None => Command::AddDocument { id, name, blocks, retention },
+        })
+    }
+
+    /// If the document exists already, no `DocumentAdded` will arrive to end this upload.
+    fn forget_if_committed(&mut self, context: &Context<'_>, upload_id: UploadId) {
+        let exists = |upload: &Upload| context.state.documents.contains_key(&upload.document);
+        if self.uploads.get(&upload_id).is_some_and(exists) {
             self.uploads.remove(&upload_id);
         }
-        Ok(None)
     }
 
     fn abort(&mut self, context: &mut Context<'_>, upload_id: UploadId) -> Answer {
@@ -193,6 +210,9 @@ impl Uploads {
 
     fn drop_upload(&mut self, context: &mut Context<'_>, upload_id: UploadId, error: &RequestError) {
         let Some(upload) = self.uploads.remove(&upload_id) else { return };
+        for request in upload.finishing.into_iter().flat_map(|finishing| finishing.waiting) {
+            context.reply(request, Err(error.clone()));
+        }
         for chunk in upload.under_way.into_values() {
             self.waiting_bytes -= chunk.bytes.len();
             for request in chunk.waiting {
@@ -269,7 +289,9 @@ impl Uploads {
         ticket: Ticket,
         result: Result<(), BlockRefusal>,
     ) {
-        let Some(Asked { chunk, at }) = self.asked.remove(&ticket) else { return };
+        let Some(Asked { chunk, at }) = self.asked.remove(&ticket) else {
+            return self.copy_answered(context, from, ticket, &result);
+        };
         if result.is_ok() && context.now.since(at) > PUT_TIMEOUT {
             self.slow.insert(from, context.now + LATE_HOLDER_TIME);
         }
@@ -319,6 +341,8 @@ impl Uploads {
             .filter(|(_, upload)| upload.document == document && (upload.is_finished || !upload.is_named));
         let over: Vec<(UploadId, bool)> = over.map(|(id, upload)| (*id, upload.is_finished)).collect();
         for (id, is_finished) in over {
+            // Another upload of this text was faster. The state machine compares the two.
+            self.end_finishing(context, id);
             self.drop_upload(context, id, &refusals::name_taken());
             if is_finished {
                 self.finished.push_back((id, document));
@@ -348,6 +372,7 @@ impl Uploads {
             return;
         }
         self.drop_stale(context);
+        self.advance_finishing(context);
         let mut open = Vec::new();
         for (id, upload) in &mut self.uploads {
             for (position, chunk) in &mut upload.under_way {
@@ -383,7 +408,8 @@ impl Uploads {
                 let given_up = chunk.since + limits::UPLOAD_CHUNK_WAIT_MAX;
                 chunk.deadline().map_or(given_up, |deadline| deadline.min(given_up))
             });
-            chunks.min().map_or(upload.gives_up_at(), |first| first.min(upload.gives_up_at()))
+            let copies = upload.finishing.as_ref().and_then(Finishing::deadline);
+            chunks.chain(copies).min().map_or(upload.gives_up_at(), |first| first.min(upload.gives_up_at()))
         };
         self.uploads.values().map(of_upload).min()
     }
@@ -407,8 +433,9 @@ struct Upload {
     document: DocumentId,
     /// The client chose the id, and may upload the same text concurrently.
     is_named: bool,
-    /// The manifest has been proposed.
+    /// The client has sent all chunks.
     is_finished: bool,
+    finishing: Option<Finishing>,
 }
 
 #[derive(Clone, Debug)]
@@ -420,8 +447,19 @@ struct Stored {
 impl Upload {
     fn new(name: String, retention: Retention, document: DocumentId, is_named: bool, now: Time) -> Upload {
         let (stored, under_way) = (BTreeMap::new(), BTreeMap::new());
-        let (opened_at, fed_at, is_finished) = (now, now, false);
-        Upload { name, retention, opened_at, fed_at, stored, under_way, document, is_named, is_finished }
+        let (opened_at, fed_at, is_finished, finishing) = (now, now, false, None);
+        Upload {
+            name,
+            retention,
+            opened_at,
+            fed_at,
+            stored,
+            under_way,
+            document,
+            is_named,
+            is_finished,
+            finishing,
+        }
     }
 
     fn at(&self, position: u32) -> Option<BlockRef> {

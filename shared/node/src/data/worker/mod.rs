@@ -2,19 +2,18 @@
 //!
 //! Reports go through the outbox even when this node is the leader.
 
-mod replication;
 #[cfg(test)]
 mod tests;
 
+use super::blocks::replication::Replication;
 use super::blocks::{Blocks, FetchError, User};
-use crate::compute::{Function, TaskOutput, receipt_bytes};
+use crate::compute::{Function, Reduced, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
 use crate::wire::peer::{Attempt, BlockRefusal, Manifest, TaskFailure, TaskMessage};
 use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::Time;
-use replication::Replication;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// After fetching a block of text, a worker announces all documents of the job, if there are at most this many.
@@ -48,7 +47,7 @@ enum Phase {
     Fetching(BTreeSet<BlockName>),
     Ready,
     Computing,
-    Replicating(Replication),
+    Replicating(Replication, Box<Reduced>),
 }
 
 impl Worker {
@@ -241,7 +240,8 @@ impl Worker {
             }
             Ok(TaskOutput::Reduced(reduced)) => {
                 let Some(job) = task.job() else { return };
-                task.phase = Phase::Replicating(Replication::new(context, job, reduced));
+                let blocks = reduced.table.iter().map(|block| (block.hash, vec![context.me]));
+                task.phase = Phase::Replicating(Replication::new(Manifest::Table(job), blocks), reduced);
                 self.replicate(context, id);
             }
             Err(ComputeError::InputMissing(name)) => {
@@ -348,11 +348,13 @@ impl Worker {
     }
 
     fn replicate(&mut self, context: &mut Context<'_>, id: u64) {
-        let Some(Task { phase: Phase::Replicating(replication), .. }) = self.tasks.get_mut(&id) else {
+        let Some(Task { phase: Phase::Replicating(replication, reduced), .. }) = self.tasks.get_mut(&id)
+        else {
             return;
         };
         replication.pump(context);
-        if let Some(output) = replication.take_output() {
+        if replication.is_done() {
+            let output = TaskOutput::Reduced(std::mem::take(reduced));
             self.finish(id, output);
         }
     }
@@ -376,7 +378,7 @@ impl Worker {
 
     fn replications(&mut self) -> impl Iterator<Item = (u64, &mut Replication)> {
         self.tasks.iter_mut().filter_map(|(id, task)| match &mut task.phase {
-            Phase::Replicating(replication) => Some((*id, replication)),
+            Phase::Replicating(replication, _) => Some((*id, replication)),
             _ => None,
         })
     }
@@ -392,7 +394,7 @@ impl Worker {
 
     pub fn deadline(&self) -> Option<Time> {
         let of_task = |task: &Task| match &task.phase {
-            Phase::Replicating(replication) => replication.deadline(),
+            Phase::Replicating(replication, _) => replication.deadline(),
             _ => None,
         };
         self.tasks.values().filter_map(of_task).min()

@@ -1,28 +1,34 @@
-//! Replicates a reduced table before it is reported, so that a committed result is already durable.
+//! Copies the blocks of a table or a text to enough members before its manifest is committed, so that it is durable from then on.
 
-use crate::compute::{Reduced, TaskOutput};
+use super::placement;
 use crate::context::Context;
 use crate::contract::Ticket;
-use crate::data::blocks::placement;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
-use base::ids::{JobId, NodeId};
+use base::ids::{Hash, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 #[derive(Debug)]
-pub(super) struct Replication {
-    job: JobId,
-    reduced: Box<Reduced>,
+pub(crate) struct Replication {
+    manifest: Manifest,
+    blocks: Vec<Block>,
     /// The indexes of blocks that need more copies.
     queue: VecDeque<usize>,
-    holders: Vec<Vec<NodeId>>,
     asked: BTreeMap<Ticket, Asked>,
     /// Members that failed to take a copy. The leader's repair may retry them later.
     unfit: BTreeSet<NodeId>,
     /// Under-replicated blocks with no available target, to be retried at `retry_at`.
     short: Vec<usize>,
     retry_at: Option<Time>,
+}
+
+#[derive(Debug)]
+struct Block {
+    hash: Hash,
+    sources: Vec<NodeId>,
+    /// The members that have confirmed a new copy.
+    copies: Vec<NodeId>,
 }
 
 /// After this time the target may be frozen, and another is chosen.
@@ -39,15 +45,14 @@ struct Asked {
 }
 
 impl Replication {
-    /// Requires the whole table in the local store.
-    pub fn new(context: &Context<'_>, job: JobId, reduced: Box<Reduced>) -> Replication {
-        let queue = (0..reduced.table.len()).collect();
-        let holders = vec![vec![context.me]; reduced.table.len()];
+    /// Each block comes with the members that hold it.
+    pub fn new(manifest: Manifest, blocks: impl IntoIterator<Item = (Hash, Vec<NodeId>)>) -> Replication {
+        let blocks: Vec<Block> =
+            blocks.into_iter().map(|(hash, sources)| Block { hash, sources, copies: Vec::new() }).collect();
         Replication {
-            job,
-            reduced,
-            queue,
-            holders,
+            manifest,
+            queue: (0..blocks.len()).collect(),
+            blocks,
             asked: BTreeMap::new(),
             unfit: BTreeSet::new(),
             short: Vec::new(),
@@ -56,18 +61,25 @@ impl Replication {
     }
 
     pub fn pump(&mut self, context: &mut Context<'_>) {
-        let ((all, copies), me) = (placement::keepers(context), context.me);
-        // The local block is always a source, but counts as a replica only if this node is a keeper.
-        let counts = |node: &NodeId| *node != me || all.iter().any(|place| place.node == *node);
+        let ((all, copies), me, manifest) = (placement::keepers(context), context.me, self.manifest);
+        // Any holder is a source, but counts as a replica only if it is a keeper.
+        let is_keeper = |node: &NodeId| all.iter().any(|place| place.node == *node);
         while self.asked.len() < limits::TABLE_COPIES_IN_FLIGHT_MAX
             && let Some(block) = self.queue.pop_front()
         {
-            let (hash, manifest) = (self.reduced.table[block].hash, Manifest::Table(self.job));
+            let Block { hash, ref sources, copies: ref made } = self.blocks[block];
             let under_way = self.asked.values().filter(|asked| asked.block == block).map(|asked| asked.node);
-            let holding: Vec<NodeId> =
-                self.holders[block].iter().copied().chain(under_way).filter(counts).collect();
+            let holding: Vec<NodeId> = sources
+                .iter()
+                .copied()
+                .filter(is_keeper)
+                .chain(made.iter().copied())
+                .chain(under_way)
+                .collect();
             let mut places = all.clone();
-            places.retain(|place| holding.contains(&place.node) || !self.unfit.contains(&place.node));
+            places.retain(|place| {
+                holding.contains(&place.node) || place.node != me && !self.unfit.contains(&place.node)
+            });
             let more = placement::choose(hash, &places, &holding, copies);
             let with =
                 places.iter().filter(|place| holding.contains(&place.node) || more.contains(&place.node));
@@ -78,7 +90,7 @@ impl Replication {
             for node in more {
                 let ticket = context.tickets.next();
                 self.asked.insert(ticket, Asked { block, node, until: context.now + COPY_TIMEOUT });
-                let copy = BlockMessage::Copy { ticket, hash, manifest, sources: vec![context.me] };
+                let copy = BlockMessage::Copy { ticket, hash, manifest, sources: sources.clone() };
                 context.control(node, &PeerMessage::Block(copy));
             }
         }
@@ -91,7 +103,7 @@ impl Replication {
         };
         self.asked.remove(&ticket);
         match result {
-            Ok(()) => self.holders[asked.block].push(from),
+            Ok(()) => self.blocks[asked.block].copies.push(from),
             Err(_) => self.leave_out(asked),
         }
         true
@@ -126,9 +138,13 @@ impl Replication {
         self.asked.values().map(|asked| asked.until).chain(self.retry_at).min()
     }
 
-    /// The result, once every block is sufficiently replicated.
-    pub fn take_output(&mut self) -> Option<TaskOutput> {
-        let done = self.queue.is_empty() && self.asked.is_empty() && self.short.is_empty();
-        done.then(|| TaskOutput::Reduced(std::mem::take(&mut self.reduced)))
+    /// Whether every block has enough copies.
+    pub fn is_done(&self) -> bool {
+        self.is_idle() && self.short.is_empty()
+    }
+
+    /// Whether every block has as many copies as can be made now.
+    pub fn is_idle(&self) -> bool {
+        self.queue.is_empty() && self.asked.is_empty()
     }
 }

@@ -1,0 +1,147 @@
+//! The leader counts the copies of all blocks, a page at a time, for the [judgement of safety](crate::safety).
+
+use super::backlog::{PAGE_INTERVAL, Walk};
+use super::holdings::{self, HolderMap};
+use super::placement::{self, Copies, Place};
+use crate::context::Context;
+use crate::wire::peer::{CopyCount, IncompleteText, Manifest};
+use base::ids::NodeId;
+use base::time::{Duration, Time};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Members announce their blocks to a new leader, and those of a new text, within this time.
+const ANNOUNCED_WITHIN: Duration = Duration::from_secs(1);
+
+/// The pause between two counts: this much, and [`PAUSE_PER_PAGE`] for each page, so that a large store does not keep its leader busy.
+const PAUSE: Duration = Duration::from_millis(200);
+const PAUSE_PER_PAGE: Duration = Duration::from_millis(40);
+
+#[derive(Debug, Default)]
+pub(crate) struct Census {
+    /// `None` before the first tick.
+    not_before: Option<Time>,
+    /// New manifests, and when their announcements will have arrived.
+    fresh: BTreeMap<Manifest, Time>,
+    /// What the latest count started from.
+    basis: Option<Basis>,
+    tally: Option<Tally>,
+    latest: Option<CopyCount>,
+}
+
+/// Everything that a count depends on.
+#[derive(Debug, PartialEq)]
+struct Basis {
+    voters: BTreeSet<NodeId>,
+    keepers: Vec<Place>,
+    copies: Copies,
+    holdings_version: u64,
+    incomplete: usize,
+    fresh: usize,
+}
+
+/// A count in progress.
+#[derive(Debug)]
+struct Tally {
+    walk: Walk,
+    pages: u32,
+    next_page_at: Time,
+    /// The number of blocks for each set of holders.
+    blocks: BTreeMap<Vec<NodeId>, u64>,
+    /// A new manifest has enough copies on the voters of its time, but would seem to lack them until they are announced.
+    skips_fresh: bool,
+}
+
+impl Census {
+    /// `None` until this leader has finished its first count.
+    pub fn latest(&self) -> Option<&CopyCount> {
+        self.latest.as_ref()
+    }
+
+    pub fn added(&mut self, manifest: Manifest, now: Time) {
+        self.fresh.insert(manifest, now + ANNOUNCED_WITHIN);
+    }
+
+    /// The gossip's timer is enough to start a count.
+    pub fn deadline(&self) -> Option<Time> {
+        self.tally.as_ref().map(|tally| tally.next_page_at)
+    }
+
+    pub fn tick(&mut self, context: &Context<'_>, map: &HolderMap, incomplete: &[IncompleteText]) {
+        if self.tally.is_none()
+            && *self.not_before.get_or_insert(context.now + ANNOUNCED_WITHIN) <= context.now
+        {
+            self.begin(context, map, incomplete);
+        }
+        let Some(tally) = self.tally.as_mut().filter(|tally| tally.next_page_at <= context.now) else {
+            return;
+        };
+        let (mut page, is_last) = tally.walk.page(context.state);
+        page.retain(|manifest| !(tally.skips_fresh && self.fresh.contains_key(manifest)));
+        page.into_iter().for_each(|manifest| tally.add(context, map, manifest, incomplete));
+        (tally.pages, tally.next_page_at) = (tally.pages + 1, context.now + PAGE_INTERVAL);
+        if let Some((tally, basis)) = self.tally.take_if(|_| is_last).zip(self.basis.as_ref()) {
+            self.not_before = Some(context.now + PAUSE + PAUSE_PER_PAGE * tally.pages);
+            self.latest = Some(basis.judge(tally.blocks));
+        }
+    }
+
+    /// Starts a count if its result could differ from the last.
+    fn begin(&mut self, context: &Context<'_>, map: &HolderMap, incomplete: &[IncompleteText]) {
+        self.not_before = Some(context.now + PAUSE);
+        self.fresh.retain(|_, until| *until > context.now);
+        let (keepers, copies) = placement::keepers(context);
+        let basis = Basis {
+            voters: context.membership.voters.clone(),
+            keepers,
+            copies,
+            holdings_version: map.version(),
+            incomplete: incomplete.len(),
+            fresh: self.fresh.len(),
+        };
+        if self.basis.as_ref() != Some(&basis) {
+            let skips_fresh = self.basis.as_ref().is_some_and(|last| last.voters == basis.voters);
+            let (walk, blocks) = Default::default();
+            self.tally = Some(Tally { walk, pages: 0, next_page_at: context.now, blocks, skips_fresh });
+            self.basis = Some(basis);
+        }
+    }
+}
+
+impl Tally {
+    fn add(
+        &mut self,
+        context: &Context<'_>,
+        map: &HolderMap,
+        manifest: Manifest,
+        incomplete: &[IncompleteText],
+    ) {
+        // No failure can make it worse for a block that is gone. Until that is confirmed, a text's holder may only be late.
+        let may_be_gone = || match manifest {
+            Manifest::Document(id) => incomplete.iter().any(|text| text.document == id),
+            Manifest::Table(_) | Manifest::Partials(_) => true,
+        };
+        for index in 0..holdings::refs_of(context.state, manifest).len() as u32 {
+            let holders: Vec<NodeId> = map.holders(manifest, index).collect();
+            if holders.iter().any(|holder| context.is_online(*holder)) || !may_be_gone() {
+                *self.blocks.entry(holders).or_default() += 1;
+            }
+        }
+    }
+}
+
+impl Basis {
+    fn judge(&self, blocks: BTreeMap<Vec<NodeId>, u64>) -> CopyCount {
+        let mut count = CopyCount { voters: self.voters.clone(), ..CopyCount::default() };
+        for (mut holders, blocks) in blocks {
+            let voters: BTreeSet<NodeId> =
+                holders.iter().copied().filter(|it| self.voters.contains(it)).collect();
+            let is_thin = voters.len() < self.copies.on_voters[0];
+            holders.retain(|holder| self.keepers.iter().any(|place| place.node == *holder));
+            if is_thin || !placement::is_enough(&self.keepers, &holders, self.copies) {
+                count.lacking += blocks;
+            }
+            count.thin.extend(is_thin.then_some(voters));
+        }
+        count
+    }
+}

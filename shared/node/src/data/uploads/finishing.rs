@@ -1,0 +1,96 @@
+//! The end of an upload during which the voters have changed. Its earlier chunks get copies on the new voters before the text is
+//! committed: the leader's count of copies does not see them, so the machines that hold them could be wiped. If no voter can
+//! take a copy, the text is committed anyway, and the leader reports and repairs that.
+
+use super::{Upload, Uploads};
+use crate::context::Context;
+use crate::contract::{RequestId, Ticket};
+use crate::data::blocks::replication::Replication;
+use crate::state_machine::Origin;
+use crate::wire::peer::{BlockRefusal, Manifest};
+use base::ids::{NodeId, UploadId};
+use base::time::Time;
+use std::collections::BTreeSet;
+
+#[derive(Debug)]
+pub(super) struct Finishing {
+    replication: Replication,
+    origin: Option<Origin>,
+    /// The requests to finish the upload.
+    pub waiting: Vec<RequestId>,
+}
+
+impl Finishing {
+    pub fn deadline(&self) -> Option<Time> {
+        self.replication.deadline()
+    }
+}
+
+impl Upload {
+    /// Orders the copies that are missing, if there are any. The request is then answered later.
+    pub(super) fn waits_for_copies(
+        &mut self,
+        context: &mut Context<'_>,
+        id: RequestId,
+        origin: &Option<Origin>,
+    ) -> bool {
+        if let Some(finishing) = &mut self.finishing {
+            finishing.waiting.push(id);
+            return true;
+        }
+        let is_thin = |holders: &[NodeId]| {
+            let lacks = |voters: &BTreeSet<NodeId>| {
+                holders.iter().filter(|holder| voters.contains(holder)).count() < voters.len().div_ceil(2)
+            };
+            lacks(&context.membership.voters) || lacks(&context.membership.outgoing)
+        };
+        let thin = self.stored.values().filter(|stored| is_thin(&stored.holders));
+        let blocks = thin.map(|stored| (stored.block.hash, stored.holders.clone()));
+        let mut replication = Replication::new(Manifest::Document(self.document), blocks);
+        replication.pump(context);
+        if !replication.is_idle() {
+            self.finishing = Some(Finishing { replication, origin: origin.clone(), waiting: vec![id] });
+        }
+        self.finishing.is_some()
+    }
+}
+
+impl Uploads {
+    /// Handles the answer to an order for a copy. Ignores unknown tickets.
+    pub(super) fn copy_answered(
+        &mut self,
+        context: &mut Context<'_>,
+        from: NodeId,
+        ticket: Ticket,
+        result: &Result<(), BlockRefusal>,
+    ) {
+        for upload in self.uploads.values_mut() {
+            if upload.finishing.as_mut().is_some_and(|it| it.replication.answered(from, ticket, result)) {
+                // An upload that makes progress is not idle.
+                upload.fed_at = if result.is_ok() { context.now } else { upload.fed_at };
+                return self.advance_finishing(context);
+            }
+        }
+    }
+
+    pub(super) fn advance_finishing(&mut self, context: &mut Context<'_>) {
+        let mut done = Vec::new();
+        for (id, upload) in &mut self.uploads {
+            let Some(Finishing { replication, .. }) = &mut upload.finishing else { continue };
+            replication.expire(context);
+            replication.pump(context);
+            done.extend(replication.is_idle().then_some(*id));
+            self.wake = None;
+        }
+        done.into_iter().for_each(|id| self.end_finishing(context, id));
+    }
+
+    /// Commits the text for the requests that wait.
+    pub(super) fn end_finishing(&mut self, context: &mut Context<'_>, upload: UploadId) {
+        let finishing = self.uploads.get_mut(&upload).and_then(|upload| upload.finishing.take());
+        let Some(Finishing { origin, waiting, .. }) = finishing else { return };
+        let Some(command) = self.command(context, upload, origin) else { return };
+        waiting.into_iter().for_each(|request| context.submit(command.clone(), Some(request)));
+        self.forget_if_committed(context, upload);
+    }
+}
