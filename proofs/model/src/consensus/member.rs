@@ -1,9 +1,9 @@
 //! The model's driver: a member with its clock and disk, and the effect of each action on it.
 
-use crate::action::Action;
-use crate::history::Rule;
-use crate::scenario::{ELECTION_TIMEOUT, Scenario, n};
-use crate::world::{Envelope, World};
+use super::action::Action;
+use super::history::Rule;
+use super::scenario::{ELECTION_TIMEOUT, Scenario, n};
+use super::world::{Envelope, World};
 use base::ids::NodeId;
 use base::rng::Rng;
 use base::time::Time;

@@ -1,6 +1,6 @@
 //! The transitions of the model.
 
-use crate::world::Envelope;
+use super::world::Envelope;
 use std::fmt;
 use std::sync::Arc;
 

@@ -1,9 +1,9 @@
 //! The global state of the model, its enabled actions and its invariants.
 
-use crate::action::Action;
-use crate::history::{History, Rule};
-use crate::member::Member;
-use crate::scenario::{Budget, Scenario, WRITES_MAX};
+use super::action::Action;
+use super::history::{History, Rule};
+use super::member::Member;
+use super::scenario::{Budget, Scenario, WRITES_MAX};
 use raft::{Entry, Message, Role};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};

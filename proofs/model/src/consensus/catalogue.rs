@@ -1,6 +1,6 @@
 //! The scenarios to explore. Each enables only a few kinds of event, to keep its state space small.
 
-use crate::scenario::{Budget, Scenario, disk};
+use super::scenario::{Budget, Scenario, disk};
 
 const NOTHING: Budget = Budget {
     commands: 0,

@@ -9,7 +9,7 @@ use raft::{
 };
 use std::sync::Arc;
 
-/// Much longer than all other delays; see "Time" in the crate documentation.
+/// Much longer than all other delays; see "Time" in the module documentation.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Maximum pending writes per member. Without a bound, duplicated messages would create unlimited write barriers.
