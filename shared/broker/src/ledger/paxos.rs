@@ -72,8 +72,9 @@ impl Ledger {
         for reported in peers.filter_map(|peer| peer.registers.get(name)) {
             let own = self.next.register(name);
             // A cluster on disk yields only to a decision that this relay has voted for. Otherwise an operator has to choose.
-            let has_voted =
-                own.accepted == reported.chosen || self.config.broken(Mutation::AdoptsAnySuccessor);
+            // The ballots may differ, since a proposal that has timed out is repeated.
+            let has_voted = own.accepted.owner == reported.chosen.owner
+                || self.config.broken(Mutation::AdoptsAnySuccessor);
             if own.chosen.rival(&reported.chosen).is_some() && !has_voted {
                 continue;
             }
