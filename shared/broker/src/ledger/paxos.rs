@@ -136,7 +136,9 @@ impl Ledger {
             next.rooms.retain(|name, own| {
                 let others = peers.values().map(|peer| &peer.registers);
                 let mut all = others.chain([&saved.rooms]).filter_map(|registers| registers.get(name));
-                !(is_free(own) && all.all(|register| register == own))
+                // A relay without the register has deleted it, unless its reports are so late that those of the last owner are yet to come.
+                let are_current = peers.values().all(|peer| peer.status.round >= own.promised.round);
+                !(is_free(own) && are_current && all.all(|register| register == own))
             });
         }
         self.promised_at.retain(|name, _| self.next.rooms.contains_key(name));
