@@ -63,9 +63,7 @@ impl Broker {
         let id = self.new_connection();
         let room = self.rooms.get(name).ok_or(Refusal::Founding)?;
         let owner = room.owner.ok_or(Refusal::Founding)?;
-        // A relay that has just been linked again may have learned that the room has gone to others.
-        let is_changing = owner.stage != Stage::Kept && self.ledger.has_unsaved_owner(name);
-        if let Some(refusal) = self.cut_off(owner).or(is_changing.then_some(Refusal::Founding)) {
+        if let Some(refusal) = self.cut_off(name, owner) {
             return Err(refusal);
         }
         let mut welcome = Welcome {

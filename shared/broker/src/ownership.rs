@@ -117,13 +117,16 @@ impl Broker {
         self.now < self.founds_from && !self.config.broken(Mutation::ServesUnsettled)
     }
 
-    /// The refusal for members of a cluster that is on no disk, if this relay has too few links to serve it. The other relays give such a
-    /// room away after some minutes, so this side has to stop first.
-    pub(crate) fn cut_off(&self, owner: Owner) -> Option<Refusal> {
+    /// The refusal for members of a cluster that is on no disk, if its room may belong to another. The other relays give such a room away
+    /// after some minutes without a link to this one, so this side has to stop first.
+    pub(crate) fn cut_off(&self, name: &RoomName, owner: Owner) -> Option<Refusal> {
         let (known, away) = (self.ledger.relays().count(), self.unheard().count());
+        let continues = |next: Owner| next.cluster == owner.cluster || next.former == Some(owner.cluster);
         match owner.stage {
             Stage::Kept => None,
             _ if self.config.broken(Mutation::ServesUnsettled) => None,
+            // The others have acted on their decision, however long this relay's disk takes to save it.
+            _ if !self.ledger.next_owner(name).is_some_and(continues) => Some(Refusal::Founding),
             Stage::Reserved => (away > known / 2).then_some(Refusal::Deserted),
             // It could not reserve the room, so it must not answer reads either.
             Stage::Founding { .. } | Stage::Unused => {
@@ -133,7 +136,7 @@ impl Broker {
     }
 
     pub(crate) fn close_if_cut_off(&mut self, name: &RoomName) {
-        let Some(refusal) = self.owner_of(name).and_then(|owner| self.cut_off(owner)) else { return };
+        let Some(refusal) = self.owner_of(name).and_then(|owner| self.cut_off(name, owner)) else { return };
         let here = self.rooms.get(name).into_iter().flat_map(Room::connections);
         for node in here.map(|(node, _)| node).collect::<Vec<NodeId>>() {
             self.remove(name, node, Some(refusal.clone()));

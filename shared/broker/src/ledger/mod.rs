@@ -96,6 +96,11 @@ impl Ledger {
         self.saved.register(name).chosen.owner
     }
 
+    /// The owner that takes effect with the next save.
+    pub fn next_owner(&self, name: &RoomName) -> Option<Owner> {
+        self.next.register(name).chosen.owner
+    }
+
     pub fn is_unused(&self, cluster: ClusterId) -> bool {
         self.saved.unused.contains(&cluster)
     }

@@ -59,11 +59,8 @@ impl Ledger {
     }
 
     pub fn is_deciding(&self, name: &RoomName) -> bool {
-        self.proposals.contains_key(name) || self.has_unsaved_owner(name)
-    }
-
-    pub fn has_unsaved_owner(&self, name: &RoomName) -> bool {
-        self.next.register(name).chosen != self.saved.register(name).chosen
+        self.proposals.contains_key(name)
+            || self.next.register(name).chosen != self.saved.register(name).chosen
     }
 
     /// The acceptor: takes over what the others have chosen, accepted and promised.
