@@ -206,7 +206,11 @@ impl Broker {
         voters: &BTreeSet<NodeId>,
     ) -> Result<(), Refusal> {
         if room.has_majority(voters) {
-            return Err(Refusal::NotLost { room: former });
+            // The node would withdraw for good, although its earlier request may yet give it the room.
+            let accepted = self.ledger.unsaved().accepted(name);
+            let is_open =
+                self.is_deciding(name) || accepted.is_some_and(|owner| owner.former == Some(former));
+            return Err(if is_open { Refusal::Founding } else { Refusal::NotLost { room: former } });
         }
         let sees_all = self.now.since(self.started) >= ARRIVAL_MAX && !self.ledger.misses_a_link();
         if sees_all && !self.ledger.is_disputed(name) { Ok(()) } else { Err(Refusal::Founding) }
