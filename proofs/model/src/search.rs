@@ -5,6 +5,11 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Instant;
 
+/// Whether `BOUNDS=large` asks for the scenarios that take long.
+pub fn has_large_bounds() -> bool {
+    std::env::var("BOUNDS").is_ok_and(|bounds| bounds == "large")
+}
+
 /// A model with small bounds.
 pub trait Search:
     Model<

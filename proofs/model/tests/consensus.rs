@@ -3,13 +3,13 @@
 //! `BOUNDS=large cargo test --release -p model -- --nocapture` explores more, for minutes or hours.
 
 use model::consensus::catalogue;
-use model::search::Search;
+use model::search::{Search, has_large_bounds};
 use raft::Mutation;
 
 #[test]
 fn no_order_of_events_breaks_a_rule() {
     let mut scenarios = catalogue::all();
-    if std::env::var("BOUNDS").is_ok_and(|bounds| bounds == "large") {
+    if has_large_bounds() {
         scenarios.extend(catalogue::large());
     }
     let states = scenarios.into_iter().map(|(name, mut scenario)| {

@@ -84,7 +84,7 @@ pub static SUITES: [Suite; 15] = [
     },
     Suite {
         name: "model",
-        inputs: &["proofs/model", "shared/raft"],
+        inputs: &["proofs/model", "shared/broker", "shared/raft"],
         minutes: 3,
         install: &[],
         steps: Steps::Other(model),
@@ -298,8 +298,8 @@ fn simulator(run: &mut Run) -> anyhow::Result<()> {
 }
 
 fn model(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
-    let tests = workspace.native(&["test", "--test", "consensus"]);
-    tally.tests("Model checker", "every order of events of small clusters", [tests]);
+    let tests = workspace.native(&["test", "--test", "consensus", "--test", "relays"]);
+    tally.tests("Model checker", "every order of events of small clusters and three relays", [tests]);
     Ok(())
 }
 
