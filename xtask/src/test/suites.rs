@@ -85,7 +85,7 @@ pub static SUITES: [Suite; 15] = [
     Suite {
         name: "model",
         inputs: &["proofs/model", "shared/broker", "shared/raft"],
-        minutes: 3,
+        minutes: 4,
         install: &[],
         steps: Steps::Other(model),
     },
