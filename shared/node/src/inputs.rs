@@ -361,6 +361,9 @@ impl Node {
         self.is_new |= self.env.machine.state().is_unused();
         if by != self.env.me && self.env.machine.state().is_unused() {
             self.env.machine = StateMachine::default();
+            // Their chunks have only as many copies as the empty cluster needed, which may be one.
+            self.data.drop_uploads(&mut self.env.context(ready));
+            self.proposals.give_up_texts(self.env.now);
             self.env.profile.level = Level::FIRST;
             ready.to_relay.push(RelayNotice::Profile(self.env.profile.clone()));
         } else {

@@ -292,6 +292,10 @@ impl DataPlane {
         }
     }
 
+    pub fn drop_uploads(&mut self, context: &mut Context<'_>) {
+        self.uploads.drop_all(context);
+    }
+
     /// The whole replicated state was replaced by a snapshot.
     pub fn restored(&mut self, context: &mut Context<'_>) {
         self.blocks.restored(context);

@@ -126,6 +126,20 @@ impl Proposals {
         }
     }
 
+    /// Lets the commands that add texts time out now.
+    pub fn give_up_texts(&mut self, now: Time) {
+        for (ticket, operation) in &mut self.open {
+            if let OperationKind::Write {
+                command: Command::AddDocument { .. } | Command::AddText { .. },
+                ..
+            } = operation.kind
+            {
+                operation.expires_at = now;
+                reschedule(&mut self.due, *ticket, operation, now);
+            }
+        }
+    }
+
     /// Resends pending operations to the new leader.
     pub fn leader_changed(&mut self, env: &Env) {
         let leads = env.leader == Some(env.me);

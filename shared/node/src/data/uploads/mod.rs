@@ -208,6 +208,12 @@ impl Uploads {
         Ok(Some(Reply::Done))
     }
 
+    pub fn drop_all(&mut self, context: &mut Context<'_>) {
+        for id in self.uploads.keys().copied().collect::<Vec<UploadId>>() {
+            self.drop_upload(context, id, &refusals::no_upload(id));
+        }
+    }
+
     fn drop_upload(&mut self, context: &mut Context<'_>, upload_id: UploadId, error: &RequestError) {
         let Some(upload) = self.uploads.remove(&upload_id) else { return };
         for request in upload.finishing.into_iter().flat_map(|finishing| finishing.waiting) {
