@@ -45,7 +45,7 @@ const fn simulated(
     Rule { name, bug, violates, scene: None, seed, cause: Some(cause) }
 }
 
-pub static RULES: [Rule; 29] = [
+pub static RULES: [Rule; 35] = [
     Rule {
         name: "vote-not-persisted",
         bug: "Vote before the vote is on disk",
@@ -324,5 +324,47 @@ pub static RULES: [Rule; 29] = [
         "liveness",
         21,
         "Several servers share the machine of one relay. If that machine failed, the rest could not elect a leader.",
+    ),
+    simulated(
+        "copies-ignored",
+        "Call it safe to wipe a machine while copies are missing",
+        "redundancy",
+        1,
+        "New members get their votes before their copies. The operator then empties the machine that has the last ones.",
+    ),
+    simulated(
+        "offline-machines-ignored",
+        "Spread the votes only over the machines that are online",
+        "redundancy",
+        25,
+        "One of three machines is away for a few seconds. Its vote goes to a second server on one of the others.",
+    ),
+    simulated(
+        "adopts-any-successor",
+        "Let a relay switch to any recovered cluster",
+        "room ownership",
+        1,
+        "The operator recovers a machine that is only cut off. When its links return, the others drop their working cluster.",
+    ),
+    simulated(
+        "links-unrecorded",
+        "Link a new relay before it has recorded its own cluster",
+        "linearizability",
+        5,
+        "The operator restores a backup on one machine. That is cut off just after linking, and the empty ones found a cluster.",
+    ),
+    simulated(
+        "serves-unsettled",
+        "Serve an empty cluster while its room may belong to another",
+        "linearizability",
+        3,
+        "The only relay is replaced, and one voter is late. Meanwhile the new relay's empty node answers reads.",
+    ),
+    simulated(
+        "own-link-founds",
+        "Let an empty relay that has reached only itself found a cluster",
+        "linearizability",
+        9,
+        "Every machine was given the first one's link. That machine loses its disk, and starts without reaching the others.",
     ),
 ];

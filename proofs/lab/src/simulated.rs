@@ -19,6 +19,8 @@ pub struct Settings {
     pub seed: Option<u64>,
     pub rule: Option<&'static Rule>,
     pub several_relays: bool,
+    /// Whether an operator maintains the cluster. A broken rule overrides this.
+    pub operator: bool,
 }
 
 impl Settings {
@@ -39,9 +41,11 @@ impl Settings {
             ["seed", seed] => self.seed = Some(number(seed, 0, SEED_MAX)?),
             ["break", name] => self.rule = Some(Rule::named(name)?),
             ["several", "relays"] => self.several_relays = true,
+            ["operator"] => self.operator = true,
             _ => {
                 return Err(
-                    "the simulator's settings are “seed 1”, “break RULE” and “several relays”".to_owned()
+                    "the simulator's settings are “seed 1”, “break RULE”, “several relays” and “operator”"
+                        .to_owned(),
                 );
             }
         }
@@ -50,7 +54,11 @@ impl Settings {
 
     /// A short name for the run.
     pub fn name(&self) -> String {
-        let relays = if self.several_relays { ", several relays" } else { "" };
+        let relays = match self {
+            Settings { operator: true, .. } => ", with an operator",
+            Settings { several_relays: true, .. } => ", several relays",
+            _ => "",
+        };
         format!(
             "Seed {}{relays}, {}",
             self.seed.unwrap_or_default(),
@@ -63,14 +71,15 @@ impl Settings {
             Some(MARK.to_owned()),
             self.seed.map(|seed| format!("seed.{seed}")),
             self.several_relays.then(|| "several.relays".to_owned()),
+            self.operator.then(|| "operator".to_owned()),
             self.rule.map(|rule| format!("break.{}", rule.name)),
         ];
         lines.into_iter().flatten().collect::<Vec<_>>().join("/")
     }
 
-    /// Whether the broken rule overrides [`Settings::several_relays`].
+    /// Whether the broken rule or the operator overrides [`Settings::several_relays`].
     pub fn needs_several_relays(&self) -> bool {
-        self.rule.is_some_and(|rule| rule.sabotage().needs_several_relays())
+        self.operator || self.rule.is_some_and(|rule| rule.sabotage().needs_several_relays())
     }
 }
 
@@ -98,12 +107,14 @@ pub struct Runner {
 
 impl Runner {
     pub fn new(settings: Settings) -> Runner {
+        let operator = settings.rule.map_or(settings.operator, |rule| rule.sabotage().needs_operator());
+        let settings = Settings { operator, ..settings };
         let (sabotage, several_relays) =
             (settings.rule.map(Rule::sabotage), settings.several_relays || settings.needs_several_relays());
         let seed = settings.seed.or(settings.rule.map(|rule| rule.seed)).unwrap_or(1);
         let last_seed =
             seed + sabotage.filter(|_| settings.seed.is_none()).map_or(0, |sabotage| sabotage.seeds_max);
-        let options = Options { seed, sabotage, several_relays, ..Options::default() };
+        let options = Options { seed, sabotage, several_relays, operator, ..Options::default() };
         Runner {
             settings: Settings { several_relays, ..settings },
             options,

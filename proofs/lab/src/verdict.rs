@@ -45,6 +45,10 @@ const VOTERS: Property = Property {
 };
 const ROOM: Property =
     Property { name: "room ownership", meaning: "Only one cluster may ever acknowledge writes in a room." };
+const REDUNDANCY: Property = Property {
+    name: "redundancy",
+    meaning: "A cluster on three machines must survive the loss of any one, with all of its texts.",
+};
 const CONNECTIONS: Property = Property {
     name: "connection order",
     meaning: "A member's latest connection must replace its earlier ones, or messages would go nowhere.",
@@ -65,7 +69,8 @@ impl Property {
             Workload(_) => CORRECTNESS,
             NoRecovery(_) | Livelock { .. } => LIVENESS,
             MemoryVotes { .. } => VOTERS,
-            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } => ROOM,
+            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } | RoomLost { .. } => ROOM,
+            TextLost { .. } | MachineMajority { .. } => REDUNDANCY,
             TwoSeats { .. } => CONNECTIONS,
             Forged { .. } => SENDERS,
         }
@@ -164,6 +169,15 @@ fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<
         }
         Violation::TwoClusters { .. } => {
             "A second cluster in the same room has acknowledged a request.".to_owned()
+        }
+        Violation::RoomLost { node } => {
+            format!(
+                "{node} is refused for good, because another cluster has taken the room from the one with the data."
+            )
+        }
+        Violation::TextLost { .. } => "The last copy of a part of a stored text has been deleted.".to_owned(),
+        Violation::MachineMajority { votes, voters } => {
+            format!("One machine now has {votes} of the {voters} votes, which were spread over three.")
         }
         Violation::Forged { from, to } => {
             format!("{to} has received a message in the name of {from}, which never sent it.")

@@ -41,6 +41,12 @@ pub enum Violation {
     Unrecorded { cluster: ClusterId },
     #[error("{cluster:?} is the second cluster in the room that has acknowledged something")]
     TwoClusters { cluster: ClusterId },
+    #[error("{node:?} is refused for good, although its cluster has the room's data")]
+    RoomLost { node: NodeId },
+    #[error("block {block:?} of an acknowledged text is on no disk any more")]
+    TextLost { block: Hash },
+    #[error("one machine has got {votes} of {voters} votes, although they were spread over three machines")]
+    MachineMajority { votes: usize, voters: usize },
     #[error("{to:?} got a frame in the name of {from:?}, which did not send it")]
     Forged { from: NodeId, to: NodeId },
     #[error("a relay keeps the earlier connection of {node:?}, although it knows of a later one")]

@@ -119,6 +119,16 @@ impl Fault {
             _ => Fault::Replace { node },
         }
     }
+
+    /// With an operator, nobody else adds or removes members, and no disk loses data unnoticed: no judgement could allow for that.
+    pub fn for_operator(self) -> Fault {
+        match self {
+            Fault::Join | Fault::Guests { .. } | Fault::Foreign | Fault::Replace { .. } => Fault::Heal,
+            Fault::Rot { .. } | Fault::OldLog { .. } => Fault::Heal,
+            Fault::Stop { nodes, down, .. } => Fault::Stop { nodes, returns: true, down },
+            fault => fault,
+        }
+    }
 }
 
 fn pick(nodes: &[NodeId], rng: &mut Rng) -> NodeId {

@@ -13,7 +13,9 @@ mod faulty;
 mod keys;
 mod memory;
 mod network;
+mod operator;
 pub mod pinned;
+mod procedures;
 mod relays;
 mod sabotage;
 mod stores;
@@ -23,6 +25,7 @@ mod upgrades;
 mod workload;
 mod world;
 
+pub use procedures::Procedure;
 pub use sabotage::Sabotage;
 pub use world::tracing::{Traced, TracedRun};
 pub use world::{Options, Recording, Verdict, run};

@@ -23,6 +23,9 @@ struct Arguments {
     /// Give each cluster two to five relays, which fail too
     #[arg(long)]
     several_relays: bool,
+    /// Let an operator replace, restore, recover, add, remove and restart machines meanwhile
+    #[arg(long, conflicts_with = "several_relays")]
+    operator: bool,
     /// How many at a time [default: as many as there are processors]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     jobs: Option<u16>,
@@ -60,19 +63,18 @@ fn main() -> ExitCode {
     })
 }
 
+fn mode(arguments: &Arguments) -> Options {
+    Options { several_relays: arguments.several_relays, operator: arguments.operator, ..Options::default() }
+}
+
 fn exit_code(success: bool) -> ExitCode {
     if success { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn one(seed: u64, sabotage: Option<Sabotage>, arguments: &Arguments) -> bool {
     let record = arguments.record.as_deref();
-    let verdict = run(Options {
-        seed,
-        sabotage,
-        several_relays: arguments.several_relays,
-        transcript: true,
-        record: record.is_some(),
-    });
+    let verdict =
+        run(Options { seed, sabotage, transcript: true, record: record.is_some(), ..mode(arguments) });
     println!("{}", last_lines(&verdict.transcript, arguments.last.unwrap_or(usize::MAX)));
     println!("{verdict}");
     for Recording { name, bytes } in &verdict.recordings {
@@ -113,7 +115,7 @@ fn all(arguments: &Arguments) -> bool {
         None if arguments.saved => {}
         None => seeds.extend(1..=100),
     }
-    let outcome = run_all(&seeds, arguments.several_relays, jobs(arguments));
+    let outcome = run_all(&seeds, mode(arguments), jobs(arguments));
     let failed = outcome.failed.len() as u64;
     println!("{} passed, {failed} failed", outcome.seeds - failed);
     failed == 0

@@ -27,8 +27,8 @@ struct Progress {
     told: Instant,
 }
 
-/// Runs all `seeds`, and says at once which of them failed.
-pub fn run_all(seeds: &[u64], several_relays: bool, jobs: usize) -> Outcome {
+/// Runs all `seeds` with the other options of `mode`, and says at once which of them failed.
+pub fn run_all(seeds: &[u64], mode: Options, jobs: usize) -> Outcome {
     let next = AtomicUsize::new(0);
     let now = Instant::now();
     let progress = Mutex::new(Progress { outcome: Outcome::default(), began: now, told: now });
@@ -36,7 +36,7 @@ pub fn run_all(seeds: &[u64], several_relays: bool, jobs: usize) -> Outcome {
         for _ in 0..jobs {
             scope.spawn(|| {
                 while let Some(&seed) = seeds.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let options = Options { seed, several_relays, ..Options::default() };
+                    let options = Options { seed, ..mode };
                     let verdict = run(options);
                     let mut progress = progress.lock().expect("the lock is not poisoned");
                     progress.add(options, &verdict, seeds.len());
@@ -60,7 +60,11 @@ impl Progress {
             outcome.failed.push(seed);
             let again = run(Options { transcript: true, ..options });
             println!("{}", last_lines(&again.transcript, LINES_SHOWN));
-            let flag = if options.several_relays { " --several-relays" } else { "" };
+            let flag = match options {
+                Options { operator: true, .. } => " --operator",
+                Options { several_relays: true, .. } => " --several-relays",
+                _ => "",
+            };
             println!("seed {seed}: {verdict}\n  cargo xtask sim --seed {seed}{flag}");
         }
         let interval = if std::io::stderr().is_terminal() { PROGRESS_SHOWN } else { PROGRESS_KEPT };

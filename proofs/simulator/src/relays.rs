@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
 /// As in a real relay without records.
-const FOUNDING_DELAY: Duration = Duration::from_millis(2500);
+pub const FOUNDING_DELAY: Duration = Duration::from_millis(2500);
 
 pub struct Relays {
     /// The index of a relay is its address.
@@ -32,6 +32,7 @@ pub struct Relays {
     pub recorded: BTreeMap<ClusterId, BTreeSet<usize>>,
     pub has_lost_a_disk: bool,
     pub outputs: Outputs,
+    mutation: Option<Mutation>,
     next_number: u64,
 }
 
@@ -42,6 +43,14 @@ pub struct Relay {
     /// Events for an earlier incarnation are dropped.
     pub boot: u64,
     pub is_saving: bool,
+    /// The operator has stopped its machine, or has yet to start it.
+    pub is_off: bool,
+}
+
+impl Relay {
+    fn new(config: Config) -> Relay {
+        Relay { config, disk: Records::default(), broker: None, boot: 0, is_saving: false, is_off: false }
+    }
 }
 
 /// What a member's driver knows about its connection.
@@ -135,7 +144,8 @@ impl Link<Message> for RelayLink {
 impl Relays {
     /// One relay, or two to five with `--join` as a ring, a star, a full list, or a full list on all but the first.
     pub fn of_seed(seed: u64, are_several: bool, mutation: Option<Mutation>) -> Relays {
-        let mut rng = Rng::from_u64(!seed);
+        let mut relays = Relays::none(seed, mutation);
+        let rng = &mut relays.rng;
         let count = if are_several { [2, 3, 3, 3, 3, 4, 5][rng.below(7) as usize] } else { 1 };
         let shape = if are_several { rng.below(4) } else { 1 };
         let all = (0..count).map(|index| {
@@ -146,7 +156,7 @@ impl Relays {
                 _ => (0..count).collect(),
             };
             let config = Config {
-                me: RelayId::random(&mut rng),
+                me: RelayId::random(rng),
                 join: join.iter().map(usize::to_string).collect(),
                 founding_delay: if are_several && rng.below(2) == 0 {
                     FOUNDING_DELAY
@@ -155,12 +165,18 @@ impl Relays {
                 },
                 mutation,
             };
-            Relay { config, disk: Records::default(), broker: None, boot: 0, is_saving: false }
+            Relay::new(config)
         });
+        (relays.all, relays.all_join) = (all.collect(), shape % 2 == 0);
+        relays
+    }
+
+    /// For an operator, who adds them.
+    pub fn none(seed: u64, mutation: Option<Mutation>) -> Relays {
         Relays {
-            all: all.collect(),
-            all_join: shape % 2 == 0,
-            rng,
+            all: Vec::new(),
+            all_join: false,
+            rng: Rng::from_u64(!seed),
             clients: BTreeMap::new(),
             ends: BTreeMap::new(),
             stalled: BTreeMap::new(),
@@ -169,8 +185,22 @@ impl Relays {
             recorded: BTreeMap::new(),
             has_lost_a_disk: false,
             outputs: Outputs::default(),
+            mutation,
             next_number: 0,
         }
+    }
+
+    /// Adds a relay that is off, and returns its index.
+    pub fn add(&mut self) -> usize {
+        let config = Config { mutation: self.mutation, ..Config::new(RelayId::random(&mut self.rng)) };
+        self.all.push(Relay { is_off: true, ..Relay::new(config) });
+        self.all.len() - 1
+    }
+
+    /// Deletes the folder of a relay that is not running.
+    pub fn empty(&mut self, index: usize) {
+        let relay = &mut self.all[index];
+        (relay.disk, relay.config.me) = (Records::default(), RelayId::random(&mut self.rng));
     }
 
     pub fn are_several(&self) -> bool {

@@ -47,6 +47,10 @@ enum Rule {
     Broker(broker::Mutation),
     /// The nodes of one relay have a majority of the votes.
     Machines,
+    /// The same, but only while another machine is offline.
+    OfflineMachines,
+    /// An operator is allowed to wipe the last copy of a text.
+    Judgement,
 }
 
 const ALL: &[Sabotage] = &[
@@ -79,6 +83,12 @@ const ALL: &[Sabotage] = &[
     broken("older-seat-wins", Rule::Broker(broker::Mutation::OlderSeatWins), 100),
     broken("links-speak-for-all", Rule::Broker(broker::Mutation::LinksSpeakForAll), 100),
     broken("votes-in-one-process", Rule::Machines, 200),
+    broken("copies-ignored", Rule::Judgement, 200),
+    broken("offline-machines-ignored", Rule::OfflineMachines, 200),
+    broken("adopts-any-successor", Rule::Broker(broker::Mutation::AdoptsAnySuccessor), 100),
+    broken("links-unrecorded", Rule::Broker(broker::Mutation::LinksUnrecorded), 300),
+    broken("serves-unsettled", Rule::Broker(broker::Mutation::ServesUnsettled), 100),
+    broken("own-link-founds", Rule::Broker(broker::Mutation::OwnLinkFounds), 200),
 ];
 
 const fn safety(name: &'static str, mutation: Mutation, seeds_max: u64) -> Sabotage {
@@ -111,6 +121,8 @@ impl Sabotage {
             Rule::Guests => config.mutation = Some(node::Mutation::GuestsVote),
             Rule::Copies => config.mutation = Some(node::Mutation::MemoryKeeps),
             Rule::Machines => config.mutation = Some(node::Mutation::VotesInOneProcess),
+            Rule::OfflineMachines => config.mutation = Some(node::Mutation::OfflineMachinesIgnored),
+            Rule::Judgement => config.mutation = Some(node::Mutation::CopiesIgnored),
             Rule::Verification | Rule::Storage(_) | Rule::Broker(_) => {}
         }
     }
@@ -131,6 +143,16 @@ impl Sabotage {
 
     pub fn needs_several_relays(self) -> bool {
         matches!(self.rule, Rule::Broker(_) | Rule::Machines)
+    }
+
+    pub fn needs_operator(self) -> bool {
+        use broker::Mutation::{AdoptsAnySuccessor, LinksUnrecorded, OwnLinkFounds, ServesUnsettled};
+        matches!(
+            self.rule,
+            Rule::Broker(AdoptsAnySuccessor | LinksUnrecorded | ServesUnsettled | OwnLinkFounds)
+                | Rule::OfflineMachines
+                | Rule::Judgement
+        )
     }
 
     pub fn verifies_reads(self) -> bool {
@@ -154,8 +176,18 @@ impl Sabotage {
                 broker::Mutation::ConfirmsUnrecorded => matches!(violation, Violation::Unrecorded { .. }),
                 broker::Mutation::OlderSeatWins => matches!(violation, Violation::TwoSeats { .. }),
                 broker::Mutation::LinksSpeakForAll => matches!(violation, Violation::Forged { .. }),
-                _ => false,
+                broker::Mutation::AdoptsAnySuccessor => {
+                    matches!(violation, Violation::RoomLost { .. })
+                }
+                // An empty cluster answers a read before it acknowledges a write.
+                broker::Mutation::LinksUnrecorded
+                | broker::Mutation::ServesUnsettled
+                | broker::Mutation::OwnLinkFounds => {
+                    matches!(violation, Violation::Keys(_) | Violation::NotLinearizable(_))
+                }
             },
+            Rule::OfflineMachines => matches!(violation, Violation::MachineMajority { .. }),
+            Rule::Judgement => matches!(violation, Violation::TextLost { .. }),
             Rule::Machines => matches!(violation, Violation::NoRecovery(missing) if missing == SHARED_VOTES),
             Rule::Levels => matches!(violation, Violation::Fatal { .. }),
             Rule::Storage(_) => matches!(violation, Violation::Lost { .. }),

@@ -204,6 +204,12 @@ impl Workload {
         self.sessions.retain(|_, session| session.node != node);
     }
 
+    /// Gives up the texts and jobs that the first state of a restored or recovered cluster lacks.
+    pub fn continue_from(&mut self, state: &State) {
+        self.texts.retain(|id, _| state.documents.contains_key(id));
+        self.jobs.retain(|id, _| state.jobs.contains_key(id));
+    }
+
     pub fn check_job(&mut self, id: JobId, state: &JobState) -> Result<(), Violation> {
         let Some(&document) = self.jobs.get(&id) else { return Ok(()) };
         match state {

@@ -4,6 +4,8 @@ use crate::faulty::FaultyMembers;
 use crate::keys::{Clients, Judgement, Turn};
 use crate::memory::MemoryTabs;
 use crate::network::{FrameId, Network};
+use crate::operator::Operator;
+use crate::procedures::Procedure;
 use crate::relays::Relays;
 use crate::sabotage::Sabotage;
 use crate::stores::Disks;
@@ -32,12 +34,16 @@ mod inject;
 mod lifecycle;
 pub(crate) mod mesh;
 mod old_log;
+mod operating;
 mod recovery;
 mod relaying;
+mod restoring;
 pub(crate) mod tracing;
 
 /// How long faults last.
 const TROUBLE: Duration = Duration::from_secs(20);
+/// The same with an operator, whose procedures take seconds each.
+const OPERATED_TROUBLE: Duration = Duration::from_secs(60);
 /// How long the cluster has to recover afterwards.
 const RECOVERY: Duration = Duration::from_secs(120);
 /// Tasks of a few chunks, so that a document is a handful of tasks.
@@ -53,6 +59,8 @@ pub struct Options {
     pub sabotage: Option<Sabotage>,
     /// Whether the cluster has several relays, which fail too.
     pub several_relays: bool,
+    /// Whether an operator maintains the cluster meanwhile, and chooses its relays.
+    pub operator: bool,
     pub transcript: bool,
     /// Whether to record each process's inputs.
     pub record: bool,
@@ -92,6 +100,8 @@ pub struct Verdict {
     /// Runs that ended by killing the leader's relay, and the longest time without a leader after that.
     pub failovers: u64,
     pub failover_max: Duration,
+    /// How often the operator has completed each procedure.
+    pub procedures: BTreeMap<Procedure, u64>,
     pub transcript: String,
     /// Each process's, for `wordraft replay`.
     pub recordings: Vec<Recording>,
@@ -114,6 +124,9 @@ impl Verdict {
         self.gaps += other.gaps;
         self.failovers += other.failovers;
         self.failover_max = self.failover_max.max(other.failover_max);
+        for (procedure, times) in &other.procedures {
+            *self.procedures.entry(*procedure).or_default() += times;
+        }
     }
 }
 
@@ -149,6 +162,9 @@ impl fmt::Display for Verdict {
                 self.failovers, self.failover_max
             )?;
         }
+        if !self.procedures.is_empty() {
+            write!(f, ", procedures of the operator {:?}", self.procedures)?;
+        }
         Ok(())
     }
 }
@@ -179,6 +195,7 @@ pub fn run(options: Options) -> Verdict {
         gaps: u64::from(!world.told_in_full),
         failovers: world.failover.iter().count() as u64,
         failover_max: world.failover.unwrap_or_default(),
+        procedures: world.operator.completed,
         transcript: world.transcript.take(),
         recordings,
     }
@@ -188,7 +205,8 @@ pub(crate) struct World {
     engine: Engine<Due>,
     network: Network,
     relays: Relays,
-    /// The cluster that has acknowledged stored data.
+    operator: Operator,
+    /// The cluster that has acknowledged stored data, or that the operator has put in its place.
     acknowledging: Option<ClusterId>,
     failover: Option<Duration>,
     workload: Workload,
@@ -262,6 +280,7 @@ pub(crate) enum Due {
     Client,
     Turn(Turn),
     Foreign,
+    Operator,
     GuestsLeave,
     /// The timeout of a graceful shutdown.
     Stop(RequestId),
@@ -300,8 +319,11 @@ impl World {
         if rots {
             config.scrub_period = rng.between(Duration::from_secs(2), Duration::from_secs(20));
         }
-        let faulty = FaultyMembers::of_seed(options.seed);
-        let upgrades = Upgrades::of_seed(options.seed, &mut config);
+        let has_operator = options.operator || options.sabotage.is_some_and(Sabotage::needs_operator);
+        // An operator's servers are all alike, as in seed 0: they count right, run this program, and have modelled stores.
+        let variety = if has_operator { 0 } else { options.seed };
+        let faulty = FaultyMembers::of_seed(variety);
+        let upgrades = Upgrades::of_seed(variety, &mut config);
         let keys = Clients::new(&mut rng);
         let clock_bounds = ClockBounds::draw(&mut rng);
         config.raft.lease_reads = rng.below(4) == 0;
@@ -310,14 +332,15 @@ impl World {
         let mut engine = Engine::new(rng, config);
         engine.record = options.record;
         engine.verifies_reads = options.sabotage.is_none_or(Sabotage::verifies_reads);
+        let mutation = options.sabotage.and_then(Sabotage::of_broker);
         World {
             engine,
             network: Network::new(),
-            relays: Relays::of_seed(
-                options.seed,
-                several_relays,
-                options.sabotage.and_then(Sabotage::of_broker),
-            ),
+            relays: match has_operator {
+                true => Relays::none(options.seed, mutation),
+                false => Relays::of_seed(options.seed, several_relays, mutation),
+            },
+            operator: Operator::of_seed(options.seed, has_operator),
             acknowledging: None,
             failover: None,
             workload: Workload::new(faulty.verify),
@@ -344,7 +367,7 @@ impl World {
             lost: None,
             disk_latency_max,
             rots,
-            disks: Disks::of_seed(options.seed, rots, options.sabotage.and_then(Sabotage::storage_rule)),
+            disks: Disks::of_seed(variety, rots, options.sabotage.and_then(Sabotage::storage_rule)),
         }
     }
 
@@ -354,7 +377,11 @@ impl World {
         Ok(())
     }
 
-    fn begin(&mut self) {
+    fn trouble(&self) -> Duration {
+        if self.operator.is_present() { OPERATED_TROUBLE } else { TROUBLE }
+    }
+
+    fn draw_members(&mut self) {
         let servers = 1 + self.engine.rng.below(4);
         let tabs = if servers < 2 { 2 + self.engine.rng.below(2) } else { self.engine.rng.below(3) };
         self.start_relays();
@@ -369,12 +396,19 @@ impl World {
             self.newcomer(Kind::Tab);
         }
         self.faulty.begin(self.engine.members.keys().copied());
+    }
+
+    fn begin(&mut self) {
+        match self.operator.setup {
+            Some(setup) => self.set_up_machines(setup),
+            None => self.draw_members(),
+        }
         // Faults begin during founding in some runs, and later in others.
         let first =
             self.engine.now + self.engine.rng.between(Duration::from_millis(100), Duration::from_secs(4));
         self.engine.plan(first, Due::Fault);
         self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Client);
-        self.engine.plan(self.engine.now + TROUBLE, Due::TroubleOver);
+        self.engine.plan(self.engine.now + self.trouble(), Due::TroubleOver);
         let turns = self.keys.begin(self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
     }
@@ -397,7 +431,7 @@ impl World {
                 self.failover = self.fail_over()?;
                 self.check_disks().and_then(|()| self.judge()).map(ControlFlow::Break)
             }
-            Some(missing) if self.engine.now > START + TROUBLE + RECOVERY => {
+            Some(missing) if self.engine.now > START + self.trouble() + RECOVERY => {
                 Err(Violation::NoRecovery(missing))
             }
             Some(_) => Ok(ControlFlow::Continue(())),

@@ -4,8 +4,14 @@ use simulator::{Options, run};
 
 #[test]
 fn the_same_seed_tells_the_same_story() {
-    for seed in 1..=2 {
-        let options = Options { seed, several_relays: seed % 2 == 0, transcript: true, ..Options::default() };
+    for seed in 1..=3 {
+        let options = Options {
+            seed,
+            several_relays: seed == 2,
+            operator: seed == 3,
+            transcript: true,
+            ..Options::default()
+        };
         let (one, other) = (run(options), run(options));
         assert!(one.transcript.contains("starts"));
         assert_eq!(one.transcript, other.transcript);

@@ -94,8 +94,9 @@ impl Player {
 
     /// The run with which the current one is compared.
     pub fn parent(&self) -> Option<&Branch> {
-        let world =
-            |branch: &Branch| branch.simulated().map(|it| (it.settings.seed, it.settings.several_relays));
+        let world = |branch: &Branch| {
+            branch.simulated().map(|it| (it.settings.seed, it.settings.several_relays, it.settings.operator))
+        };
         let parent =
             self.branches[..self.current].iter().find(|branch| branch.number == self.branch().parent);
         parent.filter(|parent| world(parent) == world(self.branch()))

@@ -1,7 +1,7 @@
 //! Simulated key-value clients and watchers.
 
 use super::history::{History, Judgement};
-use super::version_check::{VersionCheck, number};
+use super::version_check::{VersionCheck, entry, number};
 use super::{EXPIRING, KEYS, key};
 use crate::workload::Call;
 use base::ids::NodeId;
@@ -343,6 +343,24 @@ impl Clients {
             }
         }
         turns
+    }
+
+    /// Begins a new history with the first state of a restored or recovered cluster. No request is pending.
+    pub fn continue_from(&mut self, state: &State) -> Result<(), String> {
+        self.history = History::default();
+        self.all.iter_mut().for_each(|client| client.watched = state.keys.version());
+        for key in 0..KEYS {
+            if let Some((version, value)) = entry(state, key)? {
+                let written = Some((0, Answer::Written(version.get())));
+                self.note(key, key, START, Request::Put(value, Condition::Any), written);
+            }
+        }
+        self.versions.continue_from(state)
+    }
+
+    /// The latest version that any client has seen.
+    pub fn latest_version(&self) -> Version {
+        self.versions.latest()
     }
 
     /// Describes what the clients have not yet completed during recovery.

@@ -13,6 +13,8 @@ pub struct VersionCheck {
     versions: BTreeMap<u64, Version>,
     /// The key that each value was written to.
     called: BTreeMap<u64, usize>,
+    /// The number of versions that precede a restored or recovered state, and are not in it.
+    skipped: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -26,6 +28,22 @@ impl VersionCheck {
     /// Registers a put before it is sent.
     pub fn call(&mut self, value: u64, key: usize) {
         self.called.insert(value, key);
+    }
+
+    pub fn latest(&self) -> Version {
+        self.changes.keys().next_back().copied().unwrap_or_default()
+    }
+
+    /// Forgets all changes except those that this state holds.
+    pub fn continue_from(&mut self, state: &State) -> Result<(), String> {
+        (self.changes, self.versions) = Default::default();
+        for key in 0..KEYS {
+            if let Some((version, value)) = entry(state, key)? {
+                self.told(version, key, Some(value))?;
+            }
+        }
+        self.skipped = state.keys.version().get() - self.changes.len() as u64;
+        Ok(())
     }
 
     pub fn value_at(&self, version: Version) -> Option<u64> {
@@ -73,7 +91,7 @@ impl VersionCheck {
     /// Whether the state matches the observed changes. `None` if some changes were not observed.
     pub fn agrees(&self, state: &State) -> Option<Result<(), String>> {
         let last = state.keys.version();
-        if self.changes.len() as u64 != last.get() {
+        if self.skipped + self.changes.len() as u64 != last.get() {
             let beyond = self.changes.last_key_value().filter(|(version, _)| **version > last);
             return beyond.map(|(version, _)| Err(format!("version {version} was reported, but is missing")));
         }
@@ -82,19 +100,19 @@ impl VersionCheck {
             expected[change.key] = change.value.map(|value| (*version, value));
         }
         Some((0..KEYS).try_for_each(|number| {
-            // Expired keys remain until the leader deletes them.
-            let entry = state.keys.with_prefix("", None, base::time::Time::ZERO);
-            let mut entry = entry.filter(|(known, _)| **known == key(number));
-            let there = match entry.next() {
-                Some((_, entry)) => Some((entry.version, self::number(&entry.value)?)),
-                None => None,
-            };
+            let there = entry(state, number)?;
             if there == expected[number] {
                 return Ok(());
             }
             Err(format!("all changes leave key {number} at {:?}, and it is {there:?}", expected[number]))
         }))
     }
+}
+
+/// The version and value of a key. Expired keys remain until the leader deletes them.
+pub fn entry(state: &State, index: usize) -> Result<Option<(Version, u64)>, String> {
+    let entry = state.keys.get(&key(index), base::time::Time::ZERO);
+    entry.map(|entry| Ok((entry.version, number(&entry.value)?))).transpose()
 }
 
 pub fn number(value: &[u8]) -> Result<u64, String> {

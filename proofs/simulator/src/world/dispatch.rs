@@ -1,6 +1,6 @@
 //! Dispatches scheduled events.
 
-use super::{Due, World};
+use super::{Due, TROUBLE, World};
 use crate::keys::Turn;
 use crate::targeted_crash::RaftState;
 use crate::workload::Call;
@@ -51,6 +51,7 @@ impl World {
                 Ok(())
             }
             Due::Foreign => self.foreign_speaks(),
+            Due::Operator => self.operate(),
             Due::GuestsLeave => {
                 self.guests_leave();
                 Ok(())
@@ -69,6 +70,12 @@ impl World {
         let Some(member) = self.engine.members.get_mut(&node).filter(|member| !member.is_up()) else {
             return Ok(());
         };
+        // It starts with its relay.
+        if self.operator.is_present()
+            && member.host.is_some_and(|host| self.relays.all[host].broker.is_none())
+        {
+            return Ok(());
+        }
         let program = match self.troubled {
             true => self.upgrades.next_program(member.profile.program.clone()),
             false => Program::this(),
@@ -98,9 +105,10 @@ impl World {
         if !self.troubled {
             return Ok(());
         }
-        let next =
-            self.engine.now + self.engine.rng.between(Duration::from_millis(100), Duration::from_millis(900));
-        self.engine.plan(next, Due::Client);
+        let pause = self.engine.rng.between(Duration::from_millis(100), Duration::from_millis(900));
+        // Texts take most of the processor time, so a longer run gets no more of them.
+        let stretch = self.trouble().as_secs() / TROUBLE.as_secs();
+        self.engine.plan(self.engine.now + pause * stretch as u32, Due::Client);
         self.look_at_disks();
         let up = self.up();
         if up.is_empty() {
@@ -121,9 +129,10 @@ impl World {
     }
 
     /// The members that clients may contact: all running ones, including unconfirmed founders, which acknowledge
-    /// nothing.
-    fn up(&self) -> Vec<NodeId> {
-        self.engine.members.values().filter(|member| member.is_up()).map(|member| member.id).collect()
+    /// nothing. Only a cluster that the operator has recovered by mistake is left out.
+    pub(super) fn up(&self) -> Vec<NodeId> {
+        let is_rival = |member: &Member| member.host.is_some() && member.host == self.operator.rival;
+        self.engine.members.values().filter(|it| it.is_up() && !is_rival(it)).map(|it| it.id).collect()
     }
 
     pub(super) fn take_turns(&mut self, turns: impl IntoIterator<Item = Turn>) {

@@ -2,6 +2,7 @@
 
 use super::{Due, World, lifecycle};
 use crate::keys::Clients;
+use crate::operator::Operator;
 use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
 use base::time::Duration;
@@ -32,6 +33,7 @@ impl Scenario for World {
             | Due::Client
             | Due::Turn(_)
             | Due::Foreign
+            | Due::Operator
             | Due::GuestsLeave
             | Due::Stop(_)
             | Due::TroubleOver => None,
@@ -68,7 +70,9 @@ impl Scenario for World {
     }
 
     fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) -> Result<(), Violation> {
-        if lifecycle::is_stop_request(id) {
+        if Operator::has_sent(id) {
+            self.operator.answered(id, result);
+        } else if lifecycle::is_stop_request(id) {
             self.engine.plan(self.engine.now, Due::Stop(id));
         } else if Clients::is_ours(id) {
             let turn = self.keys.answer(self.engine.now, id, result, &mut self.engine.rng)?;
@@ -109,8 +113,8 @@ impl World {
         self.trace_output(node, &ready, message);
         self.transcript.does(node, &ready, &mut told);
         self.transcript.stands(self.engine.now, node, &seen, told);
-        let acknowledges =
-            ready.replies.iter().any(|(id, result)| result.is_ok() && !lifecycle::is_stop_request(*id));
+        let is_of_client = |id: RequestId| !Operator::has_sent(id) && !lifecycle::is_stop_request(id);
+        let acknowledges = ready.replies.iter().any(|(id, result)| result.is_ok() && is_of_client(*id));
         self.carry_out(node, ready, &seen)?;
         let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
         let Some(process) = &member.process else { return Ok(()) };
@@ -121,6 +125,9 @@ impl World {
             }
             if acknowledges && *self.acknowledging.get_or_insert(cluster) != cluster {
                 return Err(Violation::TwoClusters { cluster });
+            }
+            if self.acknowledging == Some(cluster) {
+                self.operator.check_votes(&seen.raft)?;
             }
         }
         let after = RaftState::of(&seen);

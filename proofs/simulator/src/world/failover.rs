@@ -26,6 +26,7 @@ impl World {
         };
         let voters = &raft.membership.voters;
         if voters.iter().filter(survives).count() <= voters.len() / 2
+            || !self.relays.are_several()
             || self.disk_latency_max > DISK_LATENCY_MAX
             || self.relays.stalled.values().any(|until| *until > self.engine.now)
             // A lease has to run out first.

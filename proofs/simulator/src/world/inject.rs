@@ -43,11 +43,16 @@ impl World {
         }
         let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
         let fault = Fault::draw(&nodes, &mut self.engine.rng);
+        let fault = if self.operator.is_present() { fault.for_operator() } else { fault };
         // Other faults would disrupt a series of targeted crashes.
         let pause_max = if matches!(fault, Fault::TargetedCrash(_)) { 6_000 } else { 1_500 };
         let next = self.engine.now
-            + self.engine.rng.between(Duration::from_millis(20), Duration::from_millis(pause_max));
+            + self.engine.rng.between(Duration::from_millis(20), Duration::from_millis(pause_max))
+                * self.operator.calm;
         self.engine.plan(next, Due::Fault);
+        if self.engine.now < self.operator.spared_until {
+            return;
+        }
         self.faults += 1;
         self.transcript.line(self.engine.now, || format!("-- {fault:?}"));
         self.close_tabs();
@@ -180,7 +185,10 @@ impl World {
         });
         let Some(kind) = self.engine.members.get(&node).map(|member| member.profile.kind) else { return };
         self.remove(node);
-        self.newcomer(kind);
+        match self.operator.hosts.get(&node) {
+            Some(&machine) => self.add_server(machine),
+            None => self.newcomer(kind),
+        }
     }
 
     /// A disk is lost, and its member with it.

@@ -18,7 +18,7 @@ impl World {
         self.join_after(soon, kind, Eligibility::AtOnce);
     }
 
-    pub(super) fn join_after(&mut self, delay: Duration, kind: Kind, eligibility: Eligibility) {
+    pub(super) fn join_after(&mut self, delay: Duration, kind: Kind, eligibility: Eligibility) -> NodeId {
         let id = NodeId::random(&mut self.engine.rng);
         let domain = self.engine.rng.next_u64();
         let clock = self.clock_bounds.clock(&mut self.engine.rng);
@@ -39,6 +39,7 @@ impl World {
         let disk = if durable { self.disks.disk_of(kind) } else { Disk::default() };
         self.engine.members.insert(id, Member::new(id, profile, clock, disk));
         self.engine.plan(self.engine.now + delay, Due::Start { node: id });
+        id
     }
 
     /// With several relays, each runs one of the first servers, and the first relay sometimes two more.
@@ -50,7 +51,7 @@ impl World {
         (0..extra).for_each(|_| self.newcomer(Kind::Server));
         let hosts = std::iter::repeat_n(0, extra).chain(0..self.relays.all.len());
         for (member, relay) in self.engine.members.values_mut().zip(hosts) {
-            (member.host, member.profile.domain) = (Some(relay), relay as u64 + 1);
+            host(member, relay);
         }
     }
 
@@ -149,6 +150,11 @@ impl World {
     }
 }
 
+/// Puts a server on the machine of a relay.
+pub(super) fn host(member: &mut Member, relay: usize) {
+    (member.host, member.profile.domain) = (Some(relay), relay as u64 + 1);
+}
+
 /// The time allowed for a graceful shutdown, as on servers.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -181,6 +187,10 @@ impl World {
             self.call(Call { node, input: Input::request(id, Request::Leave { returns }) });
             self.engine.plan(self.engine.now + LEAVE_TIMEOUT, Due::Stop(id));
         }
+    }
+
+    pub(super) fn is_stopping(&self, node: NodeId) -> bool {
+        self.stopping.values().any(|stop| stop.node == node)
     }
 
     pub(super) fn stop(&mut self, id: RequestId) {

@@ -2,7 +2,7 @@
 
 use super::{Due, World};
 use crate::relays::{End, Output, RelayLink, Seated};
-use base::ids::{NodeId, RelayId, RoomName};
+use base::ids::{NodeId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
 use broker::{Broker, Message, Records, TICK};
@@ -58,6 +58,11 @@ enum RelayFault {
         relay: usize,
         down: Duration,
     },
+    /// Its links stand still, while its nodes and their clients continue.
+    CutOff {
+        relay: usize,
+        time: Duration,
+    },
     /// Its links stand still, and so do its nodes.
     Hang {
         relay: usize,
@@ -105,6 +110,7 @@ impl World {
         match event {
             RelayEvent::Tick => self.tick(),
             RelayEvent::Fault => self.relay_fault(),
+            RelayEvent::Start { relay } if self.operator.is_present() => return self.start_machine(relay),
             RelayEvent::Start { relay } => self.start_relay(relay),
             RelayEvent::Saved { relay, boot, records } if self.relays.all[relay].boot == boot => {
                 return self.saved(relay, records);
@@ -120,7 +126,7 @@ impl World {
         Ok(())
     }
 
-    fn start_relay(&mut self, index: usize) {
+    pub(super) fn start_relay(&mut self, index: usize) {
         let relay = &mut self.relays.all[index];
         if relay.broker.is_none() {
             let mut broker = Broker::new(relay.config.clone(), relay.disk.clone(), self.engine.now);
@@ -270,12 +276,13 @@ impl World {
         if !self.troubled {
             return;
         }
-        let next = self.draw_millis(100, 4000);
+        let next = self.draw_millis(100, 4000) * self.operator.calm;
         self.plan(next, RelayEvent::Fault);
         let (relay, other, time) = (self.relays.pick(), self.relays.pick(), self.draw_millis(5, 7000));
         let fault = match self.relays.rng.below(16) {
             0..4 => RelayFault::Die { relay, down: time / 2, is_silent: false },
             4..6 => RelayFault::Die { relay, down: time, is_silent: true },
+            6..8 if self.operator.is_present() => RelayFault::CutOff { relay, time },
             6..8 => RelayFault::Empty { relay, down: time / 2 },
             8..10 => RelayFault::Hang { relay, time },
             10..14 => {
@@ -292,10 +299,10 @@ impl World {
                 self.kill_relay(relay, down, false);
                 self.announce("lost disk", || format!("Relay {relay} loses its disk"));
                 self.relays.has_lost_a_disk = true;
-                self.relays.all[relay].disk = Records::default();
-                self.relays.all[relay].config.me = RelayId::random(&mut self.relays.rng);
+                self.relays.empty(relay);
             }
             RelayFault::Empty { .. } => {}
+            RelayFault::CutOff { relay, time } => self.cut_off(relay, time),
             RelayFault::Hang { relay, time } => {
                 self.announce("relay hangs", || format!("Relay {relay} hangs for {} ms", time.as_millis()));
                 self.isolate(relay, time);
@@ -314,7 +321,7 @@ impl World {
         }
     }
 
-    fn hosted_by(&self, relay: usize) -> Vec<NodeId> {
+    pub(super) fn hosted_by(&self, relay: usize) -> Vec<NodeId> {
         self.engine
             .members
             .values()
@@ -329,7 +336,8 @@ impl World {
             return;
         }
         (relay.boot, relay.is_saving) = (relay.boot + 1, false);
-        self.announce("relay down", || format!("The machine of relay {index} crashes"));
+        let verb = if relay.is_off { "is stopped" } else { "crashes" };
+        self.announce("relay down", || format!("The machine of relay {index} {verb}"));
         self.plan(down, RelayEvent::Start { relay: index });
         self.hosted_by(index).into_iter().for_each(|node| self.crash(node, down));
         // A restarted machine resets the old connections.
@@ -345,6 +353,13 @@ impl World {
         let seats = self.relays.clients.iter().filter_map(|(node, client)| Some((*node, client.seated?)));
         for (node, seated) in seats.filter(|(_, seated)| seated.relay == index).collect::<Vec<_>>() {
             self.plan(noticed, RelayEvent::Lost { node, seated });
+        }
+    }
+
+    pub(super) fn cut_off(&mut self, relay: usize, time: Duration) {
+        if self.relays.are_several() {
+            self.announce("relay cut", || format!("Relay {relay} is cut off for {} ms", time.as_millis()));
+            self.isolate(relay, time);
         }
     }
 
@@ -390,7 +405,7 @@ impl World {
         let has_all = |relay: &crate::relays::Relay| {
             relay.broker.as_ref().is_some_and(|broker| broker.members(&RoomName::default()) == connected)
         };
-        if let Some(relay) = self.relays.all.iter().position(|relay| !has_all(relay)) {
+        if let Some(relay) = self.relays.all.iter().position(|relay| !relay.is_off && !has_all(relay)) {
             return Some(format!("relay {relay} with the same members as the others"));
         }
         let mut votes: BTreeMap<u64, usize> = BTreeMap::new();

@@ -86,6 +86,9 @@ impl World {
 
     /// The first unmet condition of recovery, if any.
     pub(super) fn what_is_missing(&mut self) -> Result<Option<String>, Violation> {
+        if let Some(step) = self.operator.steps.front() {
+            return Ok(Some(format!("the end of the operator's step {step:?}")));
+        }
         let seen: Vec<_> = (self.engine.members.values())
             .filter_map(|member| Some((member.id, member.process.as_ref()?.node.inspect())))
             .collect();

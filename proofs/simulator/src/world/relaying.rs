@@ -28,6 +28,7 @@ impl World {
         match self.admit(node, claim, profile) {
             Ok(()) => self.run_relays(),
             Err(refusal) => {
+                refusal.iter().try_for_each(|refusal| self.check_refusal(node, refusal))?;
                 self.reconnect(node, refusal.as_ref());
                 Ok(())
             }
@@ -64,6 +65,18 @@ impl World {
         }
         self.network.connect(node);
         Ok(())
+    }
+
+    /// Checks that the cluster with the room's data is not turned away in favour of another.
+    fn check_refusal(&self, node: NodeId, refusal: &Refusal) -> Result<(), Violation> {
+        match refusal {
+            Refusal::OtherCluster { node: own, .. }
+                if self.operator.is_present() && self.acknowledging == Some(*own) =>
+            {
+                Err(Violation::RoomLost { node })
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Does what a member's driver or its operator does after a refusal or a lost connection.
@@ -147,6 +160,7 @@ impl World {
         let news = match frame {
             Err(refusal) => {
                 self.note(to, "refused", || format!("is disconnected by its relay: {refusal}"));
+                self.check_refusal(to, &refusal)?;
                 self.lose_connection(to, Some(&refusal));
                 return Ok(());
             }
