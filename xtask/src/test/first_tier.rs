@@ -55,7 +55,8 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         run.tally.tests("Released API", why, programs.matching(workspace, "servers", "released_api::"));
     }
     if changes.affect("proofs/simulator") {
-        run.tally.check("Simulator", "the saved seeds and 50 others", || simulate(workspace, "40", "10"));
+        run.tally
+            .check("Simulator", "the saved seeds and 55 others", || simulate(workspace, ["40", "10", "5"]));
     }
 
     let has_page = page.is_some_and(|page| run.tally.background("Page", page));
@@ -91,8 +92,12 @@ pub fn simulator(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()
     check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
 }
 
-/// Runs the saved seeds, and so many others with one relay and with several.
-pub fn simulate(workspace: &Workspace, one_relay: &str, several_relays: &str) -> anyhow::Result<()> {
+/// Runs the saved seeds, and so many others with one relay, with several, and with an operator.
+pub fn simulate(
+    workspace: &Workspace,
+    [one_relay, several_relays, operator]: [&str; 3],
+) -> anyhow::Result<()> {
     simulator(workspace, &["--saved", "--seeds", one_relay])?;
-    simulator(workspace, &["--several-relays", "--seeds", several_relays])
+    simulator(workspace, &["--several-relays", "--seeds", several_relays])?;
+    simulator(workspace, &["--operator", "--seeds", operator])
 }

@@ -288,8 +288,8 @@ fn compatibility(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
 fn simulator(run: &mut Run) -> anyhow::Result<()> {
     run.programs()?;
     let Run { workspace, tally, .. } = run;
-    tally.check("Simulator, 550 seeds", "every safety invariant is checked", || {
-        first_tier::simulate(workspace, "400", "150")
+    tally.check("Simulator, 650 seeds", "every safety invariant is checked", || {
+        first_tier::simulate(workspace, ["400", "150", "100"])
     });
     tally.check("Sabotage", "the simulator must detect each injected bug", || {
         first_tier::simulator(workspace, &["--sabotage", "all"])
