@@ -24,7 +24,7 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
     let step = Step::begin("Upgrades", "a rolling upgrade from the latest release, under load");
     command
-        .args(["--", "--include-ignored", "--nocapture", "upgrade::", "is_upgraded_to_three"])
+        .args(["--", "--include-ignored", "--nocapture", "upgrade::", "upgraded"])
         .env("RELEASED", released)
         .env("ROUNDS", rounds);
     check(command.envs(chromium.variables()))?;

@@ -22,6 +22,8 @@ pub fn token(secret: &str) -> String {
 
 pub struct Machine {
     pub address: SocketAddr,
+    /// The program that it runs from its next start on.
+    pub program: PathBuf,
     process: Option<Process>,
     host: Option<Host>,
     arguments: Vec<String>,
@@ -48,7 +50,15 @@ impl Machine {
     fn new(address: SocketAddr, host: Option<Host>) -> Machine {
         let folder = folder();
         let data = folder.path().to_owned();
-        Machine { address, process: None, host, arguments: Vec::new(), data, _folder: Some(folder) }
+        Machine {
+            address,
+            program: wordraft_binary(),
+            process: None,
+            host,
+            arguments: Vec::new(),
+            data,
+            _folder: Some(folder),
+        }
     }
 
     pub fn start(&mut self, arguments: &[&str]) {
@@ -89,7 +99,7 @@ impl Machine {
         let mut command = self
             .host
             .as_ref()
-            .map_or_else(|| Command::new(wordraft_binary()), |host| host.command(wordraft_binary()));
+            .map_or_else(|| Command::new(&self.program), |host| host.command(&self.program));
         let address = self.address.to_string();
         command.args(["relay", "--listen", &address, "--machine", &address, "--data"]).arg(&self.data);
         command.args(&self.arguments).env("NO_COLOR", "1");

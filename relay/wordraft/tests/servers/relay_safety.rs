@@ -2,12 +2,12 @@
 
 use crate::disturbance::number;
 use serde_json::Value;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use testkit::cluster::PATIENCE;
 use testkit::machine::{self, Machine, leader, start_all};
 use testkit::network::{is_inside, run_inside};
-use testkit::{Finished, Http, Network, Text, until, wordraft};
+use testkit::{Finished, Http, Network, Text, until, wordraft, wordraft_binary};
 
 fn path(path: &Path) -> &str {
     path.to_str().expect("a path of ASCII")
@@ -102,16 +102,51 @@ fn every_disk_is_replaced_in_turn_on_slow_links_under_writes_and_uploads() {
             is_done.store(true, Ordering::Relaxed);
         };
         let (_, keys, uploads) = tokio::join!(operator, write(&link, &is_done), upload(&link, &is_done));
-        assert!(!keys.is_empty() && !uploads.is_empty());
-        println!("{} keys and {} texts were acknowledged", keys.len(), texts.len() + uploads.len());
-        for (id, text) in texts.iter().chain(&uploads) {
-            assert_whole(&link, id, text).await;
-        }
-        let cluster = machines[0].cluster();
-        for key in keys {
-            assert_eq!(cluster.get(&key).await, key);
-        }
+        assert!(!uploads.is_empty());
+        texts.extend(uploads);
+        assert_kept(&machines[0], &keys, &texts).await;
     });
+}
+
+/// `cargo xtask upgrade-test` sets `RELEASED`, the program that they start with.
+#[tokio::test]
+#[ignore = "follows the manual with real processes: cargo xtask test operations"]
+async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
+    let mut machines = [(); 3].map(|()| Machine::local());
+    let (link, is_done) = (machine::link(&machines), AtomicBool::new(false));
+    for machine in &mut machines {
+        machine.program = std::env::var_os("RELEASED").map_or_else(wordraft_binary, PathBuf::from);
+        machine.join(&link);
+    }
+    leader(&machines).await;
+    let operator = async {
+        for at in 0..machines.len() {
+            machines[at].cluster().put("upgrading", &at.to_string()).await;
+            machines[at].process().stop().await;
+            machines[at].program = wordraft_binary();
+            machines[at].restart();
+            until_ready(&machines[at]).await;
+            machines[at].cluster().see("all voters", |view| view["quorum"]["online"] == 3).await;
+        }
+        machines[0].cluster().see_final_level().await;
+        replace(&mut machines[0], &link).await;
+        until_ready(&machines[0]).await;
+        is_done.store(true, Ordering::Relaxed);
+    };
+    let (_, keys, texts) = tokio::join!(operator, write(&link, &is_done), upload(&link, &is_done));
+    assert_kept(&machines[0], &keys, &texts).await;
+}
+
+async fn assert_kept(machine: &Machine, keys: &[String], texts: &[(String, Text)]) {
+    println!("{} keys and {} texts were acknowledged", keys.len(), texts.len());
+    assert!(!keys.is_empty() && !texts.is_empty());
+    for (id, text) in texts {
+        assert_whole(&machine.link(), id, text).await;
+    }
+    let cluster = machine.cluster();
+    for key in keys {
+        assert_eq!(cluster.get(key).await, *key);
+    }
 }
 
 /// Returns the keys that were acknowledged.
