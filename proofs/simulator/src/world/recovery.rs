@@ -31,7 +31,10 @@ impl World {
             match self.engine.members.get(&node).map(|member| (member.is_up(), speaks_all(member))) {
                 Some((true, false)) => self.update(node),
                 Some((true, true)) => {
-                    self.engine.plan(self.engine.now, Due::Connect { node, boot });
+                    // A connection that ends at this very moment must be reported as lost before the next one begins.
+                    if self.network.connection_of(node).is_none() {
+                        self.engine.plan(self.engine.now, Due::Connect { node, boot });
+                    }
                     self.engine.plan_input(self.engine.now + Duration::from_millis(1), node, Input::Deadline);
                 }
                 _ => self.engine.plan(self.engine.now, Due::Start { node }),
