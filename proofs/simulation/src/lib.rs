@@ -16,4 +16,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "7b7256e9827029187ac4f22a9719c598fd538cb23696259cbe6ab000b68fdb14";
+pub const CORE_DIGEST: &str = "43eebc5f04cdb32ed7c2bc92f7443dc5e4bdb17ba36dad02518e4349774e7149";

@@ -19,7 +19,8 @@ pub struct Safety {
     /// This node has the current voters and texts. A new one knows its leader long before that.
     is_current: bool,
     online: BTreeMap<NodeId, Machine>,
-    /// Each of these sets needs a majority: the current voters, and during a change also the former ones.
+    /// Each of these sets needs a majority: the current voters, the former ones during a change, and the next ones before it. The leader
+    /// could promote those just after they have stopped.
     voters: Vec<BTreeSet<NodeId>>,
     /// Voters that could not help to commit now.
     behind: BTreeSet<NodeId>,
@@ -118,13 +119,14 @@ impl Safety {
             Some(count) => Copies::Counted(count.clone()),
         };
         let voters = [&env.membership.voters, &env.membership.outgoing, &env.settled.voters];
+        let voters = voters.into_iter().chain(is_reported.then_some(&env.redundancy.next_voters));
         let online = env.peers.keys().copied().chain([env.me]);
         Safety {
             has_leader: env.leader.is_some(),
             is_current: env.membership.contains(env.me)
                 && (!is_reported || env.redundancy.joined.contains(&env.me)),
             online: online.map(|node| (node, env.machine_of(node))).collect(),
-            voters: voters.into_iter().filter(|voters| !voters.is_empty()).cloned().collect(),
+            voters: voters.filter(|voters| !voters.is_empty()).cloned().collect(),
             behind: if is_reported { env.redundancy.behind.clone() } else { BTreeSet::new() },
             copies,
             has_unavailable_texts: incomplete.iter().any(|text| text.missing > text.lost),

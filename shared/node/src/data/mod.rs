@@ -352,6 +352,9 @@ impl DataPlane {
             scheduler.tick(context, holders);
             repair.tick(context, &mut self.blocks, holders);
             retention.tick(context, holders);
+            if scheduler.has_ranges_on_former_voters(context) {
+                census.postpone(context.now);
+            }
             census.tick(context, holders, &self.incomplete);
             let found = losses.tick(context, holders);
             scheduler.fail_jobs_with_lost_input(context, holders, losses);

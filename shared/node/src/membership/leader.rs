@@ -124,12 +124,11 @@ impl LeaderDuties {
         status.membership.all_voters().into_iter().filter(is_behind).collect()
     }
 
-    /// The servers that have caught up, and that the autopilot will not give a vote by itself.
-    pub fn joined(&self, env: &Env, status: &Status) -> BTreeSet<NodeId> {
+    /// What the autopilot will decide once all learners have caught up, and offline voters have stayed away.
+    pub fn next_voters(&self, env: &Env, status: &Status) -> BTreeSet<NodeId> {
         if !status.is_settled() {
             return BTreeSet::new();
         }
-        // What it will decide once all learners have caught up, and offline voters have stayed away.
         let mut candidates = self.candidates.clone();
         for candidate in candidates.values_mut() {
             (candidate.caught_up_since, candidate.incomplete) = (Some(env.now), false);
@@ -143,7 +142,14 @@ impl LeaderDuties {
             unwanted: none,
             leaving: none,
         };
-        let next_voters = decide(&later, &env.config).map(|change| change.voters).unwrap_or_default();
+        decide(&later, &env.config).map(|change| change.voters).unwrap_or_default()
+    }
+
+    /// The servers that have caught up, and that the autopilot will not give a vote by itself.
+    pub fn joined(&self, env: &Env, status: &Status, next_voters: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        if !status.is_settled() {
+            return BTreeSet::new();
+        }
         let has_log = |node: NodeId| {
             let is_current = |peer: &PeerStatus| {
                 peer.state == PeerState::Replicate && peer.matched >= self.old_commit && peer.loss.is_none()

@@ -52,27 +52,26 @@ impl Clocks {
     }
 
     /// The skew in seconds of each clock that can be judged: 0 unless it differs from the majority by a second or more.
-    pub fn skews(&mut self, env: &Env) -> BTreeMap<NodeId, i64> {
+    pub fn skews(&mut self, env: &Env) -> Vec<(NodeId, i64)> {
         self.0.retain(|node, _| env.peers.contains_key(node));
         let others = self.0.iter().filter_map(|(node, readings)| Some((*node, readings.best()?)));
         let clocks: Vec<(NodeId, i64)> = others.chain([(env.me, 0)]).collect();
-        clocks.iter().map(|(node, _)| (*node, 0)).chain(differing(&clocks)).collect()
+        skews(&clocks)
     }
 }
 
 /// The reference is the time that most clocks agree on. Ties go to the last clock, the leader's.
-fn differing(clocks: &[(NodeId, i64)]) -> BTreeMap<NodeId, i64> {
+fn skews(clocks: &[(NodeId, i64)]) -> Vec<(NodeId, i64)> {
     let agreeing =
         |right: i64| clocks.iter().filter(|(_, ahead)| (ahead - right).abs() < SECOND_MILLIS).count();
     let Some(right) = clocks.iter().map(|(_, ahead)| *ahead).max_by_key(|ahead| agreeing(*ahead)) else {
-        return BTreeMap::new();
+        return Vec::new();
     };
-    let differences = clocks.iter().map(|(node, ahead)| (*node, ahead - right));
-    let differing = differences.filter(|(_, millis)| millis.abs() >= SECOND_MILLIS);
-    // To the nearest second.
-    differing
-        .map(|(node, millis)| (node, (millis + millis.signum() * SECOND_MILLIS / 2) / SECOND_MILLIS))
-        .collect()
+    let nearest_second = |millis: i64| match millis.abs() < SECOND_MILLIS {
+        true => 0,
+        false => (millis + millis.signum() * SECOND_MILLIS / 2) / SECOND_MILLIS,
+    };
+    clocks.iter().map(|(node, ahead)| (*node, nearest_second(ahead - right))).collect()
 }
 
 #[cfg(test)]
@@ -84,8 +83,9 @@ mod tests {
         let check = |clocks: &[i64], expected: &[(u8, i64)]| {
             let node = |number: u8| NodeId::from_bytes([number; 10]);
             let clocks: Vec<_> = (0..).zip(clocks).map(|(number, ahead)| (node(number), *ahead)).collect();
-            let expected = expected.iter().map(|(number, seconds)| (node(*number), *seconds)).collect();
-            assert_eq!(differing(&clocks), expected, "{clocks:?}");
+            let expected = expected.iter().map(|(number, seconds)| (node(*number), *seconds));
+            let differing = skews(&clocks).into_iter().filter(|(_, seconds)| *seconds != 0);
+            assert_eq!(Vec::from_iter(differing), Vec::from_iter(expected), "{clocks:?}");
         };
         check(&[0], &[]);
         check(&[999, -999, 0], &[]);

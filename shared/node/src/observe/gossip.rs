@@ -72,7 +72,8 @@ impl Gossip {
                 }
             }
             Message::Machines(machines) if is_from_leader => {
-                self.machines = machines.into_iter().take(limits::ROOM_MEMBERS_MAX).collect();
+                self.machines.clear();
+                self.machines.extend(machines.into_iter().take(limits::ROOM_MEMBERS_MAX));
                 self.note_wrong_clocks(env);
             }
             Message::Redundancy(redundancy) if is_from_leader => env.redundancy = redundancy,
@@ -127,8 +128,9 @@ impl Gossip {
             // The last leader's count stands until this one has its own.
             let copies = data.copies().or(env.redundancy.copies.as_ref()).cloned();
             let status = consensus.raft.status();
-            let (behind, joined) = (duties.behind(env, &status), duties.joined(env, &status));
-            env.redundancy = Redundancy { behind, joined, copies };
+            let (behind, next_voters) = (duties.behind(env, &status), duties.next_voters(env, &status));
+            let joined = duties.joined(env, &status, &next_voters);
+            env.redundancy = Redundancy { behind, next_voters, joined, copies };
         }
         self.send_lost_entries(env, ready);
         // Members ignore the report until they have heard from the new leader.
@@ -180,7 +182,9 @@ impl Gossip {
             self.machines.entry(env.me).or_default();
             for (node, machine) in &mut self.machines {
                 // The last leader's finding stands until this one has enough readings.
-                machine.clock_ahead_seconds = skews.get(node).copied().unwrap_or(machine.clock_ahead_seconds);
+                let skew = skews.iter().find(|(measured, _)| measured == node);
+                machine.clock_ahead_seconds =
+                    skew.map_or(machine.clock_ahead_seconds, |(_, seconds)| *seconds);
             }
             self.note_wrong_clocks(env);
         } else {

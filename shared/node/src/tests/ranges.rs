@@ -1,9 +1,12 @@
 //! Tables that are too large for one reducer.
 
 use super::stories::{assert_exact, result, submit, upload};
-use crate::state_machine::JobResult;
+use crate::api::Request;
+use crate::safety::{Outage, Risk};
+use crate::state_machine::{JobResult, MemberPolicy};
 use crate::testing::Cluster;
 use base::ids::{JobId, Kind, NodeId};
+use base::time::Duration;
 use words::Mode;
 
 /// Many distinct words, so that the table has split points.
@@ -36,6 +39,27 @@ fn count(cluster: &mut Cluster, at: NodeId, text: &[u8]) -> JobResult {
     let document = upload(cluster, at, text);
     let id = submit(cluster, at, &[document.id], Mode::Unicode);
     result(cluster, at, id)
+}
+
+#[test]
+fn no_machine_may_be_wiped_while_a_count_has_ranges_on_former_voters() {
+    let (mut cluster, nodes) = with_servers(1111, 4);
+    let (leader, follower) = (cluster.leader().expect("a leader"), cluster.follower());
+    let document = upload(&mut cluster, nodes[0], &text(0, 20_000));
+    cluster.run_for(Duration::from_secs(5));
+    let id = submit(&mut cluster, leader, &[document.id], Mode::Unicode);
+    wait_for_some_ranges(&mut cluster, id);
+    cluster.freeze(follower);
+    let exclusion = Request::SetPolicy { node: follower, policy: Some(MemberPolicy::NonVoter) };
+    cluster.ask(leader, exclusion).expect("set");
+    cluster.run_for(Duration::from_secs(2));
+    assert!(cluster.node(leader).data.ranges_done(id).is_some(), "the count has ended");
+    let risks =
+        |cluster: &Cluster| cluster.node(leader).safety().risks(Outage::Wipe, &[follower].into(), &[]);
+    assert_eq!(risks(&cluster), [Risk::CopiesUncounted]);
+    cluster.thaw(follower);
+    result(&mut cluster, leader, id);
+    cluster.wait("permission", |cluster| risks(cluster).is_empty());
 }
 
 #[test]

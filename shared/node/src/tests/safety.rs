@@ -56,6 +56,17 @@ fn a_new_server_approves_nothing_before_it_knows_the_cluster() {
 }
 
 #[test]
+fn learners_that_are_about_to_have_the_majority_may_not_stop_together() {
+    let (mut cluster, nodes) = Cluster::of_servers(1110, 1);
+    let learners = [(); 2].map(|()| cluster.start(Kind::Server));
+    cluster.run_for(cluster.config.autopilot.stable_after / 2);
+    assert!(cluster.is_settled(1, 3));
+    let of_both = cluster.node(nodes[0]).safety().risks(Outage::Stop, &learners.into(), &[]);
+    assert_eq!(of_both, [Risk::NoMajority { left: 1, needed: 2 }]);
+    assert_eq!(risks(&cluster, nodes[0], Outage::Stop, learners[0]), []);
+}
+
+#[test]
 fn copies_that_cannot_be_made_lower_the_tolerance() {
     let (mut cluster, nodes) = Cluster::of_servers(1102, 3);
     upload(&mut cluster, nodes[0], &text_of_words(2, 20_000));

@@ -265,6 +265,8 @@ pub enum Gossip {
 pub struct Redundancy {
     /// Voters that do not answer, or lack entries that were committed seconds ago.
     pub behind: BTreeSet<NodeId>,
+    /// The voters that the autopilot is about to choose. Empty if it plans no change.
+    pub next_voters: BTreeSet<NodeId>,
     /// Servers that have caught up, and have their vote if they are to get one.
     pub joined: BTreeSet<NodeId>,
     /// `None` until a leader has counted them.
@@ -277,7 +279,7 @@ pub struct CopyCount {
     /// The voters at the time of the count. Any majority of them has every block, apart from those in `thin`.
     pub voters: BTreeSet<NodeId>,
     /// For each of the other blocks, the voters that have it.
-    pub thin: BTreeSet<BTreeSet<NodeId>>,
+    pub thin: Vec<BTreeSet<NodeId>>,
     /// The number of blocks that need more copies.
     pub lacking: u64,
 }

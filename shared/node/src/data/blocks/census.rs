@@ -61,6 +61,11 @@ impl Census {
         self.fresh.insert(manifest, now + ANNOUNCED_WITHIN);
     }
 
+    /// Starts no count for now: there are blocks that it would not see, and that the current voters may lack.
+    pub fn postpone(&mut self, now: Time) {
+        self.not_before = self.not_before.map(|at| at.max(now + PAUSE));
+    }
+
     /// The gossip's timer is enough to start a count.
     pub fn deadline(&self) -> Option<Time> {
         self.tally.as_ref().map(|tally| tally.next_page_at)
@@ -140,7 +145,9 @@ impl Basis {
             if is_thin || !placement::is_enough(&self.keepers, &holders, self.copies) {
                 count.lacking += blocks;
             }
-            count.thin.extend(is_thin.then_some(voters));
+            if is_thin && !count.thin.contains(&voters) {
+                count.thin.push(voters);
+            }
         }
         count
     }

@@ -247,6 +247,7 @@ impl Scheduler {
     fn reduced(&mut self, context: &mut Context<'_>, id: JobId, task: u32, reduced: Reduced) {
         let Some(run) = self.runs.get_mut(&id) else { return };
         let is_whole = run.range_of(task).is_some_and(|range| run.reduction.finish(range, reduced));
+        run.copied_to.get_or_insert_with(|| context.membership.voters.clone());
         let needless = run.end_attempts(task);
         self.cancel(context, id, needless);
         if is_whole {
@@ -391,6 +392,12 @@ impl Scheduler {
 
     pub fn deadline(&self) -> Option<Time> {
         self.watch_at
+    }
+
+    /// Whether a running job has ranges that were copied to other voters than the current ones.
+    pub fn has_ranges_on_former_voters(&self, context: &Context<'_>) -> bool {
+        let mut voters = self.runs.values().filter_map(|run| run.copied_to.as_ref());
+        voters.any(|voters| *voters != context.membership.voters)
     }
 
     /// A job's reduced ranges and total ranges.

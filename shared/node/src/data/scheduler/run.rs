@@ -48,6 +48,8 @@ pub(super) struct Run {
     /// The number of members missing for a verification majority.
     pub lacking: u32,
     pub reduction: Reduction,
+    /// The voters at the time of the first reduced range, which have its copies.
+    pub copied_to: Option<BTreeSet<NodeId>>,
     /// The job's final command, and when it was last proposed.
     pub committing: Option<(Time, Command)>,
 }
@@ -101,6 +103,7 @@ impl Run {
             reassigned: 0,
             lacking: 0,
             reduction: Reduction::default(),
+            copied_to: None,
             committing: None,
         }
     }
