@@ -74,10 +74,9 @@ impl Node {
         // Peers found on the first connection are not reported as having joined.
         let is_first = before.is_none();
         self.env.peers.extend(before.into_iter().flatten());
-        let present: BTreeMap<NodeId, Profile> = (welcome.present.into_iter())
-            .filter(|peer| peer.node != self.env.me)
-            .map(|peer| (peer.node, peer.profile))
-            .collect();
+        let mut present: BTreeMap<NodeId, Profile> = BTreeMap::new();
+        present.extend(welcome.present.into_iter().map(|peer| (peer.node, peer.profile)));
+        present.remove(&self.env.me);
         let gone: Vec<NodeId> =
             self.env.peers.keys().filter(|node| !present.contains_key(node)).copied().collect();
         for node in gone {

@@ -7,6 +7,13 @@ pub use counting::{Map, count, step};
 #[cfg(not(test))]
 pub type Map<K, V> = std::collections::BTreeMap<K, V>;
 
+/// Like `collect`, which adds a sorting algorithm to the page for each place that it is called from.
+pub(crate) fn map_of<K: Ord, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Map<K, V> {
+    let mut map = Map::default();
+    map.extend(pairs);
+    map
+}
+
 /// Does nothing outside tests.
 #[cfg(not(test))]
 pub fn step() {}

@@ -1,7 +1,8 @@
 //! The versioned encodings of commands and snapshots.
 //!
 //! Each starts with the version of the level that it needs, so a program stops at data that it cannot understand. Commands
-//! only gain variants at the end, so one type decodes all versions. Older snapshots are converted.
+//! only gain variants at the end, so one type decodes all versions. Older snapshots are converted. Their maps are read and written as
+//! lists of pairs, which have the same encoding and need less code in the page.
 
 use super::command::Stamped;
 use super::state::{Origin, State};
@@ -107,7 +108,7 @@ mod version5 {
     use crate::block::BlockRef;
     use crate::state_machine::quarantine::Quarantined;
     use crate::state_machine::{self, Key, MemberRecord, Sessions, State, Version};
-    use crate::steps::Map;
+    use crate::steps::{Map, map_of};
     use base::codec::{self, DecodeError};
     use base::ids::{DocumentId, JobId, NodeId};
     use base::limits;
@@ -120,9 +121,9 @@ mod version5 {
 
     #[derive(Deserialize)]
     struct Snapshot {
-        documents: BTreeMap<DocumentId, Document>,
+        documents: Vec<(DocumentId, Document)>,
         removed: Map<DocumentId, Time>,
-        jobs: BTreeMap<JobId, Job>,
+        jobs: Vec<(JobId, Job)>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
         keys: Keys,
@@ -132,7 +133,7 @@ mod version5 {
 
     #[derive(Deserialize)]
     struct Keys {
-        entries: BTreeMap<Key, Entry>,
+        entries: Vec<(Key, Entry)>,
         version: Version,
     }
 
@@ -148,7 +149,7 @@ mod version5 {
             let entries = entries.into_iter().map(|(key, Entry { value, version, expires_at })| {
                 (key, state_machine::Entry { value, version, expires_at, flags: 0, by: None })
             });
-            state_machine::Keys::of(entries.collect(), version)
+            state_machine::Keys::of(map_of(entries), version)
         }
     }
 
@@ -171,9 +172,9 @@ mod version5 {
 
     pub fn encode(state: &State) -> Vec<u8> {
         let State { documents, removed, jobs, members, quarantined, keys, sessions, now, .. } = state;
-        let documents: BTreeMap<_, _> =
+        let documents: Vec<_> =
             documents.iter().map(|(id, document)| (id, document.without_origin())).collect();
-        let entries: BTreeMap<_, _> =
+        let entries: Vec<_> =
             keys.entries().iter().map(|(key, entry)| (key, entry.without_flags())).collect();
         let (keys, jobs) = ((entries, keys.version()), jobs_without_kinds(jobs));
         codec::encode(VERSION, &(documents, removed, jobs, members, quarantined, keys, sessions, now))
@@ -182,7 +183,7 @@ mod version5 {
     pub fn decode(bytes: &[u8]) -> Result<State, DecodeError> {
         let Snapshot { documents, removed, jobs, members, quarantined, keys, sessions, now } =
             codec::decode(VERSION, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
-        let documents = documents.into_iter().map(|(id, document)| (id, document.into())).collect();
+        let documents = map_of(documents.into_iter().map(|(id, document)| (id, document.into())));
         let (jobs, keys) = (self::jobs(jobs), keys.into());
         let rest = State::default();
         Ok(State { documents, removed, jobs, members, quarantined, keys, sessions, now, ..rest })
@@ -196,7 +197,7 @@ mod version6 {
     use crate::state_machine::{
         self, JobKind, JobOptions, JobState, MemberRecord, Programs, Sessions, State,
     };
-    use crate::steps::Map;
+    use crate::steps::{Map, map_of};
     use base::codec::{self, DecodeError};
     use base::ids::{DocumentId, JobId, NodeId};
     use base::limits;
@@ -208,9 +209,9 @@ mod version6 {
 
     #[derive(Deserialize)]
     struct Snapshot {
-        documents: BTreeMap<DocumentId, Document>,
+        documents: Vec<(DocumentId, Document)>,
         removed: Map<DocumentId, Time>,
-        jobs: BTreeMap<JobId, Job>,
+        jobs: Vec<(JobId, Job)>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
         keys: Keys,
@@ -228,16 +229,16 @@ mod version6 {
         state: JobState,
     }
 
-    pub fn jobs(jobs: BTreeMap<JobId, Job>) -> Map<JobId, state_machine::Job> {
-        let job = |Job { id, documents, options, submitted_at, state }| {
+    pub fn jobs(jobs: Vec<(JobId, Job)>) -> Map<JobId, state_machine::Job> {
+        let job = |(_, Job { id, documents, options, submitted_at, state })| {
             let kind = JobKind::Words;
             (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
         };
-        jobs.into_values().map(job).collect()
+        map_of(jobs.into_iter().map(job))
     }
 
     pub fn jobs_without_kinds(jobs: &BTreeMap<JobId, state_machine::Job>) -> impl Serialize {
-        jobs.iter().map(|(id, job)| (*id, job.without_kind())).collect::<BTreeMap<_, _>>()
+        jobs.iter().map(|(id, job)| (*id, job.without_kind())).collect::<Vec<_>>()
     }
 
     pub fn encode(state: &State) -> Vec<u8> {
@@ -277,7 +278,7 @@ mod version7 {
         self, Fields, JobKind, JobOptions, JobState, Key, MemberRecord, Origin, Programs, Sessions, State,
         Version,
     };
-    use crate::steps::Map;
+    use crate::steps::{Map, map_of};
     use base::codec::{self, DecodeError};
     use base::ids::{DocumentId, JobId, NodeId};
     use base::limits;
@@ -290,9 +291,9 @@ mod version7 {
 
     #[derive(Deserialize)]
     struct Snapshot {
-        documents: BTreeMap<DocumentId, Document>,
+        documents: Vec<(DocumentId, Document)>,
         removed: Map<DocumentId, Time>,
-        jobs: BTreeMap<JobId, Job>,
+        jobs: Vec<(JobId, Job)>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
         keys: Keys,
@@ -325,7 +326,7 @@ mod version7 {
 
     #[derive(Deserialize)]
     pub struct Keys {
-        entries: BTreeMap<Key, Entry>,
+        entries: Vec<(Key, Entry)>,
         version: Version,
     }
 
@@ -342,27 +343,27 @@ mod version7 {
             let entry = |(key, Entry { value, version, expires_at, flags })| {
                 (key, state_machine::Entry { value, version, expires_at, flags, by: None })
             };
-            state_machine::Keys::of(entries.into_iter().map(entry).collect(), version)
+            state_machine::Keys::of(map_of(entries.into_iter().map(entry)), version)
         }
     }
 
     pub fn keys_without_authors(keys: &state_machine::Keys) -> impl Serialize {
         let entries = keys.entries().iter().map(|(key, entry)| (key, entry.without_author()));
-        (entries.collect::<BTreeMap<_, _>>(), keys.version())
+        (entries.collect::<Vec<_>>(), keys.version())
     }
 
-    pub fn documents(documents: BTreeMap<DocumentId, Document>) -> Map<DocumentId, state_machine::Document> {
-        let document = |Document { id, name, bytes, blocks, added_at, expires_at, origin }| {
+    pub fn documents(documents: Vec<(DocumentId, Document)>) -> Map<DocumentId, state_machine::Document> {
+        let document = |(_, Document { id, name, bytes, blocks, added_at, expires_at, origin })| {
             let by = None;
             (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by })
         };
-        documents.into_values().map(document).collect()
+        map_of(documents.into_iter().map(document))
     }
 
     pub fn documents_without_authors(
         documents: &BTreeMap<DocumentId, state_machine::Document>,
     ) -> impl Serialize {
-        documents.iter().map(|(id, document)| (*id, document.without_author())).collect::<BTreeMap<_, _>>()
+        documents.iter().map(|(id, document)| (*id, document.without_author())).collect::<Vec<_>>()
     }
 
     pub fn encode(state: &State) -> Vec<u8> {
@@ -380,7 +381,7 @@ mod version7 {
             policies: _,
         } = state;
         let documents = documents_without_authors(documents);
-        let jobs: BTreeMap<_, _> = jobs.iter().map(|(id, job)| (*id, job.without_author())).collect();
+        let jobs: Vec<_> = jobs.iter().map(|(id, job)| (*id, job.without_author())).collect();
         let keys = keys_without_authors(keys);
         let snapshot =
             (documents, removed, jobs, members, quarantined, keys, sessions, now, programs, fields);
@@ -400,10 +401,10 @@ mod version7 {
             programs,
             fields,
         } = codec::decode(VERSION, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
-        let job = |Job { id, documents, options, submitted_at, state, kind }| {
+        let job = |(_, Job { id, documents, options, submitted_at, state, kind })| {
             (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
         };
-        let (documents, jobs) = (self::documents(documents), jobs.into_values().map(job).collect());
+        let (documents, jobs) = (self::documents(documents), map_of(jobs.into_iter().map(job)));
         let keys = keys.into();
         Ok(State {
             documents,
