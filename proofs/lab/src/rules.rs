@@ -72,7 +72,7 @@ pub static RULES: [Rule; 35] = [
             700 restart C
             710 timeout E",
         ),
-        seed: 1,
+        seed: 4,
         cause: None,
     },
     Rule {
@@ -83,7 +83,7 @@ pub static RULES: [Rule; 35] = [
             "servers 4
             100 cut A B",
         ),
-        seed: 1,
+        seed: 19,
         cause: None,
     },
     Rule {
@@ -111,7 +111,7 @@ pub static RULES: [Rule; 35] = [
             350 heal
             400 restart A",
         ),
-        seed: 5,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 35] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 15,
+        seed: 26,
         cause: None,
     },
     Rule {
@@ -142,7 +142,7 @@ pub static RULES: [Rule; 35] = [
             150 write x=7 at A
             1500 heal",
         ),
-        seed: 1,
+        seed: 3,
         cause: None,
     },
     Rule {
@@ -155,7 +155,7 @@ pub static RULES: [Rule; 35] = [
             1200 write x=2 at B
             1500 read x at A",
         ),
-        seed: 2,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -171,7 +171,7 @@ pub static RULES: [Rule; 35] = [
             when B leads: slow disk D 300
             when B leads: read x at B",
         ),
-        seed: 1,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 35] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 1,
+        seed: 4,
         cause: None,
     },
     Rule {
@@ -196,7 +196,7 @@ pub static RULES: [Rule; 35] = [
             300 read x at B
             500 read x at A",
         ),
-        seed: 8,
+        seed: 67,
         cause: None,
     },
     simulated(
@@ -217,14 +217,14 @@ pub static RULES: [Rule; 35] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        167,
+        10,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
         "no-scrub",
         "Never check the blocks that no client reads",
         "liveness",
-        14,
+        5,
         "A bit flips in a block that no client reads again, so the damage stays until the good copies are needed.",
     ),
     simulated(
@@ -238,28 +238,28 @@ pub static RULES: [Rule; 35] = [
         "memory-votes",
         "Let a tab without a disk vote",
         "voter eligibility",
-        9,
+        3,
         "A member with a disk has joined, but the leader changes the voters to a set that includes a tab without one.",
     ),
     simulated(
         "memory-keeps",
         "Count a block in memory as a stored copy",
         "liveness",
-        24,
+        6,
         "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
     ),
     simulated(
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        9,
+        5,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        1,
+        2,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
@@ -280,7 +280,7 @@ pub static RULES: [Rule; 35] = [
         "not-written-again",
         "Trust the page cache after a failed sync",
         "durability",
-        21,
+        1,
         "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
     ),
     simulated(
@@ -301,21 +301,21 @@ pub static RULES: [Rule; 35] = [
         "confirms-unrecorded",
         "Reserve a room before most relays have recorded it",
         "room ownership",
-        4,
+        3,
         "If the few relays that know of the reservation failed now, the others would give the room away again.",
     ),
     simulated(
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        25,
+        9,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(
         "links-speak-for-all",
         "Let a relay send in any member's name",
         "authenticity",
-        4,
+        3,
         "A faulty relay makes up messages, and another relay passes them on.",
     ),
     simulated(

@@ -137,9 +137,16 @@ async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
 
     tab.choose("#rule", "").await;
     shows(&tab, "#checker", "nothing wrong").await;
+    let fails = |seed: u64, rule: &str| {
+        let link = format!("simulator/seed.{seed}/several.relays/break.{rule}");
+        Runner::new(Settings::of_link(&link).unwrap().unwrap()).finish().verdict.is_some()
+    };
+    let fits = |seed: &u64| fails(*seed, "rows-before-bytes") && !fails(*seed, "first-opinion-is-believed");
+    let seed = (4..40).find(fits).expect("a seed with real stores and without a faulty member");
+    tab.type_into("#seed", &format!("{SELECT_ALL}{seed}{ENTER}")).await;
+    shows(&tab, ".branches [aria-pressed=true]", &format!("Seed {seed}, several relays")).await;
     tab.choose("#rule", "rows-before-bytes").await;
     shows(&tab, "#verdict", "durability").await;
-    // This seed has no faulty member.
     tab.choose("#rule", "first-opinion-is-believed").await;
     tab.click("#search").await;
     shows(&tab, "#verdict", "correctness").await;
