@@ -114,81 +114,70 @@ impl Verdict {
 
 /// The text names members by their ids.
 fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<MemberId>) -> String {
+    use Violation::*;
     match violation {
-        Violation::TwoLeaders { term, first, second } => {
-            format!("{first} and {second} have both won term {term}.")
-        }
-        Violation::TwoVotes { node, term, first, second } => {
+        TwoLeaders { term, first, second } => format!("{first} and {second} have both won term {term}."),
+        TwoVotes { node, term, first, second } => {
             format!("{node} has voted for both {first} and {second} in term {term}.")
         }
-        Violation::ForgottenVote { node, term, candidate } => {
+        ForgottenVote { node, term, candidate } => {
             format!("{node} has forgotten its vote for {candidate}, and could vote again in term {term}.")
         }
-        Violation::IncompleteLeader { node, term, index } => format!(
+        IncompleteLeader { node, term, index } => format!(
             "{node} leads term {term} without {}, which was committed.",
             committed(tracer, *index, *node)
         ),
-        Violation::OtherEntry { node, index } => {
+        OtherEntry { node, index } => {
             format!("{node} has committed something else in place of {}.", committed(tracer, *index, *node))
         }
-        Violation::OtherState { index } => {
-            format!("The servers have different data after entry {index}.")
-        }
-        Violation::CommitWentBack { node, before, after } => {
+        OtherState { index } => format!("The servers have different data after entry {index}."),
+        CommitWentBack { node, before, after } => {
             format!("{node} has lowered its commit index from {before} to {after}.")
         }
-        Violation::ForgottenEntries { node, index, .. } => {
+        ForgottenEntries { node, index, .. } => {
             format!("{node} had acknowledged entry {index}, but its disk does not have it.")
         }
-        Violation::Lost { node, what } => format!("After a crash, {node} has lost {what}."),
-        Violation::NotLinearizable(violation) => {
+        Lost { node, what } => format!("After a crash, {node} has lost {what}."),
+        NotLinearizable(violation) => {
             let server =
                 tracer.nodes().find(|(_, member)| Some(*member) == server_of(violation.contradiction.client));
             let told =
                 server.map_or("a client was told".to_owned(), |(node, _)| format!("{node} told its client"));
             format!("No order of the requests explains why {told} that {}.", answer(&violation.contradiction))
         }
-        Violation::Keys(why) => {
-            format!("The clients' answers contradict each other: {why}.")
-        }
-        Violation::Workload(why) => format!("The reason is that {why}."),
-        Violation::NoRecovery(missing) => {
+        Keys(why) => format!("The clients' answers contradict each other: {why}."),
+        Workload(why) => format!("The reason is that {why}."),
+        NoRecovery(missing) => {
             format!("The cluster has not recovered in time. The checker was waiting for {missing}.")
         }
-        Violation::Livelock { steps } => {
-            format!("The cluster is still busy after {steps} events.")
-        }
-        Violation::MemoryVotes { memory, disk } => {
+        Livelock { steps } => format!("The cluster is still busy after {steps} events."),
+        MemoryVotes { memory, disk } => {
             format!("The voters include both {memory}, which has no disk, and {disk}, which has one.")
         }
-        Violation::Unreserved { node } => {
+        Unreserved { node } => {
             format!("{node} has stored data, although its room may still be given to another cluster.")
         }
-        Violation::Unrecorded { .. } => {
+        Unrecorded { .. } => {
             "A relay has reserved the room before a majority of the relays had recorded that.".to_owned()
         }
-        Violation::TwoClusters { .. } => {
-            "A second cluster in the same room has acknowledged a request.".to_owned()
-        }
-        Violation::RoomLost { node } => {
+        TwoClusters { .. } => "A second cluster in the same room has acknowledged a request.".to_owned(),
+        RoomLost { node } => {
             format!(
                 "{node} is refused for good, because another cluster has taken the room from the one with the data."
             )
         }
-        Violation::TextLost { .. } => "The last copy of a part of a stored text has been deleted.".to_owned(),
-        Violation::MachineMajority { votes, voters } => {
+        TextLost { .. } => "The last copy of a part of a stored text has been deleted.".to_owned(),
+        MachineMajority { votes, voters } => {
             format!("One machine now has {votes} of the {voters} votes, which were spread over three.")
         }
-        Violation::Forged { from, to } => {
+        Forged { from, to } => {
             format!("{to} has received a message in the name of {from}, which never sent it.")
         }
-        Violation::TwoSeats { node } => {
+        TwoSeats { node } => {
             format!("A relay keeps an old connection of {node}, although it knows of a newer one.")
         }
-        Violation::Fatal { node, message } => format!("{node} has stopped: {message}."),
-        Violation::NoStart { node, message } => {
-            format!("{node} cannot start from its disk: {message}.")
-        }
+        Fatal { node, message } => format!("{node} has stopped: {message}."),
+        NoStart { node, message } => format!("{node} cannot start from its disk: {message}."),
     }
 }
 

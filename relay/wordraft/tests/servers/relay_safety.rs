@@ -120,13 +120,13 @@ async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
     }
     leader(&machines).await;
     let operator = async {
-        for at in 0..machines.len() {
-            machines[at].cluster().put("upgrading", &at.to_string()).await;
-            machines[at].process().stop().await;
-            machines[at].program = wordraft_binary();
-            machines[at].restart();
-            until_ready(&machines[at]).await;
-            machines[at].cluster().see("all voters", |view| view["quorum"]["online"] == 3).await;
+        for (at, machine) in machines.iter_mut().enumerate() {
+            machine.cluster().put("upgrading", &at.to_string()).await;
+            machine.process().stop().await;
+            machine.program = wordraft_binary();
+            machine.restart();
+            until_ready(machine).await;
+            machine.cluster().see("all voters", |view| view["quorum"]["online"] == 3).await;
         }
         machines[0].cluster().see_final_level().await;
         replace(&mut machines[0], &link).await;
