@@ -134,6 +134,9 @@ fn the_relays_of_one_cluster_are_no_choice() {
         disk.see_voters(&three, 1).await;
         let _node = disk.node(&three, "three");
         disk.see_voters(&three, 3).await;
+        // One of two relays serves only a cluster that has stored something.
+        let (code, said) = disk.ask(&three, &["kv", "put", "a", "b", "--secret-file", &disk.path("secret")]);
+        assert_eq!(code, Some(0), "{said}");
         first.kill();
         disk.see_voters(&three, 3).await;
     });
