@@ -15,6 +15,7 @@ use server::standalone::{self, StandaloneError, StandaloneNode};
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
+use std::pin::pin;
 
 /// Run a node that joins a room's cluster
 #[derive(Debug, clap::Args)]
@@ -87,12 +88,17 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let memcached = arguments.memcached.address();
     let has_explicit_folder = options.data.is_some();
     options.data.iter().for_each(|folder| folder::check(folder));
+    let mut signal = pin!(signals::received());
     loop {
         if !has_explicit_folder {
-            options.data = folder::of_cluster(global, &options.relay).await?;
+            let found = signals::unless(&mut signal, folder::of_cluster(global, &options.relay)).await;
+            let Some(found) = found else { return Ok(()) };
+            options.data = found?;
         }
         let is_new = folder::is_new(&options.relay, options.data.as_deref());
-        let running = match standalone::start(options.clone(), http, public_url.clone(), memcached).await {
+        let start = standalone::start(options.clone(), http, public_url.clone(), memcached);
+        let Some(started) = signals::unless(&mut signal, start).await else { return Ok(()) };
+        let running = match started {
             // Another node has found the same folder.
             Err(StandaloneError::Node(StartError::Data(DataError::InUse { .. }))) if !has_explicit_folder => {
                 continue;
@@ -105,7 +111,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         }
         let end = tokio::select! {
             end = running.node.ended() => end,
-            signal = signals::received() => return signals::stop(signal, running.shutdown()).await,
+            signal = &mut signal => return signals::stop(signal, running.shutdown()).await,
         };
         let NodeEnd::Refused(Refusal::OtherCluster { .. }) = end else {
             return Err(ended(&end, running.node.folder()));

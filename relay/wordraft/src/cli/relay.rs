@@ -20,6 +20,7 @@ use server::machine;
 use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::pin::pin;
 
 /// Run a relay and its own nodes
 ///
@@ -110,7 +111,11 @@ impl Arguments {
 pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -> Result<(), Failure> {
     relay::allow_open_files();
     let Arguments { mdns, new_secret, .. } = arguments;
-    let running = host::start(arguments.options()?).await.map_err(not_started)?;
+    let mut signal = pin!(signals::received());
+    let Some(started) = signals::unless(&mut signal, host::start(arguments.options()?)).await else {
+        return Ok(());
+    };
+    let running = started.map_err(not_started)?;
     if new_secret {
         tracing::warn!(
             "the room has a new secret: all earlier links are revoked. Tabs and machines that had one \
@@ -127,7 +132,7 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
         std::future::pending().await
     };
     let signal = tokio::select! {
-        signal = signals::received() => signal,
+        signal = signal => signal,
         never = announce => never,
     };
     let stopping = async {

@@ -66,6 +66,16 @@ fn exit(json: bool) -> ! {
     std::process::exit(i32::from(failure.kind().exit_code()))
 }
 
+/// Runs a step of a server's start, unless `signal` comes first. It listens before the step does anything: a server answers
+/// requests before its start is complete, and whoever has seen an answer may stop it.
+pub async fn unless<T>(signal: impl Future, step: impl Future<Output = T>) -> Option<T> {
+    tokio::select! {
+        biased;
+        _ = signal => None,
+        done = step => Some(done),
+    }
+}
+
 /// Waits for a graceful shutdown, unless a second signal arrives.
 pub async fn stop(signal: &str, stopping: impl Future<Output = ()>) -> Result<(), Failure> {
     tracing::info!(signal, "stopping; a second signal stops immediately");
