@@ -170,6 +170,12 @@ async fn a_relay_is_away() {
         TestRelay::start_with(0, |options, _| options.join.origins = vec![relay.address().origin]).await;
     let (server, linked) = (http(&relay), |look: &Look| look.sum("wordraft_relays_linked"));
     let before = see(&server, "two relays", |look| is_well(look) && linked(look) == 2.0).await;
+    // One of two relays serves only a cluster that has stored something.
+    until("a write", PATIENCE, async || {
+        let answer = server.put(&format!("{ROOM}/kv/key"), "value").await.unwrap();
+        (answer.status < 300).then_some(()).ok_or_else(|| answer.text())
+    })
+    .await;
     other.relay.shutdown().await;
     assert_caused(
         &before,
