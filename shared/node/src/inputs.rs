@@ -156,6 +156,7 @@ impl Node {
         }
         self.consensus.raft.peer_lost(self.env.now, node);
         self.proposals.peer_left(node, self.env.now);
+        self.gossip.peer_left(&mut self.env, node);
         self.data.peer_left(&mut self.env.context(ready), node);
     }
 

@@ -51,6 +51,10 @@ impl Clocks {
         readings.ahead.push_front(ahead);
     }
 
+    pub fn forget(&mut self, node: NodeId) {
+        self.0.remove(&node);
+    }
+
     /// The skew in seconds of each clock that can be judged: 0 unless it differs from the majority by a second or more.
     pub fn skews(&mut self, env: &Env) -> Vec<(NodeId, i64)> {
         self.0.retain(|node, _| env.peers.contains_key(node));

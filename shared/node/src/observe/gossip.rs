@@ -89,6 +89,15 @@ impl Gossip {
         }
     }
 
+    /// A member may return with a corrected clock before the next update. It would then be passed over for one whose clock has
+    /// not been measured yet.
+    pub fn peer_left(&mut self, env: &mut Env, node: NodeId) {
+        if env.wrong_clocks.remove(&node) {
+            self.machines.remove(&node);
+            self.clocks.forget(node);
+        }
+    }
+
     /// Stores a peer's status. Ignores reports about this node and about unknown nodes.
     fn remember(&mut self, env: &mut Env, node: NodeId, status: NodeStatus, ready: &mut Ready) {
         if node != env.me && (env.is_online(node) || env.membership.contains(node)) {

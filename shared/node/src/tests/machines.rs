@@ -69,6 +69,24 @@ fn every_member_names_the_one_whose_clock_is_wrong() {
 }
 
 #[test]
+fn a_corrected_clock_is_no_longer_named_after_a_quick_restart() {
+    let (mut cluster, nodes) = Cluster::of_servers(905, 3);
+    let wrong = cluster.follower();
+    let is_named =
+        |cluster: &Cluster| nodes.iter().any(|node| cluster.node(*node).measures().clock_difference > 0);
+    cluster.ahead.insert(wrong, Duration::from_secs(2 * 60 * 60));
+    cluster.wait("the wrong clock to be noticed", is_named);
+    cluster.run_for(Duration::from_millis(20));
+    cluster.crash(wrong);
+    cluster.ahead.remove(&wrong);
+    cluster.restart(wrong);
+    for _ in 0..100 {
+        cluster.run_for(Duration::from_millis(20));
+        assert!(!is_named(&cluster));
+    }
+}
+
+#[test]
 fn each_member_says_how_it_sees_the_cluster() {
     let (mut cluster, nodes) = Cluster::of_servers(904, 3);
     let leader = cluster.leader().expect("a leader");
