@@ -9,7 +9,7 @@ use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The libraries that can be published.
-pub const CRATES: [&str; 11] = [
+pub const CRATES: [&str; 13] = [
     "wordraft-base",
     "wordraft-local",
     "wordraft-measures",
@@ -18,6 +18,8 @@ pub const CRATES: [&str; 11] = [
     "wordraft-raft",
     "wordraft-raft-driver",
     "wordraft-search",
+    "wordraft-session",
+    "wordraft-store",
     "wordraft-tables",
     "wordraft-texts",
     "wordraft-words",

@@ -1,10 +1,10 @@
 //! Links, requests and responses, as the HTTP client of the host language sees them.
 
 use crate::Error;
-use node::wire::link::RoomLink;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use serde_json::Value;
+use session::link::RoomLink;
 
 /// The longest path that relays accept, less some space for the room.
 const PATH_BYTES_MAX: usize = 65_000;

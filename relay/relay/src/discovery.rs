@@ -9,7 +9,7 @@ use base::ids::{ClusterId, RoomName};
 use data_encoding::HEXLOWER;
 use futures_util::future::join_all;
 use mdns_sd::{IfKind, IfPredicate, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
-use node::wire::fragment::{Fingerprint, Fragment};
+use session::fragment::{Fingerprint, Fragment};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use crate::tls::is_local;
 use base::ids::RoomName;
-use node::wire::fragment::{Fingerprint, Fragment, Pass};
+use session::fragment::{Fingerprint, Fragment, Pass};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::str::FromStr;

@@ -6,8 +6,8 @@ use crate::{Broker, ConnectionId, Evidence, Link, Message, Seat, protocol};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
-use node::wire::invitation::Permission;
-use node::wire::session::{Attempt, Claim, Class, Kind, Profile, Refusal, RelayFrame, Welcome};
+use session::frames::{Attempt, Claim, Class, Kind, Profile, Refusal, RelayFrame, Welcome};
+use session::invitation::Permission;
 use std::collections::BTreeSet;
 
 /// How often a tab may ask for the room of its cluster, for about 3 s in total. The other members of that cluster would have asked by

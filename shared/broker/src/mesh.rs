@@ -5,7 +5,7 @@ use crate::{Broker, ConnectionId, Link, Message, Mutation, Offered, Seat, Stage,
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Duration;
-use node::wire::session::{Class, Profile, Refusal, RelayFrame};
+use session::frames::{Class, Profile, Refusal, RelayFrame};
 use std::collections::BTreeMap;
 
 /// A linked relay.

@@ -6,10 +6,10 @@ use base::codec::{DecodeError, decode, encode};
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Time;
-use node::wire::identity::{Nonce, Proof, PublicKey};
-use node::wire::pieces::Joined;
-use node::wire::session::{Attempt, Carrier, Class, Frame, Profile};
 use serde::{Deserialize, Serialize};
+use session::frames::{Attempt, Carrier, Class, Frame, Profile};
+use session::identity::{Nonce, Proof, PublicKey};
+use session::pieces::Joined;
 use std::collections::BTreeSet;
 
 /// Version of the messages between relays. They contain the session's [`Profile`], so a change there changes this, too.

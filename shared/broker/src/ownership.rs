@@ -8,8 +8,8 @@ use crate::ledger::{Owner, Records, Stage};
 use crate::room::{ARRIVAL_MAX, Location, Room, has_no_log, is_durable};
 use crate::{Broker, Message, Mutation, Offered};
 use base::ids::{NodeId, RoomName};
-use node::program::Level;
-use node::wire::session::{Class, Refusal, RelayFrame};
+use session::frames::{Class, Refusal, RelayFrame};
+use session::program::Level;
 
 /// A room has gone from one cluster to another.
 #[derive(Clone, Debug, PartialEq, Eq)]

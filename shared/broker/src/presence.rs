@@ -5,9 +5,9 @@ use crate::{Broker, ConnectionId, Message, Mutation, Seat};
 use base::ids::{NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
-use node::program::Level;
-use node::wire::invitation::Permission;
-use node::wire::session::{Attempt, Peer, Presence, Profile, Refusal, RelayFrame};
+use session::frames::{Attempt, Peer, Presence, Profile, Refusal, RelayFrame};
+use session::invitation::Permission;
+use session::program::Level;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 

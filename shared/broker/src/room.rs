@@ -5,8 +5,8 @@ use crate::takeover::Candidate;
 use crate::{ConnectionId, Link, Offered, Seat};
 use base::ids::{ClusterId, NodeId, RelayId};
 use base::time::{Duration, Time};
-use node::program::Level;
-use node::wire::session::{Class, Peer, Profile, Refusal, RelayFrame};
+use session::frames::{Class, Peer, Profile, Refusal, RelayFrame};
+use session::program::Level;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How long an in-memory cluster waits for members whose machines may be suspended, or whose relay is away.

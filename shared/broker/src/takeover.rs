@@ -6,9 +6,9 @@ use crate::room::{Member, Room};
 use crate::{Broker, Message};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::time::Duration;
-use node::wire::session::RelayFrame;
 use raft::Position;
 use serde::{Deserialize, Serialize};
+use session::frames::RelayFrame;
 use std::collections::BTreeSet;
 
 /// How long to collect candidates after the first one. Each repeats its request every 5 s.

@@ -152,13 +152,6 @@ pub struct Persist {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub enum PersistOp {
-    /// The store belongs to this cluster from now on.
-    Cluster(ClusterId),
-    Raft(raft::StorageOp),
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize)]
 pub enum RelayNotice {
     Founded,
     Profile(Profile),

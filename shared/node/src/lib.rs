@@ -7,7 +7,6 @@
 //! The node routes the communication between its components.
 
 pub mod api;
-pub mod block;
 pub mod compute;
 mod config;
 mod consensus;
@@ -23,7 +22,6 @@ mod membership;
 pub mod naming;
 mod observe;
 mod permissions;
-pub mod program;
 mod proposals;
 pub mod recording;
 mod requests;
@@ -31,7 +29,6 @@ pub mod safety;
 mod settle;
 pub mod state_machine;
 mod steps;
-pub mod storage;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
@@ -47,6 +44,8 @@ pub use contract::*;
 pub use measures::Measures;
 pub use membership::autopilot::AutopilotConfig;
 pub use observe::voting_status::{NoVote, VotingStatus};
+pub use session::program;
+pub use store::{self as storage, PersistOp, block};
 
 #[doc(hidden)] // The released name.
 pub type Standing = VotingStatus;

@@ -6,9 +6,9 @@
 use super::capture::Capture;
 use base::ids::{NodeId, RoomName};
 use base::rng::{Rng, Seed};
-use node::wire::session::Frame;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
+use session::frames::Frame;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use trace::room::Packet;

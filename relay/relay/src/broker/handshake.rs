@@ -6,9 +6,9 @@ use base::codec::DecodeError;
 use base::ids::{RelayId, RoomName};
 use base::limits;
 use base::time::Time;
-use node::wire::identity::RoomToken;
-use node::wire::invitation::{Credential, Denial, Permission};
-use node::wire::session::{Attempt, ClientFrame, Eligibility, Profile, Refusal};
+use session::frames::{Attempt, ClientFrame, Eligibility, Profile, Refusal};
+use session::identity::RoomToken;
+use session::invitation::{Credential, Denial, Permission};
 
 /// Authenticates connecting nodes.
 #[derive(Clone, Debug)]
@@ -118,11 +118,11 @@ pub(super) fn check_profile(profile: &Profile) -> Result<(), Refusal> {
 mod tests {
     use super::*;
     use base::ids::{ClusterId, NodeId};
-    use node::wire::SESSION_VERSION;
-    use node::wire::identity::Identity;
-    use node::wire::invitation::Invitation;
-    use node::wire::minute::Minute;
-    use node::wire::session::{Claim, Frame, Hello, Kind};
+    use session::SESSION_VERSION;
+    use session::frames::{Claim, Frame, Hello, Kind};
+    use session::identity::Identity;
+    use session::invitation::Invitation;
+    use session::minute::Minute;
 
     const SALT: [u8; 32] = [5; 32];
 
@@ -229,7 +229,7 @@ mod tests {
         let send = |head: usize, bulk: usize| {
             let frame = Frame { head: vec![0; head].into(), bulk: vec![0; bulk].into() };
             let to = NodeId::from_bytes([0; 10]);
-            decode(&ClientFrame::Send { to, class: node::wire::session::Class::Bulk, frame }.encode())
+            decode(&ClientFrame::Send { to, class: session::frames::Class::Bulk, frame }.encode())
         };
         assert!(send(limits::FRAME_HEAD_BYTES_MAX, limits::FRAME_BULK_BYTES_MAX).is_ok());
         assert!(send(limits::FRAME_HEAD_BYTES_MAX + 1, 0).is_err());

@@ -4,13 +4,13 @@ use super::addresses::{self, LOCAL};
 use super::certificates::TlsError;
 use super::issued::Issue;
 use crate::{entrance, os};
-use node::wire::fragment::Fingerprint;
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, NameConstraints, PublicKeyData, SignatureAlgorithm,
 };
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use session::fragment::Fingerprint;
 use sha2::{Digest as _, Sha256};
 use std::fs;
 use std::io;

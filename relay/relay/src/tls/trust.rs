@@ -2,12 +2,12 @@
 
 use super::authority::fingerprint_of;
 use super::provider;
-use node::wire::fragment::Fingerprint;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use session::fragment::Fingerprint;
 use std::sync::Arc;
 
 /// A configuration that trusts only this authority.

@@ -1,7 +1,7 @@
 //! Tests of several relays.
 
 use super::*;
-use node::wire::session::Attempt;
+use session::frames::Attempt;
 
 const ALL: [&str; 3] = ["0", "1", "2"];
 

@@ -8,9 +8,9 @@ mod takeover;
 use crate::room::{ARRIVAL_MAX, RETURN_MAX, SLEEP_MAX};
 use crate::*;
 use base::limits;
-use node::wire::invitation::Permission;
-use node::wire::session::{Claim, Profile};
 use scene::*;
+use session::frames::{Claim, Profile};
+use session::invitation::Permission;
 
 #[test]
 fn the_first_in_a_room_founds_it_and_others_wait_for_its_disk() {

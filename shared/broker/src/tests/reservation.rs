@@ -1,8 +1,8 @@
 //! Tests of rooms whose cluster has stored nothing.
 
 use super::*;
-use node::program::Level;
-use node::wire::session::Kind;
+use session::frames::Kind;
+use session::program::Level;
 
 /// A room that `x` has founded, as the only voter of cluster 1.
 fn unused() -> Scene {

@@ -1,8 +1,8 @@
 //! Brokers with their members, whose frames are written to a transcript.
 
 use crate::*;
-use node::wire::outbox::SizeLimits;
-use node::wire::session::{Attempt, Claim, Kind, Presence, Profile};
+use session::frames::{Attempt, Claim, Kind, Presence, Profile};
+use session::outbox::SizeLimits;
 use std::sync::{Arc, Mutex};
 
 /// A connection that keeps what it was sent until the test reads it.
@@ -31,7 +31,7 @@ impl<F> FakeLink<F> {
     }
 }
 
-impl<F: node::wire::session::Carrier + fmt::Debug + Send> Link<F> for FakeLink<F> {
+impl<F: session::frames::Carrier + fmt::Debug + Send> Link<F> for FakeLink<F> {
     fn offer(&self, class: Class, mut frame: F) -> Offered {
         let bytes = frame.carried().map_or(0, |frame| frame.bytes());
         self.0.lock().unwrap().0.offer(class, bytes, frame)

@@ -5,7 +5,7 @@ use crate::broker::handshake::check_profile;
 use crate::broker::mailbox::Mailbox;
 use crate::broker::{ConnectionId, Message, Outbox, protocol};
 use base::ids::RelayId;
-use node::wire::session::Refusal;
+use session::frames::Refusal;
 use std::sync::Arc;
 
 /// A link queues as much as this many members. It is fast where they are, and cutting it disconnects all of them.

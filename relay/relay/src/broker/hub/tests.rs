@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::broker::{Evidence, Message, Seat, Stage};
-use node::wire::identity::Identity;
-use node::wire::session::{Attempt, Claim, Kind, Profile};
+use session::frames::{Attempt, Claim, Kind, Profile};
+use session::identity::Identity;
 
 fn admitted(number: u8, claim: Claim) -> Admitted {
     let profile = Profile::new("Ash", Kind::Server);

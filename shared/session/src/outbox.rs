@@ -1,6 +1,6 @@
 //! A connection's bounded send queues. Control frames have priority over bulk frames.
 
-use super::session::Class;
+use super::frames::Class;
 use base::limits;
 use std::collections::VecDeque;
 

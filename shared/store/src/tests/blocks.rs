@@ -1,7 +1,7 @@
 //! The block store under crashes, corruption and format changes.
 
 use crate::block::{BlockError, BlockName};
-use crate::storage::{BlockStore, CopiedFile, MemoryDisk, StorageError};
+use crate::{BlockStore, CopiedFile, MemoryDisk, StorageError};
 use base::ids::Hash;
 use base::rng::Rng;
 use bytes::Bytes;

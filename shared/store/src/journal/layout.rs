@@ -1,6 +1,6 @@
 //! The bytes of the journal: its slots and records, and what distinguishes a torn record from a corrupt one.
 
-use crate::storage::StorageError;
+use crate::StorageError;
 use redb::StorageBackend;
 
 /// The version of the layout. Files of other versions are rejected.

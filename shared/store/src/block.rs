@@ -18,7 +18,7 @@ pub enum BlockName {
     /// The partial result of a counting task, named by the hash of its bytes so that any copy can be verified.
     Partial(Hash),
     /// The record that this member ran a counting task itself (`compute::Receipt`), named by the hash of the task's
-    /// inputs and options ([`crate::compute::task_key`]). Never exchanged between members.
+    /// inputs and options (`compute::task_key`). Never exchanged between members.
     Receipt(Hash),
 }
 

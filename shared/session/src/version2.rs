@@ -1,8 +1,8 @@
 //! Session version 2, as used by wordraft 0.1.0. These types are frozen, and converted to and from those in `session`.
 
+use super::frames::{self, Claim, Class, Frame, Kind, Refusal};
 use super::identity::{Nonce, Proof, PublicKey, RoomToken};
 use super::invitation::Credential;
-use super::session::{self, Claim, Class, Frame, Kind, Refusal};
 use crate::program::{Level, Program};
 use base::ids::{ClusterId, NodeId};
 use serde::{Deserialize, Serialize};
@@ -67,51 +67,40 @@ pub enum Presence {
     Left(NodeId),
 }
 
-impl From<session::Profile> for Profile {
-    fn from(profile: session::Profile) -> Profile {
-        let session::Profile { name, kind, http, threads, hidden, domain, .. } = profile;
+impl From<frames::Profile> for Profile {
+    fn from(profile: frames::Profile) -> Profile {
+        let frames::Profile { name, kind, http, threads, hidden, domain, .. } = profile;
         Profile { name, kind, http, threads, hidden, domain }
     }
 }
 
-impl From<Profile> for session::Profile {
-    fn from(profile: Profile) -> session::Profile {
+impl From<Profile> for frames::Profile {
+    fn from(profile: Profile) -> frames::Profile {
         let Profile { name, kind, http, threads, hidden, domain } = profile;
         // Version 2 had no such flags, and treated all members alike.
         let (durable, observer, votes) = (true, false, true);
         let (program, level) = (Program::first(), Level::FIRST);
-        let profile = session::Profile::new(name, kind);
-        session::Profile {
-            http,
-            threads,
-            hidden,
-            domain,
-            durable,
-            observer,
-            votes,
-            program,
-            level,
-            ..profile
-        }
+        let profile = frames::Profile::new(name, kind);
+        frames::Profile { http, threads, hidden, domain, durable, observer, votes, program, level, ..profile }
     }
 }
 
-impl From<session::Peer> for Peer {
-    fn from(session::Peer { node, profile }: session::Peer) -> Peer {
+impl From<frames::Peer> for Peer {
+    fn from(frames::Peer { node, profile }: frames::Peer) -> Peer {
         Peer { node, profile: profile.into() }
     }
 }
 
-impl From<Peer> for session::Peer {
-    fn from(Peer { node, profile }: Peer) -> session::Peer {
-        session::Peer { node, profile: profile.into() }
+impl From<Peer> for frames::Peer {
+    fn from(Peer { node, profile }: Peer) -> frames::Peer {
+        frames::Peer { node, profile: profile.into() }
     }
 }
 
-impl From<session::ClientFrame> for ClientFrame {
-    fn from(frame: session::ClientFrame) -> ClientFrame {
+impl From<frames::ClientFrame> for ClientFrame {
+    fn from(frame: frames::ClientFrame) -> ClientFrame {
         match frame {
-            session::ClientFrame::Hello(session::Hello {
+            frames::ClientFrame::Hello(frames::Hello {
                 public_key, proof, token, claim, profile, ..
             }) => {
                 let claim = match claim {
@@ -125,24 +114,24 @@ impl From<session::ClientFrame> for ClientFrame {
                 };
                 ClientFrame::Hello(Hello { public_key, proof, token, claim, profile: profile.into() })
             }
-            session::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
-            session::ClientFrame::Founded => ClientFrame::Founded,
-            session::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
+            frames::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
+            frames::ClientFrame::Founded => ClientFrame::Founded,
+            frames::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
             // From a node that is not a founder, an old relay treats `Founded` as a keep-alive.
-            session::ClientFrame::Succeed { .. }
-            | session::ClientFrame::Reserve
-            | session::ClientFrame::Block(_) => ClientFrame::Founded,
+            frames::ClientFrame::Succeed { .. }
+            | frames::ClientFrame::Reserve
+            | frames::ClientFrame::Block(_) => ClientFrame::Founded,
         }
     }
 }
 
-impl From<ClientFrame> for session::ClientFrame {
-    fn from(frame: ClientFrame) -> session::ClientFrame {
+impl From<ClientFrame> for frames::ClientFrame {
+    fn from(frame: ClientFrame) -> frames::ClientFrame {
         match frame {
             ClientFrame::Hello(Hello { public_key, proof, token, claim, profile }) => {
                 let (token, profile) = (token.map(Credential::Member), profile.into());
-                let attempt = session::Attempt::default();
-                session::ClientFrame::Hello(session::Hello {
+                let attempt = frames::Attempt::default();
+                frames::ClientFrame::Hello(frames::Hello {
                     public_key,
                     proof,
                     token,
@@ -151,18 +140,18 @@ impl From<ClientFrame> for session::ClientFrame {
                     attempt,
                 })
             }
-            ClientFrame::Send { to, class, frame } => session::ClientFrame::Send { to, class, frame },
-            ClientFrame::Founded => session::ClientFrame::Founded,
-            ClientFrame::Profile(profile) => session::ClientFrame::Profile(profile.into()),
+            ClientFrame::Send { to, class, frame } => frames::ClientFrame::Send { to, class, frame },
+            ClientFrame::Founded => frames::ClientFrame::Founded,
+            ClientFrame::Profile(profile) => frames::ClientFrame::Profile(profile.into()),
         }
     }
 }
 
-impl From<session::RelayFrame> for RelayFrame {
-    fn from(frame: session::RelayFrame) -> RelayFrame {
+impl From<frames::RelayFrame> for RelayFrame {
+    fn from(frame: frames::RelayFrame) -> RelayFrame {
         match frame {
-            session::RelayFrame::Challenge { nonce } => RelayFrame::Challenge { nonce },
-            session::RelayFrame::Welcome(session::Welcome {
+            frames::RelayFrame::Challenge { nonce } => RelayFrame::Challenge { nonce },
+            frames::RelayFrame::Welcome(frames::Welcome {
                 node,
                 cluster,
                 founder,
@@ -173,48 +162,48 @@ impl From<session::RelayFrame> for RelayFrame {
                 let present = present.into_iter().map(Peer::from).collect();
                 RelayFrame::Welcome(Welcome { node, cluster, founder, present })
             }
-            session::RelayFrame::Founded => RelayFrame::Founded,
+            frames::RelayFrame::Founded => RelayFrame::Founded,
             // This refusal also tells the user to update one side.
-            session::RelayFrame::Refused(Refusal::Level { .. }) => {
+            frames::RelayFrame::Refused(Refusal::Level { .. }) => {
                 RelayFrame::Refused(Refusal::Version { relay: super::SESSION_VERSION, node: VERSION })
             }
-            session::RelayFrame::Refused(Refusal::OnlyWatches | Refusal::Expired { .. }) => {
+            frames::RelayFrame::Refused(Refusal::OnlyWatches | Refusal::Expired { .. }) => {
                 RelayFrame::Refused(Refusal::WrongSecret)
             }
-            session::RelayFrame::Refused(Refusal::InUse { .. }) => {
+            frames::RelayFrame::Refused(Refusal::InUse { .. }) => {
                 RelayFrame::Refused(Refusal::AlreadyConnected)
             }
-            session::RelayFrame::Refused(Refusal::Deserted | Refusal::Outnumbered { .. }) => {
+            frames::RelayFrame::Refused(Refusal::Deserted | Refusal::Outnumbered { .. }) => {
                 RelayFrame::Refused(Refusal::Founding)
             }
-            session::RelayFrame::Refused(refusal @ Refusal::Blocked) => {
+            frames::RelayFrame::Refused(refusal @ Refusal::Blocked) => {
                 RelayFrame::Refused(Refusal::Protocol { reason: refusal.to_string() })
             }
-            session::RelayFrame::Refused(refusal) => RelayFrame::Refused(refusal),
-            session::RelayFrame::Deliver { from, frame } => RelayFrame::Deliver { from, frame },
-            session::RelayFrame::Presence(presence) => RelayFrame::Presence(match presence {
-                session::Presence::Joined(peer) => Presence::Joined(peer.into()),
-                session::Presence::Changed(peer) => Presence::Changed(peer.into()),
-                session::Presence::Left(node) => Presence::Left(node),
+            frames::RelayFrame::Refused(refusal) => RelayFrame::Refused(refusal),
+            frames::RelayFrame::Deliver { from, frame } => RelayFrame::Deliver { from, frame },
+            frames::RelayFrame::Presence(presence) => RelayFrame::Presence(match presence {
+                frames::Presence::Joined(peer) => Presence::Joined(peer.into()),
+                frames::Presence::Changed(peer) => Presence::Changed(peer.into()),
+                frames::Presence::Left(node) => Presence::Left(node),
             }),
-            session::RelayFrame::Succeeded { cluster, .. } => {
+            frames::RelayFrame::Succeeded { cluster, .. } => {
                 RelayFrame::Refused(Refusal::OtherCluster { node: cluster, room: cluster })
             }
             // Old members never request a reservation, and know by then that the room is founded. The broker sends them no `Relays`.
-            session::RelayFrame::Reserved | session::RelayFrame::Relays(_) => RelayFrame::Founded,
+            frames::RelayFrame::Reserved | frames::RelayFrame::Relays(_) => RelayFrame::Founded,
         }
     }
 }
 
-impl From<RelayFrame> for session::RelayFrame {
-    fn from(frame: RelayFrame) -> session::RelayFrame {
+impl From<RelayFrame> for frames::RelayFrame {
+    fn from(frame: RelayFrame) -> frames::RelayFrame {
         match frame {
-            RelayFrame::Challenge { nonce } => session::RelayFrame::Challenge { nonce },
+            RelayFrame::Challenge { nonce } => frames::RelayFrame::Challenge { nonce },
             RelayFrame::Welcome(Welcome { node, cluster, founder, present }) => {
-                let present = present.into_iter().map(session::Peer::from).collect();
+                let present = present.into_iter().map(frames::Peer::from).collect();
                 // Old relays never reassign a room.
                 let reserved = true;
-                session::RelayFrame::Welcome(session::Welcome {
+                frames::RelayFrame::Welcome(frames::Welcome {
                     node,
                     cluster,
                     founder,
@@ -223,13 +212,13 @@ impl From<RelayFrame> for session::RelayFrame {
                     present,
                 })
             }
-            RelayFrame::Founded => session::RelayFrame::Founded,
-            RelayFrame::Refused(refusal) => session::RelayFrame::Refused(refusal),
-            RelayFrame::Deliver { from, frame } => session::RelayFrame::Deliver { from, frame },
-            RelayFrame::Presence(presence) => session::RelayFrame::Presence(match presence {
-                Presence::Joined(peer) => session::Presence::Joined(peer.into()),
-                Presence::Changed(peer) => session::Presence::Changed(peer.into()),
-                Presence::Left(node) => session::Presence::Left(node),
+            RelayFrame::Founded => frames::RelayFrame::Founded,
+            RelayFrame::Refused(refusal) => frames::RelayFrame::Refused(refusal),
+            RelayFrame::Deliver { from, frame } => frames::RelayFrame::Deliver { from, frame },
+            RelayFrame::Presence(presence) => frames::RelayFrame::Presence(match presence {
+                Presence::Joined(peer) => frames::Presence::Joined(peer.into()),
+                Presence::Changed(peer) => frames::Presence::Changed(peer.into()),
+                Presence::Left(node) => frames::Presence::Left(node),
             }),
         }
     }

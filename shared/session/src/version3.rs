@@ -1,8 +1,8 @@
 //! Session version 3, as used by wordraft 0.2.0 (603609b). These types are frozen, and converted to and from those in `session`.
 
+use super::frames::{self, Claim, Class, Frame, Kind, Refusal};
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::Credential;
-use super::session::{self, Claim, Class, Frame, Kind, Refusal};
 use crate::program::{Level, Program};
 use base::ids::{ClusterId, NodeId};
 use raft::Position;
@@ -77,8 +77,8 @@ pub enum Presence {
     Left(NodeId),
 }
 
-impl From<session::Profile> for Profile {
-    fn from(profile: session::Profile) -> Profile {
+impl From<frames::Profile> for Profile {
+    fn from(profile: frames::Profile) -> Profile {
         Profile {
             name: profile.name,
             kind: profile.kind,
@@ -96,9 +96,9 @@ impl From<session::Profile> for Profile {
     }
 }
 
-impl From<Profile> for session::Profile {
-    fn from(profile: Profile) -> session::Profile {
-        session::Profile {
+impl From<Profile> for frames::Profile {
+    fn from(profile: Profile) -> frames::Profile {
+        frames::Profile {
             http: profile.http,
             threads: profile.threads,
             hidden: profile.hidden,
@@ -109,48 +109,48 @@ impl From<Profile> for session::Profile {
             votes: profile.votes,
             program: profile.program,
             level: profile.level,
-            ..session::Profile::new(profile.name, profile.kind)
+            ..frames::Profile::new(profile.name, profile.kind)
         }
     }
 }
 
-impl From<session::Peer> for Peer {
-    fn from(session::Peer { node, profile }: session::Peer) -> Peer {
+impl From<frames::Peer> for Peer {
+    fn from(frames::Peer { node, profile }: frames::Peer) -> Peer {
         Peer { node, profile: profile.into() }
     }
 }
 
-impl From<Peer> for session::Peer {
-    fn from(Peer { node, profile }: Peer) -> session::Peer {
-        session::Peer { node, profile: profile.into() }
+impl From<Peer> for frames::Peer {
+    fn from(Peer { node, profile }: Peer) -> frames::Peer {
+        frames::Peer { node, profile: profile.into() }
     }
 }
 
-impl From<session::ClientFrame> for ClientFrame {
-    fn from(frame: session::ClientFrame) -> ClientFrame {
+impl From<frames::ClientFrame> for ClientFrame {
+    fn from(frame: frames::ClientFrame) -> ClientFrame {
         match frame {
-            session::ClientFrame::Hello(session::Hello {
+            frames::ClientFrame::Hello(frames::Hello {
                 public_key, proof, token, claim, profile, ..
             }) => ClientFrame::Hello(Hello { public_key, proof, token, claim, profile: profile.into() }),
-            session::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
-            session::ClientFrame::Founded => ClientFrame::Founded,
-            session::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
-            session::ClientFrame::Succeed { former, cluster, voters, last } => {
+            frames::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
+            frames::ClientFrame::Founded => ClientFrame::Founded,
+            frames::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
+            frames::ClientFrame::Succeed { former, cluster, voters, last } => {
                 ClientFrame::Succeed { former, cluster, voters, last }
             }
             // From a node that is not a founder, an old relay treats `Founded` as a keep-alive.
-            session::ClientFrame::Reserve | session::ClientFrame::Block(_) => ClientFrame::Founded,
+            frames::ClientFrame::Reserve | frames::ClientFrame::Block(_) => ClientFrame::Founded,
         }
     }
 }
 
-impl From<ClientFrame> for session::ClientFrame {
-    fn from(frame: ClientFrame) -> session::ClientFrame {
+impl From<ClientFrame> for frames::ClientFrame {
+    fn from(frame: ClientFrame) -> frames::ClientFrame {
         match frame {
             ClientFrame::Hello(Hello { public_key, proof, token, claim, profile }) => {
                 let profile = profile.into();
-                let attempt = session::Attempt::default();
-                session::ClientFrame::Hello(session::Hello {
+                let attempt = frames::Attempt::default();
+                frames::ClientFrame::Hello(frames::Hello {
                     public_key,
                     proof,
                     token,
@@ -159,21 +159,21 @@ impl From<ClientFrame> for session::ClientFrame {
                     attempt,
                 })
             }
-            ClientFrame::Send { to, class, frame } => session::ClientFrame::Send { to, class, frame },
-            ClientFrame::Founded => session::ClientFrame::Founded,
-            ClientFrame::Profile(profile) => session::ClientFrame::Profile(profile.into()),
+            ClientFrame::Send { to, class, frame } => frames::ClientFrame::Send { to, class, frame },
+            ClientFrame::Founded => frames::ClientFrame::Founded,
+            ClientFrame::Profile(profile) => frames::ClientFrame::Profile(profile.into()),
             ClientFrame::Succeed { former, cluster, voters, last } => {
-                session::ClientFrame::Succeed { former, cluster, voters, last }
+                frames::ClientFrame::Succeed { former, cluster, voters, last }
             }
         }
     }
 }
 
-impl From<session::RelayFrame> for RelayFrame {
-    fn from(frame: session::RelayFrame) -> RelayFrame {
+impl From<frames::RelayFrame> for RelayFrame {
+    fn from(frame: frames::RelayFrame) -> RelayFrame {
         match frame {
-            session::RelayFrame::Challenge { nonce } => RelayFrame::Challenge { nonce },
-            session::RelayFrame::Welcome(session::Welcome {
+            frames::RelayFrame::Challenge { nonce } => RelayFrame::Challenge { nonce },
+            frames::RelayFrame::Welcome(frames::Welcome {
                 node,
                 cluster,
                 founder,
@@ -184,39 +184,39 @@ impl From<session::RelayFrame> for RelayFrame {
                 let present = present.into_iter().map(Peer::from).collect();
                 RelayFrame::Welcome(Welcome { node, cluster, founder, present })
             }
-            session::RelayFrame::Founded => RelayFrame::Founded,
-            session::RelayFrame::Refused(Refusal::InUse { .. }) => {
+            frames::RelayFrame::Founded => RelayFrame::Founded,
+            frames::RelayFrame::Refused(Refusal::InUse { .. }) => {
                 RelayFrame::Refused(Refusal::AlreadyConnected)
             }
-            session::RelayFrame::Refused(Refusal::Outnumbered { .. }) => {
+            frames::RelayFrame::Refused(Refusal::Outnumbered { .. }) => {
                 RelayFrame::Refused(Refusal::Founding)
             }
-            session::RelayFrame::Refused(refusal @ Refusal::Blocked) => {
+            frames::RelayFrame::Refused(refusal @ Refusal::Blocked) => {
                 RelayFrame::Refused(Refusal::Protocol { reason: refusal.to_string() })
             }
-            session::RelayFrame::Refused(refusal) => RelayFrame::Refused(refusal),
-            session::RelayFrame::Deliver { from, frame } => RelayFrame::Deliver { from, frame },
-            session::RelayFrame::Presence(presence) => RelayFrame::Presence(match presence {
-                session::Presence::Joined(peer) => Presence::Joined(peer.into()),
-                session::Presence::Changed(peer) => Presence::Changed(peer.into()),
-                session::Presence::Left(node) => Presence::Left(node),
+            frames::RelayFrame::Refused(refusal) => RelayFrame::Refused(refusal),
+            frames::RelayFrame::Deliver { from, frame } => RelayFrame::Deliver { from, frame },
+            frames::RelayFrame::Presence(presence) => RelayFrame::Presence(match presence {
+                frames::Presence::Joined(peer) => Presence::Joined(peer.into()),
+                frames::Presence::Changed(peer) => Presence::Changed(peer.into()),
+                frames::Presence::Left(node) => Presence::Left(node),
             }),
-            session::RelayFrame::Succeeded { cluster, by } => RelayFrame::Succeeded { cluster, by },
+            frames::RelayFrame::Succeeded { cluster, by } => RelayFrame::Succeeded { cluster, by },
             // Old members never request a reservation, and know by then that the room is founded. The broker sends them no `Relays`.
-            session::RelayFrame::Reserved | session::RelayFrame::Relays(_) => RelayFrame::Founded,
+            frames::RelayFrame::Reserved | frames::RelayFrame::Relays(_) => RelayFrame::Founded,
         }
     }
 }
 
-impl From<RelayFrame> for session::RelayFrame {
-    fn from(frame: RelayFrame) -> session::RelayFrame {
+impl From<RelayFrame> for frames::RelayFrame {
+    fn from(frame: RelayFrame) -> frames::RelayFrame {
         match frame {
-            RelayFrame::Challenge { nonce } => session::RelayFrame::Challenge { nonce },
+            RelayFrame::Challenge { nonce } => frames::RelayFrame::Challenge { nonce },
             RelayFrame::Welcome(Welcome { node, cluster, founder, present }) => {
-                let present = present.into_iter().map(session::Peer::from).collect();
+                let present = present.into_iter().map(frames::Peer::from).collect();
                 // Old relays never reassign a room.
                 let reserved = true;
-                session::RelayFrame::Welcome(session::Welcome {
+                frames::RelayFrame::Welcome(frames::Welcome {
                     node,
                     cluster,
                     founder,
@@ -225,15 +225,15 @@ impl From<RelayFrame> for session::RelayFrame {
                     present,
                 })
             }
-            RelayFrame::Founded => session::RelayFrame::Founded,
-            RelayFrame::Refused(refusal) => session::RelayFrame::Refused(refusal),
-            RelayFrame::Deliver { from, frame } => session::RelayFrame::Deliver { from, frame },
-            RelayFrame::Presence(presence) => session::RelayFrame::Presence(match presence {
-                Presence::Joined(peer) => session::Presence::Joined(peer.into()),
-                Presence::Changed(peer) => session::Presence::Changed(peer.into()),
-                Presence::Left(node) => session::Presence::Left(node),
+            RelayFrame::Founded => frames::RelayFrame::Founded,
+            RelayFrame::Refused(refusal) => frames::RelayFrame::Refused(refusal),
+            RelayFrame::Deliver { from, frame } => frames::RelayFrame::Deliver { from, frame },
+            RelayFrame::Presence(presence) => frames::RelayFrame::Presence(match presence {
+                Presence::Joined(peer) => frames::Presence::Joined(peer.into()),
+                Presence::Changed(peer) => frames::Presence::Changed(peer.into()),
+                Presence::Left(node) => frames::Presence::Left(node),
             }),
-            RelayFrame::Succeeded { cluster, by } => session::RelayFrame::Succeeded { cluster, by },
+            RelayFrame::Succeeded { cluster, by } => frames::RelayFrame::Succeeded { cluster, by },
         }
     }
 }
@@ -244,7 +244,7 @@ mod tests {
 
     #[test]
     fn earlier_programs_hear_all_but_what_they_do_not_know() {
-        let told = session::Profile {
+        let told = frames::Profile {
             http: Some("http://10.0.0.5:3001".to_owned()),
             threads: 8,
             hidden: true,
@@ -256,11 +256,11 @@ mod tests {
             level: Level::NEWEST,
             host: "cellar".to_owned(),
             address: Some("10.0.0.5".to_owned()),
-            ..session::Profile::new("Ada", Kind::Server)
+            ..frames::Profile::new("Ada", Kind::Server)
         };
-        let frame = session::ClientFrame::Profile(told.clone()).encode_as(VERSION);
+        let frame = frames::ClientFrame::Profile(told.clone()).encode_as(VERSION);
         assert_eq!(frame[0], VERSION);
-        let heard = session::Profile { host: String::new(), address: None, ..told };
-        assert_eq!(session::ClientFrame::decode(&frame), Ok(session::ClientFrame::Profile(heard)));
+        let heard = frames::Profile { host: String::new(), address: None, ..told };
+        assert_eq!(frames::ClientFrame::decode(&frame), Ok(frames::ClientFrame::Profile(heard)));
     }
 }

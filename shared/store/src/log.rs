@@ -2,7 +2,6 @@
 
 use super::StorageError;
 use super::journal::Journal;
-use crate::PersistOp;
 use base::codec;
 use base::ids::ClusterId;
 use bytes::Bytes;
@@ -11,6 +10,14 @@ use redb::StorageBackend;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+
+/// A change of the log.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub enum PersistOp {
+    /// The store belongs to this cluster from now on.
+    Cluster(ClusterId),
+    Raft(raft::StorageOp),
+}
 
 /// The version of the record encoding.
 const CONTENT_VERSION: u8 = 1;

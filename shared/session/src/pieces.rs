@@ -13,7 +13,7 @@
 //! The single byte [`PIECES_SINCE`] is a keep-alive, in that version and all later ones.
 
 use super::PIECES_SINCE;
-use super::session::Frame;
+use super::frames::Frame;
 use base::limits;
 use bytes::Bytes;
 

@@ -1,8 +1,8 @@
 //! Compaction to a large snapshot, which is written while appends continue.
 
 use super::log::{append, entry, open_log, snapshot, vote};
+use crate::MemoryDisk;
 use crate::PersistOp;
-use crate::storage::MemoryDisk;
 use base::rng::Rng;
 use raft::{Index, StorageOp, Stored};
 

@@ -1,7 +1,7 @@
 //! The log store under torn writes, corruption and compaction.
 
 use crate::PersistOp;
-use crate::storage::{LogStore, MemoryDisk, StorageError};
+use crate::{LogStore, MemoryDisk, StorageError};
 use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
 use bytes::Bytes;

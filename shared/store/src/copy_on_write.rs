@@ -128,7 +128,7 @@ impl StorageBackend for CopyOnWrite {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::storage::MemoryDisk;
+    use crate::MemoryDisk;
     use base::rng::Rng;
 
     #[test]

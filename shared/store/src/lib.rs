@@ -5,6 +5,7 @@
 //! Writes are atomic across crashes, blocks are verified when read, and neither store trusts the page cache after a
 //! failed sync.
 
+pub mod block;
 mod blocks;
 mod copy_on_write;
 mod index;
@@ -21,7 +22,7 @@ pub use base::read_buffer::{READ_BYTES, ReadBuffer};
 pub use blocks::BlockStore;
 pub use copy_on_write::CopyOnWrite;
 pub use index::{CopiedFile, IndexFile, IndexStorage};
-pub use log::LogStore;
+pub use log::{LogStore, PersistOp};
 pub use memory::{MemoryBackend, MemoryDisk, MemoryName};
 
 use crate::block::BlockError;

@@ -4,7 +4,7 @@ use super::blocks::block;
 use super::log::random_operation;
 use crate::PersistOp;
 use crate::block::BlockName;
-use crate::storage::{BlockStore, CopiedFile, LogStore, MemoryDisk, MemoryName, StorageError};
+use crate::{BlockStore, CopiedFile, LogStore, MemoryDisk, MemoryName, StorageError};
 use base::rng::Rng;
 use raft::Stored;
 use std::collections::{BTreeMap, BTreeSet};

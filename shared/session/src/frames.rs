@@ -14,7 +14,7 @@ use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::{Credential, Permission};
 use super::minute::Minute;
 use super::pieces::Joined;
-use super::{SESSION_VERSION, session2, session3};
+use super::{SESSION_VERSION, version2, version3};
 use crate::program::{Level, Program};
 use base::codec::{DecodeError, decode, encode};
 use base::ids::{ClusterId, NodeId};
@@ -407,8 +407,8 @@ macro_rules! coded {
             /// Encodes the frame in the given session version.
             pub fn encode_as(&self, version: u8) -> Vec<u8> {
                 match version {
-                    session2::VERSION => encode(version, &session2::$name::from(self.clone())),
-                    session3::VERSION => encode(version, &session3::$name::from(self.clone())),
+                    version2::VERSION => encode(version, &version2::$name::from(self.clone())),
+                    version3::VERSION => encode(version, &version3::$name::from(self.clone())),
                     _ => self.encode(),
                 }
             }
@@ -416,11 +416,11 @@ macro_rules! coded {
             pub fn decode(bytes: &[u8]) -> Result<$name, DecodeError> {
                 let bytes_max = limits::SOCKET_MESSAGE_BYTES_MAX;
                 match bytes.first() {
-                    Some(&session2::VERSION) => {
-                        decode::<session2::$name>(session2::VERSION, bytes, bytes_max).map($name::from)
+                    Some(&version2::VERSION) => {
+                        decode::<version2::$name>(version2::VERSION, bytes, bytes_max).map($name::from)
                     }
-                    Some(&session3::VERSION) => {
-                        decode::<session3::$name>(session3::VERSION, bytes, bytes_max).map($name::from)
+                    Some(&version3::VERSION) => {
+                        decode::<version3::$name>(version3::VERSION, bytes, bytes_max).map($name::from)
                     }
                     _ => decode(SESSION_VERSION, bytes, bytes_max),
                 }

@@ -39,11 +39,11 @@ impl Level {
     }
 
     /// The limit on the state's size. Limits decide which commands are rejected, so they change only with the level.
-    pub(crate) fn state_bytes_max(self) -> u64 {
+    pub fn state_bytes_max(self) -> u64 {
         if self < Level::RETENTION { limits::EARLY_STATE_BYTES_MAX } else { limits::STATE_BYTES_MAX }
     }
 
-    pub(crate) fn job_documents_max(self) -> usize {
+    pub fn job_documents_max(self) -> usize {
         if self < Level::RETENTION { limits::EARLY_JOB_DOCUMENTS_MAX } else { limits::JOB_DOCUMENTS_MAX }
     }
 

@@ -3,9 +3,9 @@
 //! The piece size adapts to the connection's speed, which bounds head-of-line blocking of heartbeats.
 
 use super::PIECES_SINCE;
+use super::frames::{Carrier, Class};
 use super::outbox::{Outbox, SizeLimits};
 use super::pieces::{Cut, LANES, Lane};
-use super::session::{Carrier, Class};
 use base::limits;
 use base::time::Duration;
 
@@ -104,8 +104,8 @@ impl Cutter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::pieces::{Arrived, Joiner};
-    use crate::wire::session::{ClientFrame, Frame};
+    use crate::frames::{ClientFrame, Frame};
+    use crate::pieces::{Arrived, Joiner};
     use base::ids::NodeId;
 
     const FAST: Duration = Duration::from_millis(1);

@@ -1,0 +1,30 @@
+//! The protocol between a node and its relay: its [`frames`], and the [`program`] levels that members report in it.
+//!
+//! [`identity`] and [`invitation`] authenticate; [`link`], [`fragment`] and [`host`] parse links. [`outbox`] queues outgoing frames,
+//! and [`cutter`] splits them into [`pieces`].
+//!
+//! Every encoded value is a version byte followed by postcard. Decoders never panic: they reject unknown versions, trailing
+//! bytes and oversized input with a typed error.
+
+pub mod cutter;
+pub mod fragment;
+pub mod frames;
+pub mod host;
+pub mod identity;
+pub mod invitation;
+pub mod link;
+pub mod minute;
+pub mod outbox;
+pub mod pieces;
+pub mod program;
+mod version2;
+mod version3;
+
+/// Version of the frames between a node and its relay.
+pub const SESSION_VERSION: u8 = 4;
+
+/// The first session version with [`pieces`] and keep-alives.
+pub const PIECES_SINCE: u8 = 3;
+
+/// The oldest supported session version, assumed if a node specifies none.
+pub const SESSION_VERSION_MIN: u8 = version2::VERSION;
