@@ -163,25 +163,40 @@ pub enum Request {
 impl Request {
     /// Whether the request modifies the cluster, so that its outcome is unknown without a reply.
     pub fn is_change(&self) -> bool {
-        if let Request::For { request, .. } = self {
-            return request.is_change();
-        }
-        matches!(
-            self,
+        match self {
+            Request::For { request, .. } => request.is_change(),
             Request::FinishUpload { .. }
-                | Request::DeleteDocument { .. }
-                | Request::DeleteDocumentOnly { .. }
-                | Request::SubmitJob { .. }
-                | Request::CancelJob { .. }
-                | Request::ChangeKey { .. }
-                | Request::Transfer { .. }
-                | Request::RemoveMember { .. }
-                | Request::Pardon { .. }
-                | Request::SetPolicy { .. }
-                | Request::SetFields { .. }
-                | Request::ForgetJob { .. }
-                | Request::Report { .. }
-        )
+            | Request::DeleteDocument { .. }
+            | Request::DeleteDocumentOnly { .. }
+            | Request::SubmitJob { .. }
+            | Request::CancelJob { .. }
+            | Request::ChangeKey { .. }
+            | Request::Transfer { .. }
+            | Request::RemoveMember { .. }
+            | Request::Pardon { .. }
+            | Request::SetPolicy { .. }
+            | Request::SetFields { .. }
+            | Request::ForgetJob { .. }
+            | Request::Report { .. } => true,
+            Request::OpenUpload { .. }
+            | Request::UploadChunk { .. }
+            | Request::KeepUpload { .. }
+            | Request::AbortUpload { .. }
+            | Request::ListDocuments
+            | Request::GetDocument { .. }
+            | Request::ReadBlock { .. }
+            | Request::ListJobs
+            | Request::GetJob { .. }
+            | Request::AwaitJob { .. }
+            | Request::GetKey { .. }
+            | Request::ListKeys { .. }
+            | Request::WatchKeys { .. }
+            | Request::Cluster
+            | Request::Leave { .. }
+            | Request::TakeState
+            | Request::ListFields { .. }
+            | Request::AskMembers => false,
+        }
     }
 }
 

@@ -166,7 +166,18 @@ impl Command {
             Command::DeleteDocumentOnly { .. } => Level::KEPT_RESULTS,
             Command::ChangeKey { change, .. } => change.level(),
             Command::For { command, .. } => command.level().max(Level::RETENTION),
-            _ => Level::FIRST,
+            Command::AddDocument { .. }
+            | Command::DeleteDocument { .. }
+            | Command::CancelJob { .. }
+            | Command::FinishJob { .. }
+            | Command::FailJob { .. }
+            | Command::SetMember { .. }
+            | Command::ForgetMember { .. }
+            | Command::Quarantine { .. }
+            | Command::Pardon { .. }
+            | Command::Expire
+            | Command::OpenSession
+            | Command::ExpireKeys => Level::FIRST,
         }
     }
 
@@ -180,19 +191,33 @@ impl Command {
 
     /// Whether it stores user data.
     pub fn stores(&self) -> bool {
-        let command = match self {
-            Command::For { command, .. } => command,
-            command => command,
-        };
-        matches!(
-            command,
+        match self {
+            Command::For { command, .. } => command.stores(),
             Command::AddDocument { .. }
-                | Command::AddText { .. }
-                | Command::SubmitJob { .. }
-                | Command::SubmitJobOf { .. }
-                | Command::SetFields { .. }
-                | Command::ChangeKey { .. }
-        )
+            | Command::AddText { .. }
+            | Command::SubmitJob { .. }
+            | Command::SubmitJobOf { .. }
+            | Command::SetFields { .. }
+            | Command::ChangeKey { .. } => true,
+            Command::DeleteDocument { .. }
+            | Command::CancelJob { .. }
+            | Command::FinishJob { .. }
+            | Command::FailJob { .. }
+            | Command::SetMember { .. }
+            | Command::ForgetMember { .. }
+            | Command::Quarantine { .. }
+            | Command::Pardon { .. }
+            | Command::Expire
+            | Command::OpenSession
+            | Command::ExpireKeys
+            | Command::RaiseLevel { .. }
+            | Command::SetProgram { .. }
+            | Command::DeleteResults { .. }
+            | Command::ForgetJob { .. }
+            | Command::SetPolicy { .. }
+            | Command::Report { .. }
+            | Command::DeleteDocumentOnly { .. } => false,
+        }
     }
 
     /// Whether any member may propose it. The other commands state facts that only the leader knows.
