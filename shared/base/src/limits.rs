@@ -341,6 +341,9 @@ pub const CORPUS_LINE_BYTES_MAX: usize = 1 << 20;
 /// Pages in a PDF.
 pub const PDF_PAGES_MAX: usize = 5_000;
 
+/// The instructions of all pages of a PDF, with those of each form as often as it is drawn.
+pub const PDF_DRAWN_BYTES_MAX: u64 = 2 << 30;
+
 /// The compression ratio of a file that expands beyond [`UNPACKED_BYTES_MIN`].
 pub const UNPACKED_RATIO_MAX: u64 = 200;
 
@@ -611,8 +614,20 @@ pub const HEADER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How long the body of a rejected upload is drained, so that the client can read the error.
 pub const LINGER_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// Files that one server reads concurrently for HTTP clients, each on its own thread.
+/// Files that one server reads concurrently for HTTP clients, each in its own thread or process.
 pub const FILES_READ_MAX: usize = 128;
+
+/// The memory of a process that reads one file for a server.
+pub const READER_MEMORY_BYTES_MAX: u64 = 2 << 30;
+
+/// Its stack.
+pub const READER_STACK_BYTES: usize = 8 << 20;
+
+/// Its processor time, which grows with the file.
+pub const READER_TIME_BASE: Duration = Duration::from_secs(60);
+
+/// Enough to unpack a megabyte to [`UNPACKED_RATIO_MAX`] times its size, and to parse that as markup.
+pub const READER_TIME_PER_MEGABYTE: Duration = Duration::from_secs(10);
 
 /// Memory for partially received requests, across all ports of a process.
 pub const UNFINISHED_BYTES_MAX: usize = 64 << 20;

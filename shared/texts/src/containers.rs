@@ -115,9 +115,18 @@ impl Reader<'_> {
                 names.observe(&entry.path_bytes());
                 let path = names.decode(&entry.path_bytes());
                 let inner = path.trim_start_matches("./");
-                if entry.header().entry_type().is_file() && is_user_file(inner) && !pages.is_part(inner) {
+                if !is_user_file(inner) || pages.is_part(inner) {
+                    continue;
+                }
+                let (full, kind) = (format!("{name}/{inner}"), entry.header().entry_type());
+                if kind.is_hard_link() {
+                    // Its text has passed already, and a stream cannot go back.
+                    let hint = "add the unpacked folder, or pack it with tar --hard-dereference";
+                    reader
+                        .texts
+                        .refused(&full, Refusal::Unread { what: "a hard link in an archive", hint })?;
+                } else if kind.is_file() {
                     pages.add(inner);
-                    let full = format!("{name}/{inner}");
                     let read = reader.read(&full, &mut ExactLength { missing: entry.size(), source: entry });
                     reader.finish_entry(&full, read)?;
                 }

@@ -69,13 +69,23 @@ impl Reader<'_> {
                     Kind::WebArchive => mail::web_archive(&load(text.source(), permit)?, out)?,
                     Kind::OpenDocument => office::flat_document(text.source(), out)?,
                     #[cfg(feature = "pdf")]
-                    Kind::Pdf => notes = crate::pdf::read(load(text.source(), permit)?, out)?,
+                    Kind::Pdf => notes = crate::pdf::read(load(text.source(), permit)?, budget, out)?,
                     #[cfg(not(feature = "pdf"))]
                     Kind::Pdf => {
                         let hint = "build wordraft-texts with the feature pdf";
                         return Err(Refusal::Unread { what: "a PDF document", hint });
                     }
-                    _ => {}
+                    // The arms above, `mail`, `sheets` and the readers of containers take these.
+                    Kind::Plain
+                    | Kind::Xml
+                    | Kind::Mail
+                    | Kind::Spreadsheet
+                    | Kind::Word
+                    | Kind::OldWord
+                    | Kind::Slides
+                    | Kind::Book => {
+                        return Err(Refusal::damaged(kind.as_str(), "its content has another format"));
+                    }
                 }
                 if !matches!(kind, Kind::RichText | Kind::WebArchive | Kind::OpenDocument | Kind::Pdf) {
                     encoding.set(text.found());

@@ -7,6 +7,7 @@
 mod accents;
 mod bidi;
 mod bitmaps;
+mod bounds;
 mod device;
 mod fonts;
 mod forms;
@@ -22,6 +23,7 @@ mod unknown;
 
 use crate::Note;
 use crate::refusal::Refusal;
+use crate::unpack::Budget;
 use crate::writer::TextWriter;
 use base::limits;
 use hayro_interpret::hayro_syntax::{DecryptionError, LoadPdfError, Pdf};
@@ -30,8 +32,10 @@ use std::sync::Arc;
 const WHAT: &str = "PDF document";
 
 /// Reads all pages, skipping running heads and page numbers.
-pub fn read(file: Vec<u8>, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn read(file: Vec<u8>, budget: &Budget, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+    bounds::check_file(&file, budget)?;
     let pdf = open(file)?;
+    bounds::check_document(&pdf, budget)?;
     let fields = forms::undrawn_values(&pdf)?;
     let mut pages = device::read_pages(&pdf);
     let empty =

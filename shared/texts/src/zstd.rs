@@ -17,6 +17,16 @@ impl<R: Read> Frames<R> {
         Frames { source, decoder }
     }
 
+    /// ruzstd leaves this to its caller. The calculated checksum is complete once the frame's last byte has been read.
+    fn verify(&self) -> io::Result<()> {
+        match self.decoder.get_checksum_from_data() {
+            stored @ Some(_) if stored != self.decoder.get_calculated_checksum() => {
+                Err(io::Error::new(io::ErrorKind::InvalidData, "its checksum is wrong"))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Starts the next frame. Returns `false` at the end of the input.
     fn open_next(&mut self) -> io::Result<bool> {
         let mut first = Vec::new();
@@ -41,7 +51,10 @@ impl<R: Read> Read for Frames<R> {
             if !self.decoder.is_finished() {
                 let some = BlockDecodingStrategy::UptoBlocks(1);
                 self.decoder.decode_blocks(&mut self.source, some).map_err(damaged)?;
-            } else if !self.open_next()? {
+                continue;
+            }
+            self.verify()?;
+            if !self.open_next()? {
                 return Ok(0);
             }
         }

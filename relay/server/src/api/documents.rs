@@ -1,6 +1,6 @@
 //! The JSON types for stored texts.
 
-use crate::intake::Refusal;
+use crate::intake::Unreadable;
 use crate::service::{Taken, TakenText};
 use base::ids::DocumentId;
 use base::time::Time;
@@ -167,8 +167,8 @@ impl From<&TakenText> for AddedDocument {
 }
 
 impl RefusedFile {
-    pub fn new(name: &str, why: &Refusal) -> RefusedFile {
-        RefusedFile { name: name.to_owned(), message: why.to_string(), hint: why.hint().to_owned() }
+    pub fn new(name: &str, why: &Unreadable) -> RefusedFile {
+        RefusedFile { name: name.to_owned(), message: why.to_string(), hint: why.hint.clone() }
     }
 
     /// Lists the unreadable files of an archive.

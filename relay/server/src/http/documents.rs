@@ -12,7 +12,7 @@ use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
 };
 use crate::driver::NodeHandle;
-use crate::intake::{ENCODINGS_HINT, Encoding, Options, Refusal, TextColumn};
+use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Options, TextColumn, Unreadable};
 use crate::long_work;
 use crate::service::Stored;
 use axum::Json;
@@ -364,13 +364,15 @@ pub fn read_options(
     Ok(Some(Options { encoding: encoding.map(named).transpose()?, column }))
 }
 
-impl From<Refusal> for ApiError {
-    fn from(refusal: Refusal) -> ApiError {
-        let cause = if let Refusal::Halfway { cause, .. } = &refusal { cause } else { &refusal };
-        let status = match cause {
-            Refusal::TooLarge { .. } | Refusal::TooManyRows { .. } => StatusCode::PAYLOAD_TOO_LARGE,
-            _ => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+impl From<Unreadable> for ApiError {
+    fn from(Unreadable { cause, message, hint }: Unreadable) -> ApiError {
+        let error = match cause {
+            Cause::Limit => ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "unreadable_file", message),
+            Cause::Content | Cause::Io => {
+                ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "unreadable_file", message)
+            }
+            Cause::Server => ApiError::busy(message),
         };
-        ApiError::new(status, "unreadable_file", refusal.to_string()).hint(refusal.hint())
+        error.hint(hint)
     }
 }

@@ -65,6 +65,12 @@ impl ApiError {
         ApiError::new(StatusCode::NOT_FOUND, "not_found", message)
     }
 
+    /// A limit is reached, and nothing has changed.
+    pub fn busy(message: impl Into<String>) -> ApiError {
+        ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", message)
+            .header(header::RETRY_AFTER, HeaderValue::from_static("1"))
+    }
+
     /// The error for a request body that an extractor rejected.
     pub fn body(status: StatusCode, message: String) -> ApiError {
         match status {

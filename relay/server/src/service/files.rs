@@ -4,22 +4,21 @@ use super::chosen::AllFields;
 use super::names::some_of;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Kind, Metadata, Options, ReadEvent, Refusal};
+use crate::intake::{self, Event, Extracted, Options, Refusal, Unreadable};
 use crate::long_work;
 use base::ids::DocumentId;
 use base::limits;
-use bytes::{Buf as _, Bytes};
+use bytes::Bytes;
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
 use std::collections::BTreeMap;
-use std::io::{self, Read};
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
 use tokio::sync::{Semaphore, mpsc};
 
-/// The capacity of the channel to the reader thread.
+/// The capacity of the channel to the reader.
 pub(super) const PIECES_WAITING: usize = 4;
 
 /// In a file with several texts, those up to this size are buffered and stored concurrently, to overlap disk waits.
@@ -27,7 +26,7 @@ const SMALL_BYTES: usize = 64 << 10;
 
 /// The limit on small texts in flight, per file and across all files. It leaves slots for other uploads.
 pub const SMALL_TEXTS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
-static PLACES: Semaphore = Semaphore::const_new(SMALL_TEXTS_AT_ONCE);
+static PERMITS: Semaphore = Semaphore::const_new(SMALL_TEXTS_AT_ONCE);
 
 /// The result of storing a file.
 #[derive(Debug, Default)]
@@ -35,7 +34,7 @@ pub struct Taken {
     /// An archive or a table can yield several.
     pub texts: Vec<TakenText>,
     /// Files in an archive that cannot be read, by name.
-    pub refused: Vec<(String, Refusal)>,
+    pub refused: Vec<(String, Unreadable)>,
 }
 
 #[derive(Debug)]
@@ -47,11 +46,9 @@ pub struct TakenText {
 }
 
 impl TakenText {
-    fn new(document: Document, kind: Kind, about: Metadata) -> TakenText {
+    fn new(document: Document, Extracted { origin, notes, fields }: Extracted) -> TakenText {
         // Report the origin even if the cluster's level is too low to store it.
-        let document = Document { origin: Some(intake::origin(kind, &about)), ..document };
-        let notes = about.notes.iter().map(ToString::to_string).collect();
-        TakenText { document, notes, fields: about.fields }
+        TakenText { document: Document { origin: Some(origin), ..document }, notes, fields }
     }
 }
 
@@ -92,7 +89,7 @@ impl NodeHandle {
     ///
     /// `id` may assign a fixed id to each text by its index. The texts are then kept after an error, so that a retry can
     /// reuse them.
-    pub async fn store_file<E: From<RequestError> + From<Refusal>>(
+    pub async fn store_file<E: From<RequestError> + From<Unreadable>>(
         &self,
         name: String,
         options: Options,
@@ -102,7 +99,7 @@ impl NodeHandle {
     ) -> Result<Taken, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let events = intake::read(name, Source::new(source), options);
+        let events = intake::extract(name, source, options);
         let (flight, taken) = (FuturesOrdered::new(), Taken::default());
         let mut storing = Storing { node: self, retention, id: &id, events, flight, taken };
         let mut stored = tokio::select! {
@@ -117,7 +114,9 @@ impl NodeHandle {
         if stored.is_ok() {
             stored = match (taken.texts.is_empty(), taken.refused.pop()) {
                 (true, Some((_, why))) => Err(why.into()),
-                (true, None) => Err(Refusal::damaged("archive", "there is no text in it").into()),
+                (true, None) => {
+                    Err(Unreadable::from(Refusal::damaged("archive", "there is no text in it")).into())
+                }
                 (false, refused) => {
                     taken.refused.extend(refused);
                     long_work::run_async(async { self.set_fields(taken.fit_fields()).await })
@@ -138,7 +137,7 @@ impl NodeHandle {
     }
 }
 
-/// Feeds the file to the reader thread, which may stop early without an error.
+/// Feeds the file to the reader, which may stop early without an error.
 pub(super) async fn feed<E>(
     file: impl Stream<Item = Result<Bytes, E>>,
     pieces: mpsc::Sender<Bytes>,
@@ -159,27 +158,27 @@ struct Storing<'a, I> {
     node: &'a NodeHandle,
     retention: Retention,
     id: &'a I,
-    events: mpsc::Receiver<ReadEvent>,
+    events: mpsc::Receiver<Event>,
     /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
     taken: Taken,
 }
 
 impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
-    async fn store<E: From<RequestError> + From<Refusal>>(&mut self) -> Result<(), E> {
+    async fn store<E: From<RequestError> + From<Unreadable>>(&mut self) -> Result<(), E> {
         while let Some(next) = self.next().await? {
             match next {
-                ReadEvent::Begin { name, kind } => self.take::<E>(document_name(name), kind).await?,
-                ReadEvent::Refused { name, why } => self.taken.refused.push((name, why)),
-                ReadEvent::Failed(why) => return Err(why.into()),
-                ReadEvent::Text(_) | ReadEvent::End(_) => return Err(unexpected_reply().into()),
+                Event::Begin { name } => self.take::<E>(document_name(name)).await?,
+                Event::Refused { name, why } => self.taken.refused.push((name, why)),
+                Event::Failed(why) => return Err(why.into()),
+                Event::Text(_) | Event::End(_) => return Err(unexpected_reply().into()),
             }
         }
         Ok(self.drain().await?)
     }
 
     /// Returns the reader's next event, driving the texts in flight while it waits.
-    async fn next(&mut self) -> ServiceResult<Option<ReadEvent>> {
+    async fn next(&mut self) -> ServiceResult<Option<Event>> {
         loop {
             let has_room = self.flight.len() < SMALL_TEXTS_AT_ONCE;
             tokio::select! {
@@ -197,52 +196,48 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(())
     }
 
-    async fn take<E: From<RequestError> + From<Refusal>>(
-        &mut self,
-        name: String,
-        kind: Kind,
-    ) -> Result<(), E> {
+    async fn take<E: From<RequestError> + From<Unreadable>>(&mut self, name: String) -> Result<(), E> {
         let (mut begun, mut bytes) = (Vec::new(), 0);
         let number = self.taken.texts.len() + self.flight.len();
         // The first text may be the only one, so it is always streamed.
         while number > 0 && bytes <= SMALL_BYTES {
             match self.next().await? {
-                Some(ReadEvent::Text(piece)) => {
+                Some(Event::Text(piece)) => {
                     bytes += piece.len();
                     begun.push(piece);
                 }
-                Some(ReadEvent::End(about)) => {
-                    self.send((self.id)(number), name, begun, kind, about);
+                Some(Event::End(about)) => {
+                    self.send((self.id)(number), name, begun, about);
                     return Ok(());
                 }
-                Some(ReadEvent::Refused { name, why }) => {
+                Some(Event::Refused { name, why }) => {
                     self.taken.refused.push((name, why));
                     return Ok(());
                 }
-                Some(ReadEvent::Failed(why)) => return Err(why.into()),
-                Some(ReadEvent::Begin { .. }) | None => return Err(unexpected_reply().into()),
+                Some(Event::Failed(why)) => return Err(why.into()),
+                Some(Event::Begin { .. }) | None => return Err(unexpected_reply().into()),
             }
         }
         self.drain().await?;
         let (about, events) = (OnceLock::new(), &mut self.events);
         let rest = futures_util::stream::poll_fn(|context| {
             events.poll_recv(context).map(|next| match next {
-                Some(ReadEvent::Text(piece)) => Some(Ok(piece)),
-                Some(ReadEvent::End(of)) => {
+                Some(Event::Text(piece)) => Some(Ok(piece)),
+                Some(Event::End(of)) => {
                     let _only_one = about.set(of);
                     None
                 }
-                Some(ReadEvent::Refused { name, why }) => Some(Err(End::Refused(name, why))),
-                Some(ReadEvent::Failed(why)) => Some(Err(End::Failed(why))),
-                Some(ReadEvent::Begin { .. }) | None => Some(Err(End::Request(unexpected_reply()))),
+                Some(Event::Refused { name, why }) => Some(Err(End::Refused(name, why))),
+                Some(Event::Failed(why)) => Some(Err(End::Failed(why))),
+                Some(Event::Begin { .. }) | None => Some(Err(End::Request(unexpected_reply()))),
             })
         });
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);
-        let origin = || about.get().map(|about| intake::origin(kind, about));
+        let origin = || about.get().map(|about: &Extracted| about.origin.clone());
         match self.node.store_text(name, self.retention, (self.id)(number), text, origin).await {
             Ok(document) => {
-                let about = about.into_inner().unwrap_or_default();
-                self.taken.texts.push(TakenText::new(document, kind, about));
+                let about = about.into_inner().ok_or_else(unexpected_reply)?;
+                self.taken.texts.push(TakenText::new(document, about));
             }
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),
@@ -251,22 +246,22 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(())
     }
 
-    fn send(&mut self, id: Option<DocumentId>, name: String, text: Vec<Bytes>, kind: Kind, about: Metadata) {
+    fn send(&mut self, id: Option<DocumentId>, name: String, text: Vec<Bytes>, about: Extracted) {
         let (node, retention) = (self.node, self.retention);
         self.flight.push_back(Box::pin(async move {
-            let _place = PLACES.acquire().await;
+            let _permit = PERMITS.acquire().await;
             let text = futures_util::stream::iter(text.into_iter().map(ServiceResult::Ok));
-            let origin = || Some(intake::origin(kind, &about));
+            let origin = || Some(about.origin.clone());
             let document = node.store_text(name, retention, id, text, origin).await?;
-            Ok(TakenText::new(document, kind, about))
+            Ok(TakenText::new(document, about))
         }));
     }
 }
 
 /// Why a text ended early.
 enum End {
-    Refused(String, Refusal),
-    Failed(Refusal),
+    Refused(String, Unreadable),
+    Failed(Unreadable),
     Request(RequestError),
 }
 
@@ -280,30 +275,4 @@ impl From<RequestError> for End {
 pub(super) fn document_name(path: String) -> String {
     let over = path.len().saturating_sub(limits::DOCUMENT_NAME_BYTES_MAX);
     path[path.ceil_char_boundary(over)..].to_owned()
-}
-
-/// Adapts the channel of pieces to a blocking reader.
-pub(super) struct Source {
-    pieces: mpsc::Receiver<Bytes>,
-    piece: Bytes,
-}
-
-impl Source {
-    pub fn new(pieces: mpsc::Receiver<Bytes>) -> Source {
-        Source { pieces, piece: Bytes::new() }
-    }
-}
-
-impl Read for Source {
-    fn read(&mut self, room: &mut [u8]) -> io::Result<usize> {
-        while self.piece.is_empty() {
-            match self.pieces.blocking_recv() {
-                Some(piece) => self.piece = piece,
-                None => return Ok(0),
-            }
-        }
-        let bytes = self.piece.len().min(room.len());
-        self.piece.copy_to_slice(&mut room[..bytes]);
-        Ok(bytes)
-    }
 }

@@ -1,8 +1,8 @@
 //! Stores a file as one document, for programs that expect exactly one.
 
-use super::files::{PIECES_WAITING, Source, document_name, feed};
+use super::files::{PIECES_WAITING, document_name, feed};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Options, ReadEvent, Refusal};
+use crate::intake::{self, Cause, Event, Options, Unreadable};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
@@ -15,7 +15,7 @@ const BETWEEN: Bytes = Bytes::from_static(b"\n");
 impl NodeHandle {
     /// Stores all texts of a file as one document. A file without text, such as a picture, becomes an empty document whose name says
     /// why: such a program shows nothing else about it, and would stop at an error.
-    pub async fn store_as_one_text<E: From<RequestError> + From<Refusal>>(
+    pub async fn store_as_one_text<E: From<RequestError> + From<Unreadable>>(
         &self,
         name: String,
         retention: Retention,
@@ -23,18 +23,18 @@ impl NodeHandle {
     ) -> Result<Document, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let mut told = intake::read(name.clone(), Source::new(source), Options::default());
+        let mut events = intake::extract(name.clone(), source, Options::default());
         let store = async {
-            let first = told.recv().await;
+            let first = events.recv().await;
             let (name, first) = match first {
-                Some(ReadEvent::Failed(why)) if !matches!(why, Refusal::Io(_)) => {
+                Some(Event::Failed(why)) if matches!(why.cause, Cause::Content | Cause::Limit) => {
                     (document_name(format!("{name} (not counted: {why})")), None)
                 }
                 first => (name, first),
             };
-            let rest = futures_util::stream::poll_fn(|context| told.poll_recv(context));
-            let told = futures_util::stream::iter(first).chain(rest);
-            self.store_document(name, retention, None, joined(told)).await
+            let rest = futures_util::stream::poll_fn(|context| events.poll_recv(context));
+            let events = futures_util::stream::iter(first).chain(rest);
+            self.store_document(name, retention, None, joined(events)).await
         };
         tokio::select! {
             stored = store => stored,
@@ -43,16 +43,16 @@ impl NodeHandle {
     }
 }
 
-fn joined<E: From<Refusal>>(told: impl Stream<Item = ReadEvent>) -> impl Stream<Item = Result<Bytes, E>> {
+fn joined<E: From<Unreadable>>(events: impl Stream<Item = Event>) -> impl Stream<Item = Result<Bytes, E>> {
     let mut is_first = true;
-    told.filter_map(move |told| {
-        let piece = match told {
-            ReadEvent::Begin { .. } if std::mem::take(&mut is_first) => None,
-            ReadEvent::Begin { .. } => Some(Ok(BETWEEN)),
-            ReadEvent::Text(piece) => Some(Ok(piece)),
+    events.filter_map(move |event| {
+        let piece = match event {
+            Event::Begin { .. } if std::mem::take(&mut is_first) => None,
+            Event::Begin { .. } => Some(Ok(BETWEEN)),
+            Event::Text(piece) => Some(Ok(piece)),
             // Files without text have no words.
-            ReadEvent::End(_) | ReadEvent::Refused { .. } => None,
-            ReadEvent::Failed(why) => Some(Err(why.into())),
+            Event::End(_) | Event::Refused { .. } => None,
+            Event::Failed(why) => Some(Err(why.into())),
         };
         std::future::ready(piece)
     })

@@ -35,7 +35,7 @@ fn extract(
         objects.iter().zip(1..).map(|(object, id)| format!("{id} 0 obj\n{object}\nendobj\n")).collect();
     let file = format!("%PDF-1.4\n{}trailer\n<</Root 1 0 R>>\n", objects.concat());
     let mut notes = Vec::new();
-    let text = text_of(|out| read(file.into_bytes(), out).map(|found| notes = found))?;
+    let text = text_of(|out| read(file.into_bytes(), &Budget::default(), out).map(|found| notes = found))?;
     Ok((text, notes))
 }
 
@@ -60,7 +60,7 @@ fn block(size: u32, height: u32, lines: &str) -> String {
 #[test]
 fn a_document_that_cannot_be_read_for_its_password_says_so() {
     let file = b"%PDF-1.4\ntrailer\n<</Encrypt 9 0 R>>\n".to_vec();
-    let refused = text_of(|out| read(file, out).map(drop));
+    let refused = text_of(|out| read(file, &Budget::default(), out).map(drop));
     assert!(matches!(refused, Err(Refusal::Locked)), "{refused:?}");
 }
 

@@ -1,0 +1,85 @@
+//! What a server needs of a file, in a form that can leave the process that has read it.
+
+use super::{Kind, Options, ReadEvent, Refusal, origin};
+use bytes::Bytes;
+use node::state_machine::Origin;
+use serde::{Deserialize, Serialize};
+use std::io::Read;
+
+/// Like [`ReadEvent`]: each text has a `Begin`, any number of `Text`s and an `End`, unless it is `Refused`.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Event {
+    Begin {
+        name: String,
+    },
+    Text(Bytes),
+    End(Extracted),
+    /// One of several texts is unreadable.
+    Refused {
+        name: String,
+        why: Unreadable,
+    },
+    /// The file itself is unreadable. This is the last event.
+    Failed(Unreadable),
+}
+
+/// What is known about a text besides its content.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Extracted {
+    pub origin: Origin,
+    pub notes: Vec<String>,
+    /// The other columns, if the text is a table row.
+    pub fields: Vec<(String, String)>,
+}
+
+/// Why a file was not read.
+#[derive(Debug, Serialize, Deserialize, thiserror::Error)]
+#[error("{message}")]
+pub struct Unreadable {
+    pub cause: Cause,
+    pub message: String,
+    pub hint: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Cause {
+    /// The file is damaged, or has no text that we can read.
+    Content,
+    Limit,
+    /// Reading was interrupted.
+    Io,
+    /// The server could not run a reader. The file may be fine.
+    Server,
+}
+
+impl From<Refusal> for Unreadable {
+    fn from(refusal: Refusal) -> Unreadable {
+        let cause = match if let Refusal::Halfway { cause, .. } = &refusal { cause } else { &refusal } {
+            Refusal::TooLarge { .. } | Refusal::TooManyRows { .. } => Cause::Limit,
+            Refusal::Io(_) => Cause::Io,
+            _ => Cause::Content,
+        };
+        Unreadable { cause, message: refusal.to_string(), hint: refusal.hint().to_owned() }
+    }
+}
+
+/// Reads a file, and passes its events to `receive` until that returns `false`.
+pub(super) fn read(name: &str, file: impl Read, options: Options, mut receive: impl FnMut(Event) -> bool) {
+    let mut current = Kind::Plain;
+    texts::read_events(name, file, options, &mut |event| {
+        receive(match event {
+            ReadEvent::Begin { name, kind } => {
+                current = kind;
+                Event::Begin { name }
+            }
+            ReadEvent::Text(piece) => Event::Text(piece),
+            ReadEvent::End(about) => Event::End(Extracted {
+                origin: origin(current, &about),
+                notes: about.notes.iter().map(ToString::to_string).collect(),
+                fields: about.fields,
+            }),
+            ReadEvent::Refused { name, why } => Event::Refused { name, why: why.into() },
+            ReadEvent::Failed(why) => Event::Failed(why.into()),
+        })
+    });
+}
