@@ -4,7 +4,8 @@ FROM scratch
 COPY wordraft /wordraft
 COPY --chown=65532:65532 data /data
 USER 65532:65532
-ENV XDG_DATA_HOME=/data
+# There is no /tmp, either.
+ENV XDG_DATA_HOME=/data TMPDIR=/data
 VOLUME /data
 EXPOSE 3000
 ENTRYPOINT ["/wordraft"]

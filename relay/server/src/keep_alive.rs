@@ -1,19 +1,23 @@
 //! Timeouts of HTTP connections: a short one for receiving a request's headers, and a long one between two requests.
 //!
 //! hyper has one timeout for both. It starts a timer when it begins to wait for a request; this timer switches from the long timeout
-//! to the short one when the first byte arrives.
+//! to the short one when the first byte arrives. While it runs, the connection is [`Idle`].
 
 use super::listener::Bounds;
+use base::limits;
 use hyper::rt;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::oneshot;
 use tokio::time::{Sleep, sleep};
 
 /// Idle connections are closed after this time. Load balancers close theirs after ten minutes or less, and have to be first: a
@@ -23,22 +27,100 @@ pub const IDLE_TIME_MAX: Duration = Duration::from_secs(620);
 /// Whether the first byte of the next request has arrived.
 type Begun = Arc<AtomicBool>;
 
+/// Whether the current response is an event stream. Other responses may stall for ever, as a download into a pager does.
+pub type IsEventStream = Arc<AtomicBool>;
+
+/// Gives the client of a stalled watch time to read the event that says where to resume.
+const EVENT_STREAM_STALL_MAX: Duration = limits::WATCH_STALL_MAX.saturating_mul(2);
+
 /// Wraps a connection, and returns the timer to give to hyper.
-pub fn watched<S: AsyncRead + AsyncWrite + Unpin>(stream: S, bounds: Bounds) -> (TokioIo<Watched<S>>, Timer) {
+pub fn watched<S: AsyncRead + AsyncWrite + Unpin>(
+    stream: S,
+    bounds: Bounds,
+    idle: Arc<Idle>,
+    is_event_stream: IsEventStream,
+) -> (TokioIo<Watched<S>>, Timer) {
     let begun = Begun::default();
-    let timer = Timer { bounds, begun: begun.clone(), has_served: AtomicBool::new(false) };
-    (TokioIo::new(Watched { stream, begun }), timer)
+    let timer = Timer { bounds, idle, begun: begun.clone(), has_served: AtomicBool::new(false) };
+    (TokioIo::new(Watched { stream, begun, is_event_stream, stall: None }), timer)
+}
+
+/// The connections that wait for a request, by how long they have waited. Closing one costs its client only a new connection.
+#[derive(Debug, Default)]
+pub struct Idle {
+    next: AtomicU64,
+    waiting: Mutex<BTreeMap<u64, oneshot::Sender<()>>>,
+}
+
+impl Idle {
+    pub fn enter(self: &Arc<Idle>) -> Eviction {
+        let (number, (sender, evicted)) = (self.next.fetch_add(1, Ordering::Relaxed), oneshot::channel());
+        self.waiting.lock().insert(number, sender);
+        Eviction { idle: self.clone(), number, evicted }
+    }
+
+    /// Returns whether there was one.
+    pub fn evict_oldest(&self) -> bool {
+        self.waiting.lock().pop_first().is_some()
+    }
+}
+
+/// Resolves when an idle connection has to close. Drop it when the connection is busy.
+#[derive(Debug)]
+pub struct Eviction {
+    idle: Arc<Idle>,
+    number: u64,
+    evicted: oneshot::Receiver<()>,
+}
+
+impl Future for Eviction {
+    type Output = ();
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
+        if self.evicted.is_terminated() {
+            Poll::Ready(())
+        } else {
+            Pin::new(&mut self.evicted).poll(context).map(drop)
+        }
+    }
+}
+
+impl Drop for Eviction {
+    fn drop(&mut self) {
+        self.idle.waiting.lock().remove(&self.number);
+    }
 }
 
 #[derive(Debug)]
 pub struct Watched<S> {
     stream: S,
     begun: Begun,
+    is_event_stream: IsEventStream,
+    /// Runs while an event stream cannot be written.
+    stall: Option<Pin<Box<Sleep>>>,
+}
+
+impl<S> Watched<S> {
+    fn unless_stalled<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        write: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        if write.is_ready() || !self.is_event_stream.load(Ordering::Relaxed) {
+            self.stall = None;
+            return write;
+        }
+        ready!(
+            self.stall.get_or_insert_with(|| Box::pin(sleep(EVENT_STREAM_STALL_MAX))).as_mut().poll(context)
+        );
+        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
+    }
 }
 
 #[derive(Debug)]
 pub struct Timer {
     bounds: Bounds,
+    idle: Arc<Idle>,
     begun: Begun,
     /// False until the first request, which gets only the short timeout.
     has_served: AtomicBool,
@@ -54,6 +136,7 @@ impl rt::Timer for Timer {
             header_time_max,
             idle: Box::pin(sleep(idle_time_max)),
             header: None,
+            eviction: self.idle.enter(),
         })
     }
 
@@ -62,13 +145,14 @@ impl rt::Timer for Timer {
     }
 }
 
-/// Resolves when one of the timeouts has passed.
+/// Resolves when one of the timeouts has passed, or the connection is needed for another client.
 struct Silence {
     begun: Begun,
     header_time_max: Duration,
     idle: Pin<Box<Sleep>>,
     /// Starts with the request's first byte.
     header: Option<Pin<Box<Sleep>>>,
+    eviction: Eviction,
 }
 
 impl rt::Sleep for Silence {}
@@ -77,6 +161,9 @@ impl Future for Silence {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
+        if Pin::new(&mut self.eviction).poll(context).is_ready() {
+            return Poll::Ready(());
+        }
         if !self.begun.load(Ordering::Relaxed) {
             return self.idle.as_mut().poll(context);
         }
@@ -106,7 +193,8 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Watched<S> {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, bytes)
+        let write = Pin::new(&mut self.stream).poll_write(context, bytes);
+        self.unless_stalled(context, write)
     }
 
     fn poll_write_vectored(
@@ -114,7 +202,8 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Watched<S> {
         context: &mut Context<'_>,
         pieces: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, pieces)
+        let write = Pin::new(&mut self.stream).poll_write_vectored(context, pieces);
+        self.unless_stalled(context, write)
     }
 
     fn is_write_vectored(&self) -> bool {

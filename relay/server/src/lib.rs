@@ -29,6 +29,7 @@ mod mesh;
 mod observer;
 mod other_rooms;
 pub mod person;
+mod quotas;
 pub mod recovery;
 mod secret;
 pub mod service;

@@ -2,8 +2,9 @@
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
-use crate::http::{Reason, access, body, cross_origin, events, page};
-use crate::keep_alive;
+use crate::http::{ApiResult, Reason, access, body, cross_origin, events, page};
+use crate::keep_alive::{self, Idle, IsEventStream};
+use crate::quotas;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{ConnectInfo, Request};
@@ -22,12 +23,13 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tower::ServiceExt as _;
@@ -39,6 +41,9 @@ const TLS_HANDSHAKE: u8 = 0x16;
 
 /// The grace period for responses in flight at shutdown.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(2);
+
+/// How often a client that waits for a connection looks for an idle one.
+const EVICTION_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs until [`Server::drain`], or until it is dropped.
 #[derive(Debug)]
@@ -123,8 +128,7 @@ impl Server {
     }
 }
 
-/// At the connection limit, new clients wait in the kernel's backlog. A WebSocket releases its permit after the
-/// upgrade; from then on, the limits on handshakes and rooms apply.
+/// A WebSocket releases its permit after the upgrade; from then on, the limits on handshakes and rooms apply.
 async fn accept<L>(
     bounds: Bounds,
     mut listener: L,
@@ -134,33 +138,35 @@ async fn accept<L>(
 ) where
     L: Listener<Io = TcpStream, Addr = SocketAddr>,
 {
-    while let Ok(permit) = permits.clone().acquire_owned().await {
+    let idle = Arc::new(Idle::default());
+    loop {
         let (stream, from) = listener.accept().await;
-        let (routes, mut stopped) = (routes.clone(), stopped.clone());
+        let permit = admit(permits, &idle).await;
+        let Routes { admission, router, tls } = routes.clone();
+        let connection = Connection { bounds, admission, idle: idle.clone(), from, stopped: stopped.clone() };
         tokio::spawn(async move {
-            let until = stopped.clone();
-            let admission = routes.admission;
-            match routes.tls {
-                None => serve(bounds, stream, admission, routes.router, from, until).await,
-                Some(tls) => {
-                    let opened = timeout(bounds.header_time_max, open(stream, &tls.acceptor));
-                    let opened = tokio::select! {
-                        opened = opened => opened.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
-                        () = until_stopped(&mut stopped) => return,
-                    };
-                    match opened {
-                        Ok(Opened::Tls(stream)) => {
-                            serve(bounds, stream, admission, routes.router, from, until).await
-                        }
-                        Ok(Opened::Plain(stream)) => {
-                            serve(bounds, stream, admission, tls.plain, from, until).await;
-                        }
-                        Err(error) => tracing::debug!(target: LOG, %error, "a connection was not opened"),
-                    }
-                }
+            match tls {
+                None => connection.serve(stream, router).await,
+                Some(tls) => match connection.open(stream, &tls.acceptor).await {
+                    Ok(Opened::Tls(stream)) => connection.serve(stream, router).await,
+                    Ok(Opened::Plain(stream)) => connection.serve(stream, tls.plain).await,
+                    Err(error) => tracing::debug!(target: LOG, %error, "a connection was not opened"),
+                },
             }
             drop(permit);
         });
+    }
+}
+
+/// At the connection limit, closes an idle connection. If there is none, new clients wait in the kernel's backlog.
+async fn admit(permits: &Arc<Semaphore>, idle: &Idle) -> OwnedSemaphorePermit {
+    loop {
+        if permits.available_permits() == 0 && idle.evict_oldest() {
+            quotas::CONNECTIONS.record("connections");
+        }
+        if let Ok(Ok(permit)) = timeout(EVICTION_INTERVAL, permits.clone().acquire_owned()).await {
+            return permit;
+        }
     }
 }
 
@@ -169,68 +175,105 @@ enum Opened {
     Plain(TcpStream),
 }
 
-async fn open(stream: TcpStream, acceptor: &TlsAcceptor) -> io::Result<Opened> {
-    let mut first = [0];
-    stream.peek(&mut first).await?;
-    match first {
-        [TLS_HANDSHAKE] => Ok(Opened::Tls(acceptor.accept(stream).await?.into())),
-        _ => Ok(Opened::Plain(stream)),
-    }
-}
-
-async fn serve(
+/// What all requests of one connection share.
+struct Connection {
     bounds: Bounds,
-    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     admission: Arc<Admission>,
-    routes: Router,
+    idle: Arc<Idle>,
     from: SocketAddr,
-    mut stopped: watch::Receiver<bool>,
-) {
-    let until = stopped.clone();
-    let service =
-        service_fn(move |request| answer(admission.clone(), routes.clone(), until.clone(), from, request));
-    let (stream, timer) = keep_alive::watched(stream, bounds);
-    let connection = http1::Builder::new()
-        .timer(timer)
-        .header_read_timeout(bounds.header_time_max)
-        .serve_connection(stream, service)
-        .with_upgrades();
-    let mut connection = pin!(connection);
-    let ended = tokio::select! {
-        ended = connection.as_mut() => ended,
-        () = until_stopped(&mut stopped) => {
-            connection.as_mut().graceful_shutdown();
-            connection.await
+    stopped: watch::Receiver<bool>,
+}
+
+impl Connection {
+    async fn open(&self, stream: TcpStream, acceptor: &TlsAcceptor) -> io::Result<Opened> {
+        let open = async {
+            let mut first = [0];
+            stream.peek(&mut first).await?;
+            match first {
+                [TLS_HANDSHAKE] => Ok(Opened::Tls(acceptor.accept(stream).await?.into())),
+                _ => Ok(Opened::Plain(stream)),
+            }
+        };
+        let mut stopped = self.stopped.clone();
+        tokio::select! {
+            opened = timeout(self.bounds.header_time_max, open) => opened?,
+            () = self.idle.enter() => Err(io::ErrorKind::ConnectionAborted.into()),
+            () = until_stopped(&mut stopped) => Err(io::ErrorKind::ConnectionAborted.into()),
         }
-    };
-    if let Err(error) = ended {
-        tracing::debug!(target: LOG, %error, "a connection was interrupted");
+    }
+
+    async fn serve(self, stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static, routes: Router) {
+        let (is_event_stream, mut stopped) = (IsEventStream::default(), self.stopped.clone());
+        let (stream, timer) =
+            keep_alive::watched(stream, self.bounds, self.idle.clone(), is_event_stream.clone());
+        let service = service_fn(|request| {
+            let (answer, is_event_stream) = (self.answer(routes.clone(), request), &is_event_stream);
+            async move {
+                let response = answer.await;
+                is_event_stream.store(is_endless(&response), Ordering::Relaxed);
+                Ok::<_, Infallible>(response)
+            }
+        });
+        let connection = http1::Builder::new()
+            .timer(timer)
+            .header_read_timeout(self.bounds.header_time_max)
+            .serve_connection(stream, service)
+            .with_upgrades();
+        let mut connection = pin!(connection);
+        let ended = tokio::select! {
+            ended = connection.as_mut() => ended,
+            () = until_stopped(&mut stopped) => {
+                connection.as_mut().graceful_shutdown();
+                connection.await
+            }
+        };
+        if let Err(error) = ended {
+            tracing::debug!(target: LOG, %error, "a connection was interrupted");
+        }
+    }
+
+    /// Wraps every request with the origin check, logging and security headers.
+    async fn answer(&self, routes: Router, mut request: Request<Incoming>) -> Response {
+        let Connection { admission, from, .. } = self;
+        let method = request.method().clone();
+        let isolate = page::can_isolate(request.headers());
+        let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
+        request.extensions_mut().insert(ConnectInfo(*from));
+        let request = body::drain_on_drop(request.map(Body::new));
+        let origin = admission.allowed_origin(request.headers());
+        let preflight = origin.as_ref().and_then(|_| cross_origin::preflight(&request));
+        let mut response = match (admission.check(&request), preflight) {
+            (Ok(()), Some(preflight)) => preflight,
+            (Ok(()), None) => routes.oneshot(request).await.into_response(),
+            (Err(refused), _) => refused.into_response(),
+        };
+        if is_endless(&response) {
+            response = self.limit_stream(credential, response).into_response();
+        }
+        origin.into_iter().for_each(|origin| cross_origin::allow(origin, &mut response));
+        log_request(*from, &method, &response);
+        page::secure(response, isolate)
+    }
+
+    /// Ends an event stream when the server stops, the client's link expires, or other clients need its share.
+    fn limit_stream(&self, credential: Option<HeaderValue>, mut response: Response) -> ApiResult<Response> {
+        let (mut share, mut stopped) = (quotas::watch(self.from.ip())?, self.stopped.clone());
+        let link_ends = credential.as_ref().and_then(access::link_expiry);
+        let until_over = async move {
+            tokio::select! {
+                () = sleep(link_ends.map_or(Duration::MAX, |end| end.since(os::now()))) => {}
+                () = until_stopped(&mut stopped) => {}
+                () = share.evicted() => quotas::WATCHES.record("watches"),
+            }
+        };
+        response.headers_mut().extend([UNBUFFERED]);
+        Ok(response.map(|body| Body::from_stream(body.into_data_stream().take_until(until_over))))
     }
 }
 
-/// Wraps every request with the origin check, logging and security headers.
-async fn answer(
-    admission: Arc<Admission>,
-    routes: Router,
-    stopped: watch::Receiver<bool>,
-    from: SocketAddr,
-    mut request: Request<Incoming>,
-) -> Result<Response, Infallible> {
-    let method = request.method().clone();
-    let isolate = page::can_isolate(request.headers());
-    let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
-    request.extensions_mut().insert(ConnectInfo(from));
-    let request = body::drain_on_drop(request.map(Body::new));
-    let origin = admission.allowed_origin(request.headers());
-    let preflight = origin.as_ref().and_then(|_| cross_origin::preflight(&request));
-    let mut response = match (admission.check(&request), preflight) {
-        (Ok(()), Some(preflight)) => preflight,
-        (Ok(()), None) => routes.oneshot(request).await?,
-        (Err(refused), _) => refused.into_response(),
-    };
-    origin.into_iter().for_each(|origin| cross_origin::allow(origin, &mut response));
-    log_request(from, &method, &response);
-    Ok(end_streams(stopped, credential, page::secure(response, isolate)))
+fn is_endless(response: &Response) -> bool {
+    let kind = response.headers().get(CONTENT_TYPE);
+    kind.is_some_and(|kind| kind == "text/event-stream" || kind == events::PAGE_STREAM_TYPE)
 }
 
 /// Omits the path, which may contain a key.
@@ -248,28 +291,6 @@ fn log_request(from: SocketAddr, method: &Method, response: &Response) {
             tracing::debug!(target: LOG, %from, %method, status = status.as_u16(), reason, "request answered")
         }
     }
-}
-
-/// Ends an event stream when the server stops or the client's link expires, and tells nginx not to buffer it.
-fn end_streams(
-    mut stopped: watch::Receiver<bool>,
-    credential: Option<HeaderValue>,
-    mut response: Response,
-) -> Response {
-    let is_endless = |kind: &HeaderValue| kind == "text/event-stream" || kind == events::PAGE_STREAM_TYPE;
-    if !response.headers().get(CONTENT_TYPE).is_some_and(is_endless) {
-        return response;
-    }
-    response.headers_mut().extend([UNBUFFERED]);
-    let link_ends = credential.as_ref().and_then(access::link_expiry);
-    let until_over = async move {
-        let until_stopped = until_stopped(&mut stopped);
-        match link_ends {
-            Some(end) => drop(timeout(end.since(os::now()), until_stopped).await),
-            None => until_stopped.await,
-        }
-    };
-    response.map(|body| Body::from_stream(body.into_data_stream().take_until(until_over)))
 }
 
 async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
@@ -393,18 +414,22 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_connection_more_waits_for_a_place() {
-        let bounds = Bounds { connections_max: 1, ..Bounds::default() };
-        let (server, address, mut comes) = start(bounds).await;
-        let mut first = TcpStream::connect(address).await.unwrap();
-        ask(&mut first, "first").await;
-        assert_eq!(comes.recv().await.unwrap(), "first");
-        let mut second = TcpStream::connect(address).await.unwrap();
-        ask(&mut second, "second").await;
-        ask(&mut first, "first-again").await;
-        assert_eq!(comes.recv().await.unwrap(), "first-again");
-        drop(first);
-        assert_eq!(comes.recv().await.unwrap(), "second");
+    async fn a_new_connection_replaces_the_one_that_has_been_idle_longest() {
+        let (server, address, _comes) = start(Bounds { connections_max: 2, ..Bounds::default() }).await;
+        let answered = async |mut connection: TcpStream| {
+            ask(&mut connection, "anything").await;
+            let mut head = Vec::new();
+            while !head.ends_with(b"\r\n\r\n") {
+                head.push(timeout(TIMEOUT, connection.read_u8()).await.expect("an answer").unwrap());
+            }
+            connection
+        };
+        let connect = async || answered(TcpStream::connect(address).await.unwrap()).await;
+        let (first, mut second) = (connect().await, connect().await);
+        let first = answered(first).await;
+        let _third = connect().await;
+        assert_eq!(timeout(TIMEOUT, second.read(&mut [0])).await.expect("it is closed").unwrap(), 0);
+        answered(first).await;
         server.drain().await;
     }
 }

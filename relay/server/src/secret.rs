@@ -285,7 +285,16 @@ fn saved_former(directory: &Path) -> Option<(String, SystemTime)> {
 }
 
 fn read(path: &Path) -> Result<String, SecretError> {
-    let text = fs::read_to_string(path)
+    const FILE_BYTES_MAX: u64 = 1 << 20;
+    // A device such as /dev/zero never ends.
+    let read = |file: fs::File| std::io::read_to_string(std::io::Read::take(file, FILE_BYTES_MAX + 1));
+    let within_limit = |text: String| match text.len() as u64 <= FILE_BYTES_MAX {
+        true => Ok(text),
+        false => Err(std::io::Error::other("it is longer than 1 MB, and a secret is one line")),
+    };
+    let text = fs::File::open(path)
+        .and_then(read)
+        .and_then(within_limit)
         .map_err(|source| SecretError::Unreadable { path: path.to_owned(), source })?;
     checked(&text, &path.to_string_lossy())
 }

@@ -373,6 +373,12 @@ pub const DOCUMENT_CHUNKS_MAX: usize = 1 << 14;
 /// Concurrent uploads to one node.
 pub const UPLOADS_MAX: usize = 64;
 
+/// Those of all contributors. The rest is a reserve for managers.
+pub const CONTRIBUTED_UPLOADS_MAX: usize = UPLOADS_MAX * 3 / 4;
+
+/// Those of one contributor: twice as many as a command sends at once.
+pub const UPLOADS_PER_CONTRIBUTOR_MAX: usize = 16;
+
 /// Chunks awaiting replication on one node, across all uploads.
 pub const UPLOADS_BYTES_MAX: usize = 96 << 20;
 
@@ -605,8 +611,17 @@ pub const COLLOCATES_MAX: usize = 1_000_000;
 /// The `Idempotency-Key` of a request.
 pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
 
-/// Concurrent HTTP connections per process. Further ones wait.
+/// Concurrent HTTP connections per process. A further one replaces the one that has been idle longest, or waits.
 pub const CONNECTIONS_MAX: u32 = 4096;
+
+/// Event streams and long polls per process. They are never idle, so the other connections are a reserve for short requests.
+pub const WATCHES_MAX: usize = CONNECTIONS_MAX as usize * 3 / 4;
+
+/// The encoded changes of keys that wait for their watchers, per process.
+pub const WATCH_BYTES_MAX: usize = 256 << 20;
+
+/// Watches end when their node has had no leader for this long. An election takes less.
+pub const WATCH_LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
 /// Time allowed for sending request headers, and for idling between requests.
 pub const HEADER_TIME_MAX: Duration = Duration::from_secs(10);

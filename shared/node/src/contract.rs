@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use crate::block::{BlockError, BlockName};
 pub use crate::compute::ComputeError;
 pub use crate::wire::peer::Ticket;
+pub use store::PersistOp;
 
 /// An event that the driver passes to the node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

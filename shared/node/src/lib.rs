@@ -45,7 +45,7 @@ pub use measures::Measures;
 pub use membership::autopilot::AutopilotConfig;
 pub use observe::voting_status::{NoVote, VotingStatus};
 pub use session::program;
-pub use store::{self as storage, PersistOp, block};
+pub use store::{self as storage, block};
 
 #[doc(hidden)] // The released name.
 pub type Standing = VotingStatus;

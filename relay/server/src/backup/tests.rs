@@ -63,7 +63,7 @@ async fn collected(
     let mut applied = 7;
     let quorum = json!({"voters": 1, "online": 1, "needed": 1, "can_lose": 0, "healthy": true});
     let view = json!({"node": "aaaaaaaaaaaaaaaa", "term": 1, "quorum": quorum, "members": []});
-    let node = NodeHandle::made_up(broadcast::channel(1).0, move |request| match request {
+    let node = NodeHandle::mock(broadcast::channel(1).0, move |request| match request {
         Request::TakeState => {
             applied += 1;
             Ok(Reply::State { applied: Index::new(applied), snapshot: machine.snapshot().into() })

@@ -21,6 +21,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit, broadcast, mpsc, oneshot, watch};
+use tokio::time::{Instant, sleep_until};
 
 /// A leadership transfer takes a few milliseconds, and the cluster aborts it after 300 ms.
 const TRANSFER_TIMEOUT: Duration = Duration::from_millis(500);
@@ -42,6 +43,8 @@ pub struct NodeHandle {
     pub(crate) upload_bytes: Arc<Semaphore>,
     pub(super) events: broadcast::Sender<Event>,
     pub(super) first_events: Arc<Mutex<Option<broadcast::Receiver<Event>>>>,
+    /// `None` while it has a leader and a quorum.
+    pub(super) leaderless_since: watch::Receiver<Option<Instant>>,
     pub(super) profile: watch::Receiver<Profile>,
     pub(super) connection: watch::Receiver<Connection>,
     pub(super) disk: Arc<DiskMeter>,
@@ -189,6 +192,27 @@ impl NodeHandle {
         self.ended().await
     }
 
+    /// Waits until the node has had no leader for so long that others may have made changes without it.
+    pub async fn cut_off(&self) -> RequestError {
+        let mut leaderless_since = self.leaderless_since.clone();
+        loop {
+            let deadline =
+                leaderless_since.borrow_and_update().map(|since| since + limits::WATCH_LEADERLESS_MAX);
+            tokio::select! {
+                biased;
+                () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => break,
+                Ok(()) = leaderless_since.changed() => {}
+                // It has stopped, which its requests report.
+                else => std::future::pending().await,
+            }
+        }
+        RequestError {
+            code: ErrorCode::NoQuorum,
+            message: "this node has no leader, so it may miss changes".to_owned(),
+            hint: "ask another relay, or try again; `wordraft status` shows the reason".to_owned(),
+        }
+    }
+
     pub fn has_ended(&self) -> bool {
         self.end.borrow().is_some()
     }
@@ -212,7 +236,7 @@ impl NodeHandle {
 #[cfg(test)]
 impl NodeHandle {
     /// A mock node that replies to each request with `answer`.
-    pub fn made_up(
+    pub fn mock(
         events: broadcast::Sender<Event>,
         mut answer: impl FnMut(Request) -> Result<Reply, RequestError> + Send + 'static,
     ) -> NodeHandle {
@@ -244,6 +268,7 @@ impl NodeHandle {
             upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
             events,
             first_events: Arc::default(),
+            leaderless_since: watch::channel(None).1,
             profile: watch::channel(profile).1,
             connection: watch::channel(Connection::Connected).1,
             disk: Arc::default(),

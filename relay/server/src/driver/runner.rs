@@ -78,6 +78,7 @@ pub(super) struct Runner {
     command: Option<Command>,
     event: Option<TransportEvent>,
     events: broadcast::Sender<Event>,
+    leaderless_since: watch::Sender<Option<tokio::time::Instant>>,
     profile: watch::Sender<Profile>,
     answers: BTreeMap<RequestId, Answer>,
     /// Writes that are not yet durable, in order.
@@ -127,6 +128,7 @@ impl Runner {
         let (events, first_events) = broadcast::channel(limits::EVENTS_WAITING_MAX);
         let (profile, shown_profile) = watch::channel(profile);
         let (end_sender, end) = watch::channel(None);
+        let leaderless_since = watch::Sender::new(None);
         let handle = NodeHandle {
             me,
             room: transport.room().clone(),
@@ -137,6 +139,7 @@ impl Runner {
             upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
             events: events.clone(),
             first_events: Arc::new(Mutex::new(Some(first_events))),
+            leaderless_since: leaderless_since.subscribe(),
             profile: shown_profile,
             connection: transport.connection(),
             disk: storage.meter().clone(),
@@ -157,6 +160,7 @@ impl Runner {
             command: None,
             event: None,
             events,
+            leaderless_since,
             profile,
             answers: BTreeMap::new(),
             pending_writes: VecDeque::new(),
@@ -385,8 +389,13 @@ impl Runner {
         }
         let mut fatal = None;
         for event in events.drain(..) {
-            if let Event::Fatal(reason) = &event {
-                fatal = Some(NodeEnd::Fatal(reason.clone()));
+            match &event {
+                Event::Fatal(reason) => fatal = Some(NodeEnd::Fatal(reason.clone())),
+                Event::Cluster(view) if view.quorum.healthy == self.leaderless_since.borrow().is_some() => {
+                    self.leaderless_since
+                        .send_replace((!view.quorum.healthy).then(tokio::time::Instant::now));
+                }
+                _ => {}
             }
             let _ = self.events.send(event);
         }

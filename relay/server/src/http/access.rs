@@ -5,10 +5,11 @@ use super::error::{ApiError, ApiResult};
 use super::{AppState, Shared, origin, redirect};
 use crate::driver::NodeHandle;
 use crate::other_rooms::{OtherRooms, Unserved};
-use axum::extract::{FromRequestParts, RawPathParams};
+use crate::quotas::{self, Contributor, UploadPermit};
+use axum::extract::{ConnectInfo, FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
-use base::ids::RoomName;
+use axum::http::{Extensions, HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
+use base::ids::{NodeId, RoomName};
 use base::time::Time;
 use node::state_machine::{Author, Job, JobState};
 use node::wire::identity::RoomToken;
@@ -16,6 +17,7 @@ use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::minute::Minute;
 use relay::os;
 use std::collections::HashMap;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Deref;
 use std::str::FromStr;
 use words::Summary;
@@ -54,6 +56,7 @@ pub struct Access {
     pub client: Option<Client>,
     /// The request came through a proxy, which will time out on a slow response.
     pub is_proxied: bool,
+    pub from: IpAddr,
 }
 
 impl FromRequestParts<Shared> for Access {
@@ -78,11 +81,29 @@ impl FromRequestParts<Shared> for Access {
             permission,
             client,
             is_proxied: origin::is_proxied(parts.version, &parts.headers),
+            from: source(&parts.extensions),
         })
     }
 }
 
+/// The address that a request came from.
+pub fn source(extensions: &Extensions) -> IpAddr {
+    extensions
+        .get::<ConnectInfo<SocketAddr>>()
+        .map_or(Ipv4Addr::UNSPECIFIED.into(), |ConnectInfo(from)| from.ip())
+}
+
 impl Access {
+    fn proven_id(&self) -> Option<NodeId> {
+        self.client.as_ref().filter(|client| client.is_proven).map(|client| client.author.id)
+    }
+
+    /// Managers need no permit.
+    pub fn admit_upload(&self) -> ApiResult<Option<UploadPermit<'static>>> {
+        let contributor = self.proven_id().map_or(Contributor::Address(self.from), Contributor::Client);
+        (self.permission < Permission::Manage).then(|| quotas::CONTRIBUTED.admit(contributor)).transpose()
+    }
+
     /// Whether the client may start counts, rather than only view results.
     pub fn may_count(&self) -> bool {
         self.permission >= Permission::Contribute
@@ -90,7 +111,7 @@ impl Access {
 
     /// Contributors change and delete only what they have added.
     pub fn check_own(&self, by: Option<&Author>) -> ApiResult<()> {
-        let me = self.client.as_ref().filter(|client| client.is_proven).map(|client| client.author.id);
+        let me = self.proven_id();
         if self.permission == Permission::Manage || me.is_some() && me == by.map(|by| by.id) {
             return Ok(());
         }

@@ -5,19 +5,21 @@ use super::keep_alive::Reading;
 use crate::memory::Reservation;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
 use axum::extract::rejection::BytesRejection;
-use axum::extract::{ConnectInfo, FromRequest, Request};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::extract::{FromRequest, Request};
+use axum::http::{HeaderMap, StatusCode, header};
 use base::limits;
 use futures_util::{Stream, StreamExt as _};
 use serde::de::DeserializeOwned;
 use std::convert::Infallible;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 /// The body limit of axum's extractors.
 const BYTES_MAX: usize = 2 << 20;
+
+/// Twice the longest text, since a file may have markup or several texts.
+pub const FILE_BYTES_MAX: u64 = 32 << 30;
 
 /// Buffers the body within the memory budget, and then runs the extractor `T`.
 pub struct Buffered<T, R>(pub Result<T, R>);
@@ -26,10 +28,8 @@ impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Buffered<T, T::Reject
     type Rejection = ApiError;
 
     async fn from_request(request: Request, state: &S) -> ApiResult<Buffered<T, T::Rejection>> {
-        let address = request.extensions().get::<ConnectInfo<SocketAddr>>();
-        let from = address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |ConnectInfo(from)| from.ip());
-        let length = request.headers().get(header::CONTENT_LENGTH);
-        let length = length.and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
+        let from = super::access::source(request.extensions());
+        let length = announced_length(request.headers()).and_then(|length| usize::try_from(length).ok());
         let announced = length.unwrap_or(BYTES_MAX);
         let mut reservation = Reservation::new(from, announced);
         // Most bodies are small, and need no copy.
@@ -75,10 +75,25 @@ fn broken_off(error: &io::Error) -> ApiError {
         io::ErrorKind::TimedOut => {
             ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", error.to_string()).hint("send it again")
         }
-        _ => ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", error.to_string())
-            .hint("try again in a moment")
-            .header(header::RETRY_AFTER, HeaderValue::from_static("1")),
+        _ => ApiError::busy(error.to_string()).hint("try again in a moment"),
     }
+}
+
+/// Refuses a file before it is sent, if it is announced as too large.
+pub fn check_announced(headers: &HeaderMap) -> ApiResult<()> {
+    check_file_length(announced_length(headers).unwrap_or(0))
+}
+
+fn announced_length(headers: &HeaderMap) -> Option<u64> {
+    headers.get(header::CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
+}
+
+pub fn check_file_length(bytes: u64) -> ApiResult<()> {
+    if bytes <= FILE_BYTES_MAX {
+        return Ok(());
+    }
+    let message = format!("an uploaded file has at most {} GiB", FILE_BYTES_MAX >> 30);
+    Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message).hint("split it"))
 }
 
 /// Streams a body. Ends with an error if the connection breaks or stalls.

@@ -1,7 +1,7 @@
 //! `POST count`: uploads a file, counts it and returns the report, all in one request.
 
 use super::access::Access;
-use super::body::text;
+use super::body::{check_announced, text};
 use super::description::Binary;
 use super::documents::{TakenAs, named, read_options, unnamed};
 use super::error::{ApiError, ApiResult};
@@ -13,7 +13,7 @@ use crate::driver::NodeHandle;
 use crate::service::{deleted_result, report};
 use axum::Json;
 use axum::body::{Body, Bytes};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use base::ids::JobId;
 use futures_util::Stream;
@@ -82,10 +82,13 @@ pub async fn count(
     access: Access,
     Query(parameters): Query<Parameters>,
     key: IdempotencyKey,
+    headers: HeaderMap,
     body: Body,
 ) -> Response {
     let is_proxied = access.is_proxied;
     let count = |reading| async move {
+        check_announced(&headers)?;
+        let _permit = access.admit_upload()?;
         counted(&access.node, parameters, key, text(body, reading))
             .await
             .map(|counted| Json(counted).into_response())

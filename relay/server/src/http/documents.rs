@@ -1,7 +1,7 @@
 //! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
 use super::access::{Access, Id};
-use super::body::{Buffered, text};
+use super::body::{Buffered, check_announced, text};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
@@ -144,14 +144,18 @@ pub async fn add(
     sender: Sender,
     Query(parameters): Query<AddParameters>,
     key: IdempotencyKey,
+    headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Response> {
     let mut adding = parameters.check()?;
+    check_announced(&headers)?;
+    let permit = access.admit_upload()?;
     if sender.expects_one_text {
         adding.expect_one_text();
     }
     let is_proxied = access.is_proxied;
     let add = |reading| async move {
+        let _permit = permit;
         let added = store(&access.node, adding, &key, "documents", text(body, reading)).await?;
         Ok(created(&access, added))
     };

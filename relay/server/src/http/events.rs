@@ -35,7 +35,7 @@ type SseItem = Result<sse::Event, Infallible>;
 /// Follow a job
 ///
 /// Sends `job` (`JobView`) first, then `progress` (`ProgressView`) while the job runs. Sends `job` again when the
-/// members it waits for change, and when it ends. The stream then closes.
+/// members it waits for change, and when it ends. The stream then closes. It closes early if this node loses its leader.
 #[utoipa::path(
     get, path = "/jobs/{job}/events", tag = "counts", operation_id = "follow_job",
     params(("job" = JobId, Path, description = "The job's id")),
@@ -75,7 +75,13 @@ impl JobWatch {
             return Some(self.job_event());
         }
         loop {
-            match next_event(&self.node, &mut self.events).await {
+            let next = tokio::select! {
+                biased;
+                next = next_event(&self.node, &mut self.events) => next,
+                // The job may end without this node. The client reconnects, perhaps to another relay.
+                _ = self.node.cut_off() => return None,
+            };
+            match next {
                 Ok(Event::Job(job)) if job.id == self.job.id => {
                     self.job = *job;
                     return Some(self.job_event());

@@ -6,6 +6,7 @@ use super::error::ErrorView;
 use super::health::ANSWER_TIMEOUT;
 use super::query::NoParameters;
 use crate::driver::{Measured, NodeHandle};
+use crate::quotas;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
@@ -18,6 +19,22 @@ use tokio::time::timeout;
 
 const OF_THE_PROGRAM: [Metric<()>; 1] =
     [gauge("build_info", "1, with the version of the program.", |()| true.into())];
+
+const OF_THE_LIMITS: [Metric<()>; 3] = [
+    counter("http_connections_evicted_total", "Idle connections that were closed to admit others.", |()| {
+        quotas::CONNECTIONS.count().into()
+    }),
+    counter(
+        "http_watches_refused_total",
+        "Watches that were refused or ended because of a shared limit.",
+        |()| quotas::WATCHES.count().into(),
+    ),
+    counter(
+        "http_uploads_refused_total",
+        "Uploads that were refused because too many were unfinished.",
+        |()| quotas::UPLOADS.count().into(),
+    ),
+];
 
 const OF_THE_RELAY: [Metric<Traffic>; 4] = [
     gauge("relay_rooms", "Rooms that have a cluster or a connected member.", |of| of.rooms.into()),
@@ -137,6 +154,7 @@ pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters
     let mut text = String::new();
     let version = format!("version=\"{}\"", env!("CARGO_PKG_VERSION"));
     write(&mut text, &OF_THE_PROGRAM, &[(version, ())]);
+    write(&mut text, &OF_THE_LIMITS, &[(String::new(), ())]);
     let relay: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.traffic())).collect();
     write(&mut text, &OF_THE_RELAY, &relay);
     let mesh: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.mesh_status(&state.room))).collect();

@@ -33,6 +33,9 @@ const PIECE_BYTES: usize = 16 << 10;
 
 const TOO_LARGE: &str = "SERVER_ERROR object too large for cache";
 
+/// After a value that is too large, the connection stays usable, unless it is announced as longer than this.
+const DISCARDED_BYTES_MAX: usize = 1 << 30;
+
 /// What to do with the connection after a response.
 enum Then {
     Continue,
@@ -84,6 +87,12 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
         let (response, is_change) = match command {
             Command::Get { keys, with_versions, touch } => {
                 (self.get(keys, with_versions, touch, answer).await?, touch.is_some())
+            }
+            // The client would wait for minutes while we discard it.
+            Command::Store { mode, key, bytes, .. } if bytes > DISCARDED_BYTES_MAX => {
+                let _too_large = self.drop_stale(mode, key, Err(too_large())).await;
+                put_line(answer, TOO_LARGE);
+                return Ok(Then::Close);
             }
             Command::Store { mode, key, flags, until, bytes } => {
                 let Some(value) = self.value(bytes).await? else {

@@ -186,7 +186,7 @@ mod tests {
     /// An upload that stalls after its first piece, and the requests that the node receives.
     async fn heard_of(piece: Vec<u8>, keep_interval: Duration, wanted: impl Fn(&Request) -> bool) {
         let (heard, mut hears) = mpsc::unbounded_channel();
-        let node = NodeHandle::made_up(broadcast::channel(1).0, move |request| {
+        let node = NodeHandle::mock(broadcast::channel(1).0, move |request| {
             let reply = match &request {
                 Request::OpenUpload { .. } => Reply::UploadOpened { upload: UploadId::from_bytes([1; 10]) },
                 _ => Reply::Done,
@@ -222,7 +222,7 @@ mod tests {
     #[tokio::test]
     async fn a_text_that_is_refused_in_the_end_gives_its_place_free() {
         let (heard, mut hears) = mpsc::unbounded_channel();
-        let node = NodeHandle::made_up(broadcast::channel(1).0, move |request| {
+        let node = NodeHandle::mock(broadcast::channel(1).0, move |request| {
             let reply = match &request {
                 Request::OpenUpload { .. } => {
                     Ok(Reply::UploadOpened { upload: UploadId::from_bytes([1; 10]) })
@@ -254,7 +254,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_text_that_the_node_has_given_up_may_be_stored_again() {
-        let node = NodeHandle::made_up(broadcast::channel(1).0, |request| match request {
+        let node = NodeHandle::mock(broadcast::channel(1).0, |request| match request {
             Request::OpenUpload { .. } => Ok(Reply::UploadOpened { upload: UploadId::from_bytes([1; 10]) }),
             _ => Err(RequestError {
                 code: ErrorCode::NotFound,
@@ -269,7 +269,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_upload_waits_while_others_have_the_most_chunks_in_flight() {
-        let node = NodeHandle::made_up(broadcast::channel(1).0, |request| match request {
+        let node = NodeHandle::mock(broadcast::channel(1).0, |request| match request {
             Request::OpenUpload { .. } => Ok(Reply::UploadOpened { upload: UploadId::from_bytes([1; 10]) }),
             _ => Err(RequestError {
                 code: ErrorCode::Conflict,

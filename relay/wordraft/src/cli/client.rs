@@ -5,10 +5,11 @@ use super::hosts::Hosts;
 use super::link::Link;
 use super::output::Output;
 use ::relay::tls::trust;
+use bytes::Bytes;
 use node::wire::host::{HOST_HEADER, is_loopback};
 use node::wire::invitation::Permission;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use reqwest::header::{HeaderMap, HeaderName};
+use reqwest::header::{HeaderMap, HeaderName, RETRY_AFTER};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -17,6 +18,9 @@ use server::person;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
+
+/// The header that makes a change safe to repeat.
+pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -31,6 +35,27 @@ pub struct Client {
     uploads: reqwest::Client,
     link: Link,
     hosts: Arc<Hosts>,
+}
+
+/// Why there is no answer.
+enum Broken {
+    Http(reqwest::Error),
+    Hung,
+}
+
+impl Broken {
+    fn may_have_arrived(&self) -> bool {
+        !matches!(self, Broken::Http(error) if error.is_connect())
+    }
+}
+
+/// The origin of the relay that has sent a response.
+#[derive(Clone)]
+struct AnsweredBy(Arc<str>);
+
+/// Whether the relay has no leader or is not ready, and has therefore changed nothing. A proxy's 503 promises no such thing.
+fn is_refused_for_now(answer: &Response) -> bool {
+    answer.status() == StatusCode::SERVICE_UNAVAILABLE && answer.headers().contains_key(RETRY_AFTER)
 }
 
 /// The shape of all errors (`server::http::ApiError`).
@@ -70,6 +95,8 @@ impl Client {
             let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
             let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
             let builder = builder.default_headers(identity_headers(&link));
+            // A proxy would reach its own machine, and would see the token.
+            let builder = if link.hosts().all(is_loopback) { builder.no_proxy() } else { builder };
             match link.authority() {
                 Some(authority) => builder.tls_backend_preconfigured(trust::client_config(authority)),
                 None => builder,
@@ -116,7 +143,10 @@ impl Client {
 
     /// Sends a request, and turns an error status into a failure.
     pub async fn send(&self, request: RequestBuilder) -> Result<Response, Failure> {
-        let response = self.exchange(request).await?;
+        self.checked(self.exchange(request).await?).await
+    }
+
+    pub async fn checked(&self, response: Response) -> Result<Response, Failure> {
         if response.status().is_success() { Ok(response) } else { Err(refused(response).await) }
     }
 
@@ -125,14 +155,25 @@ impl Client {
         let (http, request) = request.build_split();
         let request = request.map_err(|error| self.unreachable(&error))?;
         let is_change = request.method() != Method::GET;
-        let may_have_happened = |error: &reqwest::Error| is_change && !error.is_connect();
+        let is_repeatable = !is_change || request.headers().contains_key(IDEMPOTENCY_KEY);
         let copy = self.hosts.are_several().then(|| request.try_clone()).flatten();
-        let answer = match (self.execute(&http, request).await, copy) {
-            (Err(error), Some(copy)) if !may_have_happened(&error) => self.execute(&http, copy).await,
-            (answer, _) => answer,
+        let first = self.hosts.choose(&self.http).await;
+        let mut answer = self.execute(&http, request, first).await;
+        let may_move = match &answer {
+            Ok(answer) => is_refused_for_now(answer),
+            Err(broken) => is_repeatable || !broken.may_have_arrived(),
         };
-        answer.map_err(|error| {
-            if may_have_happened(&error) { self.unanswered(&error) } else { self.unreachable(&error) }
+        if let Some(copy) = copy.filter(|_| may_move) {
+            let second = self.hosts.choose(&self.http).await;
+            if second != first || answer.is_err() {
+                answer = self.execute(&http, copy, second).await;
+            }
+        }
+        answer.map_err(|broken| match broken {
+            Broken::Http(error) if is_change && !error.is_connect() => self.unanswered(&cause(&error)),
+            Broken::Http(error) => self.unreachable(&error),
+            Broken::Hung if is_change => self.unanswered("it hangs"),
+            Broken::Hung => self.silent(),
         })
     }
 
@@ -140,17 +181,45 @@ impl Client {
         &self,
         http: &reqwest::Client,
         mut request: reqwest::Request,
-    ) -> reqwest::Result<Response> {
-        let origin = self.hosts.choose(&self.http).await;
+        origin: &str,
+    ) -> Result<Response, Broken> {
         if let Ok(url) = format!("{origin}{}", &request.url()[url::Position::BeforePath..]).parse() {
             *request.url_mut() = url;
         }
         if let Some(host) = origin.split_once("://").and_then(|(_, host)| host.parse().ok()) {
             request.headers_mut().insert(HOST_HEADER, host);
         }
-        let answer = http.execute(request).await;
+        let mut answer = self.unless_hung(origin, http.execute(request)).await;
         self.hosts.note(answer.as_ref().is_ok_and(|answer| !answer.status().is_server_error()));
+        answer.iter_mut().for_each(|answer| drop(answer.extensions_mut().insert(AnsweredBy(origin.into()))));
         answer
+    }
+
+    async fn unless_hung<T>(
+        &self,
+        origin: &str,
+        work: impl Future<Output = reqwest::Result<T>>,
+    ) -> Result<T, Broken> {
+        tokio::select! {
+            biased;
+            done = work => done.map_err(Broken::Http),
+            () = self.hosts.until_hung(&self.http, origin) => Err(Broken::Hung),
+        }
+    }
+
+    /// The next piece of a response.
+    pub async fn piece(&self, response: &mut Response) -> Result<Option<Bytes>, Failure> {
+        let origin =
+            response.extensions().get().map_or_else(Arc::default, |AnsweredBy(origin)| origin.clone());
+        self.unless_hung(&origin, response.chunk()).await.map_err(|broken| match broken {
+            Broken::Http(error) => self.unreadable(&error),
+            Broken::Hung => self.silent(),
+        })
+    }
+
+    /// Makes the next request go to a relay that is ready, even if the current one still answers.
+    pub fn distrust_relay(&self) {
+        self.hosts.note(false);
     }
 
     pub async fn fetch<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, Failure> {
@@ -165,13 +234,11 @@ impl Client {
     ) -> Result<T, Failure> {
         let mut body = Vec::new();
         loop {
-            match timeout(silence_max, response.chunk()).await {
+            match timeout(silence_max, self.piece(&mut response)).await {
                 Ok(Ok(Some(piece))) => body.extend_from_slice(&piece),
                 Ok(Ok(None)) => break,
                 // If the work fails after the status was sent, the error is in the body.
-                Ok(Err(error)) => {
-                    return Err(late_refusal(&body).unwrap_or_else(|| self.unreadable(&error)));
-                }
+                Ok(Err(failure)) => return Err(late_refusal(&body).unwrap_or(failure)),
                 Err(_elapsed) => return Err(self.silent()),
             }
         }
@@ -188,19 +255,16 @@ impl Client {
 
     /// Streams a response to standard output.
     pub async fn copy(&self, mut response: Response, output: &mut Output) -> Result<(), Failure> {
-        while let Some(piece) = response.chunk().await.map_err(|error| self.unreadable(&error))? {
+        while let Some(piece) = self.piece(&mut response).await? {
             output.bytes(&piece)?;
         }
         Ok(())
     }
 
     /// The connection failed after a change was sent, so its outcome is unknown.
-    fn unanswered(&self, error: &reqwest::Error) -> Failure {
-        let message = format!(
-            "{} did not answer; the change may have happened: {}",
-            self.hosts.current(),
-            cause(error)
-        );
+    fn unanswered(&self, cause: &str) -> Failure {
+        let message =
+            format!("{} did not answer; the change may have happened: {cause}", self.hosts.current());
         Failure::new(Kind::TimedOut, message).hint("check whether it has before you try again")
     }
 

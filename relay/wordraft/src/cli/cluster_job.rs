@@ -1,6 +1,6 @@
 //! Runs a count on the cluster: uploads the texts, submits the job and prints its result.
 
-use super::client::Client;
+use super::client::{Client, IDEMPOTENCY_KEY};
 use super::count::{CountOptions, write_report};
 use super::failure::Failure;
 use super::output::{Output, printable};
@@ -282,7 +282,9 @@ async fn upload_files(
 
 /// Retries n-gram jobs while a new cluster has not yet reached the protocol level that they need.
 pub async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
-    let send = || client.fetch(client.request(Method::POST, "jobs").json(submission));
+    let key = super::parts::name();
+    let send =
+        || client.fetch(client.request(Method::POST, "jobs").header(IDEMPOTENCY_KEY, &key).json(submission));
     let Submitted { id } =
         if submission.options.sequence > 1 { when_level_is_reached(send).await? } else { send().await? };
     Ok(id)

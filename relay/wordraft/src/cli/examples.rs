@@ -35,6 +35,10 @@ const OTHERS: &[Example] = &[
     ("Set the key colour to red", "wordraft kv put colour red"),
     ("Print its value", "wordraft kv get colour"),
     ("Take a lock for 30 seconds, if it is free", "wordraft kv cas lock absent me --ttl 30s"),
+    (
+        "Run a command on one machine at a time",
+        "wordraft lock nightly -- /bin/sh -c 'echo $WORDRAFT_LOCK_TOKEN'",
+    ),
     ("Start a cluster that other machines can join", "wordraft relay --listen 0.0.0.0:3000 --nodes 1"),
     ("Join it from another machine", "WORDRAFT_RELAY='http://HOST:3000/r/lobby#SECRET' wordraft node"),
     ("Print a view-only link that expires in a week", "wordraft link --watch --until 7d"),

@@ -175,6 +175,11 @@ impl Failure {
         Failure { is_cut: true, ..self }
     }
 
+    /// Whether the relay or its cluster may be back soon.
+    pub fn is_temporary(&self) -> bool {
+        matches!(self.kind, Kind::Unavailable | Kind::TimedOut)
+    }
+
     pub fn is_cut(&self) -> bool {
         self.is_cut
     }

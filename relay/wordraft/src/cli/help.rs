@@ -11,7 +11,7 @@ pub fn groups() -> [(&'static str, Vec<&'static str>); 6] {
     [
         ("Explore texts", ["count", "ngrams"].into_iter().chain(ask::names()).chain(["compare"]).collect()),
         ("Manage texts", vec!["documents", "jobs", "sample"]),
-        ("Store keys", vec!["kv"]),
+        ("Store keys", vec!["kv", "lock"]),
         ("Run a cluster", vec!["relay", "node", "link", "status", "members", "leader", "relays", "safe-to"]),
         ("Back up and repair", vec!["backup", "restore", "recover", "replay"]),
         ("Get help", vec!["help", "man", "completions"]),

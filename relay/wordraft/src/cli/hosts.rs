@@ -14,6 +14,10 @@ const TRUST_TIME: Duration = Duration::from_secs(1);
 
 const PROBE_TIME_MAX: Duration = Duration::from_secs(3);
 
+/// A host hangs if it misses this many probes in a row while another answers them. They are this far apart, and may take as long.
+const MISSED_PROBES_MAX: usize = 3;
+const LIVENESS_INTERVAL: Duration = Duration::from_millis(1500);
+
 #[derive(Debug)]
 pub struct Hosts {
     /// Never empty.
@@ -44,6 +48,31 @@ impl Hosts {
     /// Records whether the current host has served a request.
     pub fn note(&self, has_served: bool) {
         self.choice.lock().answered = has_served.then(Instant::now);
+    }
+
+    /// Returns when `origin` hangs, or is out of reach, while another host is not. Race it against whatever waits for `origin`:
+    /// no timeout could tell a hung relay from a long count or a slow line.
+    pub async fn until_hung(&self, http: &reqwest::Client, origin: &str) {
+        let answers = async |origin: &str| {
+            http.get(format!("{origin}/livez"))
+                .timeout(LIVENESS_INTERVAL)
+                .send()
+                .await
+                .is_ok_and(|answer| !answer.status().is_server_error())
+        };
+        let mut missed = 0;
+        while missed < MISSED_PROBES_MAX {
+            if missed == 0 {
+                sleep(if self.are_several() { LIVENESS_INTERVAL } else { Duration::MAX }).await;
+            }
+            let next = Instant::now() + LIVENESS_INTERVAL;
+            let others = self.origins.iter().filter(|other| *other != origin);
+            let others: FuturesUnordered<_> = others.map(|other| answers(other)).collect();
+            missed =
+                if !answers(origin).await && others.any(std::future::ready).await { missed + 1 } else { 0 };
+            tokio::time::sleep_until(next).await;
+        }
+        self.note(false);
     }
 
     /// The host for the next request. If none is ready, one that answers at all, since it can say why.

@@ -86,6 +86,12 @@ enum Command {
         /// Only keys that begin with this [default: all keys]
         #[arg(default_value = "", hide_default_value = true)]
         prefix: String,
+        /// Begin with the changes after this version, such as one that `kv put` or `kv ls --json` has printed [default: now]
+        #[arg(long, value_name = "VERSION")]
+        after: Option<Version>,
+        /// Follow this node's own copy, even while it has no leader and may miss changes
+        #[arg(long)]
+        stale: bool,
     },
 }
 
@@ -127,7 +133,7 @@ impl FromStr for Expected {
 }
 
 /// Rejects `.` and `..`, which URLs treat as path segments even when percent-encoded.
-fn reachable(text: &str) -> Result<Key, String> {
+pub fn reachable(text: &str) -> Result<Key, String> {
     match text {
         "." | ".." => Err("this key cannot be part of a URL: choose another one".to_owned()),
         _ => text.parse().map_err(|error: node::state_machine::KeyError| error.to_string()),
@@ -178,7 +184,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
             if output.is_json() { output.json(&serde_json::json!({"deleted": key})) } else { Ok(()) }
         }
         Command::Ls { prefix, values, stale } => list(&client, &prefix, values, stale, output).await,
-        Command::Watch { prefix } => follow(&client, &prefix, output).await,
+        Command::Watch { prefix, after, stale } => follow(&client, &prefix, after, stale, output).await,
     }
 }
 
@@ -213,7 +219,7 @@ async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Res
     }
 }
 
-fn number(response: &Response, name: header::HeaderName) -> Option<u64> {
+pub fn number(response: &Response, name: header::HeaderName) -> Option<u64> {
     response.headers().get(name)?.to_str().ok()?.trim_matches('"').parse().ok()
 }
 
@@ -279,10 +285,18 @@ async fn list(
 }
 
 /// Prints changes, and resumes after a lost connection. With `--json`, prints one event per line.
-async fn follow(client: &Client, prefix: &str, output: &mut Output) -> Result<(), Failure> {
+async fn follow(
+    client: &Client,
+    prefix: &str,
+    after: Option<Version>,
+    stale: bool,
+    output: &mut Output,
+) -> Result<(), Failure> {
     let prefix = url_part(prefix);
-    let path = format!("kv?watch=true&values=true&prefix={prefix}");
-    watch::events(client, &path, None, |event| {
+    let after = after.map(|version| format!("&after={version}")).unwrap_or_default();
+    let consistency = if stale { "&consistency=stale" } else { "" };
+    let path = format!("kv?watch=true&values=true&prefix={prefix}{after}{consistency}");
+    watch::events(client, &path, false, |event| {
         print_event(event, output)?;
         output.flush()?;
         Ok(ControlFlow::<()>::Continue(()))

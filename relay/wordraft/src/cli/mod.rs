@@ -26,8 +26,10 @@ mod input;
 mod invite;
 mod jobs;
 mod kv;
+mod lease;
 mod link;
 mod local_network;
+mod lock;
 mod logging;
 mod man;
 mod name_fields;
@@ -102,6 +104,7 @@ enum Command {
     Documents(documents::Arguments),
     Jobs(jobs::Arguments),
     Kv(kv::Arguments),
+    Lock(lock::Arguments),
     Link(invite::Arguments),
     Status(status::StatusArguments),
     Members(status::MembersArguments),
@@ -178,7 +181,12 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     // These commands handle signals themselves, to clean up first.
     if !matches!(
         command,
-        Command::Relay(_) | Command::Node(_) | Command::Count(_) | Command::Ngrams(_) | Command::Backup(_)
+        Command::Relay(_)
+            | Command::Node(_)
+            | Command::Count(_)
+            | Command::Ngrams(_)
+            | Command::Backup(_)
+            | Command::Lock(_)
     ) {
         signals::exit_on_signal(global.json, || std::future::ready(()));
     }
@@ -205,6 +213,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Documents(arguments) => documents::run(global, arguments, output).await,
         Command::Jobs(arguments) => jobs::run(global, arguments, output).await,
         Command::Kv(arguments) => kv::run(global, arguments, output).await,
+        Command::Lock(arguments) => lock::run(global, arguments).await,
         Command::Link(arguments) => invite::run(global, arguments, output).await,
         Command::Status(arguments) => status::status(global, arguments, output).await,
         Command::Members(arguments) => status::members(global, arguments, output).await,

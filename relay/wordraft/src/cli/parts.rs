@@ -11,6 +11,7 @@ use reqwest::Method;
 use reqwest::header::CONTENT_RANGE;
 use serde::Deserialize;
 use server::api::AddedFile;
+use server::http::GAP_HINT;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
@@ -26,8 +27,8 @@ const ATTEMPTS_MAX: usize = 3;
 /// The API's error code for an unknown upload.
 const UNKNOWN: &str = "not_found";
 
-/// The API's error code for a part that would leave a gap.
-const GAP: &str = "conflict";
+/// The API's error code for a part that would leave a gap. A full cluster answers with it, too.
+const CONFLICT: &str = "conflict";
 
 struct Part {
     first: u64,
@@ -93,7 +94,7 @@ fn is_unknown(failure: &Failure, part: &Part) -> bool {
 
 /// Whether the relay lacks an earlier part, which went to another relay.
 fn leaves_gap(failure: &Failure, part: &Part) -> bool {
-    part.first > 0 && failure.api_code() == Some(GAP)
+    part.first > 0 && failure.api_code() == Some(CONFLICT) && failure.to_string().contains(GAP_HINT)
 }
 
 /// Returns the stored file after the last part.

@@ -146,6 +146,13 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
 
 /// Checks the link in `--join`. `only_here`: no other machine can reach this relay.
 fn joining(link: &Link, room: Option<RoomName>, only_here: bool) -> Result<Join, Failure> {
+    let (hosts, max) = (link.origins().len(), base::limits::RELAYS_MAX);
+    if hosts > max {
+        // Not an error, since some may be other names of the same relay.
+        tracing::warn!(
+            "--join names {hosts} hosts, but a cluster has at most {max} relays: run the others as `wordraft node`"
+        );
+    }
     if room.is_some_and(|room| room != *link.room()) {
         return Err(Failure::usage("--room differs from the room in --join").hint("leave --room out"));
     }

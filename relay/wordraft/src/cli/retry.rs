@@ -21,7 +21,7 @@ pub async fn retry_while_unavailable<T>(
     let mut since = None;
     loop {
         let failure = match ask().await {
-            Err(failure) if matches!(failure.kind(), Kind::Unavailable | Kind::TimedOut) => failure,
+            Err(failure) if failure.is_temporary() => failure,
             answer => {
                 bar.set_message("");
                 return answer;

@@ -104,6 +104,18 @@ pub async fn received() -> &'static str {
     interrupted().await
 }
 
+/// Like [`received`], and also when the terminal is closed.
+pub async fn received_or_hung_up() -> &'static str {
+    #[cfg(unix)]
+    if let Ok(mut hangup) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()) {
+        return tokio::select! {
+            name = received() => name,
+            _ = hangup.recv() => "SIGHUP",
+        };
+    }
+    received().await
+}
+
 async fn interrupted() -> &'static str {
     drop(tokio::signal::ctrl_c().await);
     "SIGINT"

@@ -116,7 +116,7 @@ pub async fn status(global: &Global, arguments: StatusArguments, output: &mut Ou
     if !arguments.watch {
         return write_view(&fetch(&client).await?, output);
     }
-    let watched = watch::events(&client, "cluster/events", None, |event| {
+    let watched = watch::events(&client, "cluster/events", false, |event| {
         if event.name == "cluster" {
             if std::io::stdout().is_terminal() && !output.is_json() {
                 output.bytes(CLEAR_SCREEN)?;

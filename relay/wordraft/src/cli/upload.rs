@@ -1,7 +1,7 @@
 //! Streams files to the cluster, several at a time. Timeouts measure stalls rather than total time, so that large files
 //! and slow pipes work.
 
-use super::client::Client;
+use super::client::{Client, IDEMPOTENCY_KEY};
 use super::failure::{Failure, Kind};
 use super::reading::{Reading, remark_on};
 use super::rollback::rollback;
@@ -187,7 +187,7 @@ impl Transfer<'_> {
 
     pub async fn send_whole(&self, pieces: impl ByteStream) -> Result<AddedFile, Failure> {
         let request = self.client.upload_request(Method::POST, "documents");
-        self.send(request.header("idempotency-key", &self.key), pieces).await
+        self.send(request.header(IDEMPOTENCY_KEY, &self.key), pieces).await
     }
 
     /// Sends the pieces as the body of a request.

@@ -3,7 +3,7 @@
 use super::client::Client;
 use super::failure::{Failure, Kind};
 use base::ids::JobId;
-use reqwest::{Method, Response};
+use reqwest::Method;
 use serde::de::DeserializeOwned;
 use server::api::{JobView, ProgressView, StateView};
 use std::ops::ControlFlow;
@@ -34,7 +34,7 @@ pub async fn until_ended(
             _ => Ok(ControlFlow::Continue(())),
         }
     };
-    let watched = events(client, &format!("jobs/{job}/events"), Some(Instant::now()), take).await;
+    let watched = events(client, &format!("jobs/{job}/events"), true, take).await;
     watched.map_err(|failure| match failure.kind() {
         Kind::Unavailable | Kind::TimedOut => {
             failure.hint(format!("the count may still be running: see `wordraft jobs show {job}` later"))
@@ -44,43 +44,56 @@ pub async fn until_ended(
 }
 
 /// Passes events to `take` until it breaks, reconnecting as needed. Fails immediately if the relay has never answered
-/// (`heard_at` is `None`).
+/// (`is_known` is false).
 pub async fn events<T>(
     client: &Client,
     path: &str,
-    mut heard_at: Option<Instant>,
+    mut is_known: bool,
     mut take: impl FnMut(&Event) -> Result<ControlFlow<T>, Failure>,
 ) -> Result<T, Failure> {
     let mut last_id = String::new();
+    let mut failing_since = None;
     loop {
-        let failure = match follow(client, path, &mut heard_at, &mut last_id, &mut take).await {
+        let take = |event: &Event| {
+            (is_known, failing_since) = (true, None);
+            take(event)
+        };
+        let failure = match follow(client, path, &mut last_id, take).await {
             Ok(Some(taken)) => return Ok(taken),
             Ok(None) => Failure::new(Kind::Unavailable, "the relay closed the connection"),
-            Err(failure) if matches!(failure.kind(), Kind::Unavailable | Kind::TimedOut) => failure,
+            Err(failure) if failure.is_temporary() => failure,
             Err(failure) => return Err(failure),
         };
-        if heard_at.is_none_or(|at| at.elapsed() > UNREACHABLE_TIMEOUT) {
+        // Counts from the failure, since a stream may be quiet for days.
+        if !is_known || failing_since.get_or_insert_with(Instant::now).elapsed() > UNREACHABLE_TIMEOUT {
             return Err(failure);
         }
+        client.distrust_relay();
         tokio::time::sleep(PAUSE).await;
     }
 }
 
-/// Listens until `take` or the stream has ended.
+/// Listens until `take` or the stream has ended. `last_id` is the event to resume after, or empty.
 async fn follow<T>(
     client: &Client,
     path: &str,
-    heard_at: &mut Option<Instant>,
     last_id: &mut String,
-    take: &mut impl FnMut(&Event) -> Result<ControlFlow<T>, Failure>,
+    mut take: impl FnMut(&Event) -> Result<ControlFlow<T>, Failure>,
 ) -> Result<Option<T>, Failure> {
-    let mut events = Events::open(client, path, last_id).await?;
-    while let Some(event) = events.next().await? {
-        *heard_at = Some(Instant::now());
-        if let ControlFlow::Break(taken) = take(&event)? {
-            return Ok(Some(taken));
+    let mut request = client.request(Method::GET, path);
+    if !last_id.is_empty() {
+        request = request.header("last-event-id", &*last_id);
+    }
+    let mut response = client.send(request).await?;
+    let mut parser = EventParser { id: last_id.clone(), last_id: last_id.clone(), ..EventParser::default() };
+    while let Some(piece) = client.piece(&mut response).await? {
+        parser.push(&piece)?;
+        while let Some(event) = parser.next_event() {
+            if let ControlFlow::Break(taken) = take(&event)? {
+                return Ok(Some(taken));
+            }
         }
-        *last_id = event.id;
+        last_id.clone_from(&parser.last_id);
     }
     Ok(None)
 }
@@ -118,40 +131,6 @@ const EVENT_BYTES_MAX: usize = 8 << 20;
 pub struct Event {
     pub name: String,
     pub data: String,
-    /// The id to resume from; empty if the stream has none.
-    pub id: String,
-}
-
-struct Events {
-    client: Client,
-    response: Response,
-    parser: EventParser,
-}
-
-impl Events {
-    /// `last_id` is the event to resume after, or empty.
-    async fn open(client: &Client, path: &str, last_id: &str) -> Result<Events, Failure> {
-        let mut request = client.request(Method::GET, path);
-        if !last_id.is_empty() {
-            request = request.header("last-event-id", last_id);
-        }
-        let response = client.send(request).await?;
-        Ok(Events { client: client.clone(), response, parser: EventParser::default() })
-    }
-
-    /// The next event; None when the stream has ended.
-    async fn next(&mut self) -> Result<Option<Event>, Failure> {
-        loop {
-            if let Some(event) = self.parser.next_event() {
-                return Ok(Some(event));
-            }
-            let piece = self.response.chunk().await.map_err(|error| self.client.unreadable(&error))?;
-            match piece {
-                Some(piece) => self.parser.push(&piece)?,
-                None => return Ok(None),
-            }
-        }
-    }
 }
 
 /// An incremental parser of server-sent events.
@@ -160,8 +139,9 @@ struct EventParser {
     buffer: Vec<u8>,
     name: String,
     data: String,
-    /// The last event id received.
     id: String,
+    /// The id to resume after. An id counts once its event is complete, even if that has no data.
+    last_id: String,
 }
 
 impl EventParser {
@@ -181,8 +161,9 @@ impl EventParser {
             let line = line.trim_end_matches(['\n', '\r']);
             if line.is_empty() {
                 let (name, data) = (std::mem::take(&mut self.name), std::mem::take(&mut self.data));
+                self.last_id.clone_from(&self.id);
                 if !data.is_empty() {
-                    return Some(Event { name, data, id: self.id.clone() });
+                    return Some(Event { name, data });
                 }
                 continue;
             }
@@ -222,7 +203,7 @@ mod tests {
             }
         };
         let mut heard = Vec::new();
-        let watching = events(&client, "cluster/events", None, |event| {
+        let watching = events(&client, "cluster/events", false, |event| {
             heard.push(event.data.clone());
             Ok(if event.data == "3" { ControlFlow::Break("the last") } else { ControlFlow::Continue(()) })
         });
@@ -233,7 +214,7 @@ mod tests {
 
     #[test]
     fn events_are_found_however_the_stream_is_cut() {
-        let stream = b": hello\n\nid: 7\nevent: job\r\ndata: {\"a\":\r\ndata: 1}\r\n\r\n:\n\nevent: progress\ndata: 2\n\nevent: x";
+        let stream = b": hello\n\nid: 7\nevent: job\r\ndata: {\"a\":\r\ndata: 1}\r\n\r\n:\n\nevent: progress\ndata: 2\n\nid: 8\n\nid: 9\nevent: x";
         for size in 1..stream.len() {
             let mut parser = EventParser::default();
             let mut events = Vec::new();
@@ -241,9 +222,10 @@ mod tests {
                 parser.push(piece).unwrap();
                 events.extend(std::iter::from_fn(|| parser.next_event()));
             }
-            let found: Vec<[&str; 3]> =
-                events.iter().map(|Event { name, data, id }| [name.as_str(), data, id]).collect();
-            assert_eq!(found, [["job", "{\"a\":1}", "7"], ["progress", "2", "7"]], "pieces of {size}");
+            let found: Vec<[&str; 2]> =
+                events.iter().map(|Event { name, data }| [name.as_str(), data]).collect();
+            assert_eq!(found, [["job", "{\"a\":1}"], ["progress", "2"]], "pieces of {size}");
+            assert_eq!(parser.last_id, "8");
         }
     }
 }

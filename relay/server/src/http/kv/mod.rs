@@ -1,6 +1,7 @@
 //! Routes of the key-value store. Versions are entity tags, so conditional requests provide compare-and-set.
 
 mod conditions;
+mod frames;
 pub mod watch;
 
 use super::Shared;

@@ -1,29 +1,34 @@
 //! Reports changes of keys, as server-sent events or by long polling. An event's id is its version, so a client can
 //! resume after it.
 
+use super::frames;
 use super::{LAST_EVENT, NO_SUCH_VERSION, check_prefix, last_event};
-use crate::api::{KeyChange, KeyChangeList, KeyEventView};
+use crate::api::{KeyChange, KeyChangeList};
 use crate::driver::NodeHandle;
 use crate::http::access::{Access, link_expiry};
 use crate::http::error::{ApiError, ApiResult};
-use crate::http::event_schemas::{KeyEvent, WatchPosition};
-use crate::http::events::event;
+use crate::http::event_schemas::KeyEvent;
 use crate::http::query::Query;
+use crate::quotas;
 use crate::service::KeyChanges;
 use axum::Json;
+use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use base::limits;
 use base::time::Duration;
-use futures_util::Stream;
+use futures_util::{StreamExt as _, stream};
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Version;
 use relay::os;
 use serde::Deserialize;
 use std::convert::Infallible;
 use tokio::sync::mpsc;
+use tokio::time::sleep;
 use utoipa::IntoParams;
+
+/// The longest silence of a stream.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 
 const WAIT_SECONDS_DEFAULT: u64 = 10;
 /// Well below the minute after which proxies give up.
@@ -40,7 +45,7 @@ pub struct WatchParameters {
     values: bool,
     /// Report changes after this version, such as that of a list of keys. By default, the current version
     after: Option<Version>,
-    /// How the current version is read. `stale` uses this node's own copy, even without a quorum
+    /// `stale` follows this node's own copy, even without a quorum. By default, a watch ends when the node has no leader
     #[param(inline)]
     #[serde(default)]
     consistency: Consistency,
@@ -99,30 +104,54 @@ pub async fn changes(
         let message = format!("a request can wait for 1 to {WAIT_SECONDS_MAX} seconds");
         return Err(ApiError::bad_request(message).hint("repeat the request to wait longer"));
     }
+    let mut share = quotas::watch(access.from)?;
     let version = start(&access.node, consistency, after).await?;
-    let mut list = KeyChangeList { changes: Vec::new(), version, missed: false };
     // Changes made after the client's link has expired must not reach it.
     let link_ends = headers.get(header::AUTHORIZATION).and_then(link_expiry);
-    let allowed = link_ends.map_or(Duration::MAX, |end| end.since(os::now()));
-    let deadline = tokio::time::Instant::now() + Duration::from_secs(wait).min(allowed);
-    while list.changes.is_empty() && !list.missed {
-        let next = access.node.watch_keys(prefix.clone(), list.version);
-        let Ok(changes) = tokio::time::timeout_at(deadline, next).await else { break };
-        match changes? {
-            KeyChanges::Known { events, next } => {
-                list.changes = events.into_iter().map(|event| KeyChange::of(event, values)).collect();
-                list.version = next;
-            }
-            KeyChanges::Missed { version } => (list.version, list.missed) = (version, true),
+    let wait = link_ends.map_or(Duration::MAX, |end| end.since(os::now())).min(Duration::from_secs(wait));
+    let changes = tokio::select! {
+        changes = next_changes(&access.node, &prefix, version, consistency, wait) => changes?,
+        () = share.evicted() => return Err(quotas::too_many_watches()),
+    };
+    Ok(Json(match changes {
+        KeyChanges::Known { events, next } => {
+            let changes = events.into_iter().map(|event| KeyChange::of(event, values)).collect();
+            KeyChangeList { changes, version: next, missed: false }
         }
+        KeyChanges::Missed { version } => KeyChangeList { changes: Vec::new(), version, missed: true },
+    }))
+}
+
+/// Waits for changes. If there are none in time, the position still moves past those of other keys: it would otherwise leave
+/// the history, and be reported as `missed`.
+async fn next_changes(
+    node: &NodeHandle,
+    prefix: &str,
+    after: Version,
+    consistency: Consistency,
+    wait: Duration,
+) -> ApiResult<KeyChanges> {
+    let none_in_time = async {
+        sleep(wait).await;
+        version_now(node, Consistency::Stale).await
+    };
+    tokio::select! {
+        // The node answers in order, so a change up to that version has been reported before it.
+        biased;
+        changes = node.watch_keys(prefix.to_owned(), after) => Ok(changes?),
+        error = node.cut_off(), if consistency == Consistency::Linearizable => Err(error.into()),
+        version = none_in_time => Ok(KeyChanges::Known { events: Vec::new(), next: version?.max(after) }),
     }
-    Ok(Json(list))
 }
 
 /// The version after which a watch reports changes.
 async fn start(node: &NodeHandle, consistency: Consistency, after: Option<Version>) -> ApiResult<Version> {
     match after {
-        Some(after) => known(node, after).await,
+        Some(after) => tokio::select! {
+            biased;
+            error = node.cut_off(), if consistency == Consistency::Linearizable => Err(error.into()),
+            known = known(node, after) => known,
+        },
         None => version_now(node, consistency).await,
     }
 }
@@ -138,14 +167,14 @@ pub async fn stream(
     let after = start(&node, consistency, after).await?;
     // Back-pressure: one event is buffered here, and the rest of its page in the feeding task.
     let (reader, events) = mpsc::channel(1);
-    let watch =
-        Watch { node, prefix, values, after, sent: after, stall_max: limits::WATCH_STALL_MAX, reader };
-    tokio::spawn(watch.feed());
-    Ok(Sse::new(as_stream(events)).keep_alive(KeepAlive::default()).into_response())
+    let stall_max = limits::WATCH_STALL_MAX;
+    tokio::spawn(Watch { node, prefix, values, consistency, after, sent: after, stall_max, reader }.feed());
+    let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
+    Ok((headers, as_body(events)).into_response())
 }
 
-fn as_stream(events: mpsc::Receiver<sse::Event>) -> impl Stream<Item = Result<sse::Event, Infallible>> {
-    futures_util::stream::unfold(events, |mut events| async move { Some((Ok(events.recv().await?), events)) })
+fn as_body(mut events: mpsc::Receiver<Bytes>) -> Body {
+    Body::from_stream(stream::poll_fn(move |context| events.poll_recv(context)).map(Ok::<_, Infallible>))
 }
 
 /// Validates the version to resume from, asking the leader if this node lags. A version that does not exist comes from
@@ -173,12 +202,13 @@ struct Watch {
     node: NodeHandle,
     prefix: String,
     values: bool,
+    consistency: Consistency,
     /// The version to poll from.
     after: Version,
     /// The last version sent to the client.
     sent: Version,
     stall_max: Duration,
-    reader: mpsc::Sender<sse::Event>,
+    reader: mpsc::Sender<Bytes>,
 }
 
 /// Why a stream ends.
@@ -186,7 +216,7 @@ struct Watch {
 enum End {
     Disconnected,
     TooSlow,
-    /// The node has stopped or is overloaded.
+    /// The node has stopped, is overloaded, or has no leader.
     NoAnswer,
 }
 
@@ -197,23 +227,27 @@ impl Watch {
     }
 
     async fn follow(&mut self) -> Result<Infallible, End> {
-        self.send("watching", self.after, &WatchPosition { version: self.after }).await?;
+        self.send(self.after, frames::position("watching", self.after)).await?;
         loop {
+            let changes =
+                next_changes(&self.node, &self.prefix, self.after, self.consistency, KEEP_ALIVE_INTERVAL);
             let changes = tokio::select! {
-                changes = self.node.watch_keys(self.prefix.clone(), self.after) => changes.map_err(|_| End::NoAnswer)?,
+                changes = changes => changes.map_err(|_| End::NoAnswer)?,
                 () = self.reader.closed() => return Err(End::Disconnected),
             };
             match changes {
                 KeyChanges::Known { events, next } => {
-                    for happened in events {
-                        let version = happened.version;
-                        let (name, view) = KeyEventView::of(happened, self.values);
-                        self.send(name, version, &view).await?;
+                    if events.is_empty() {
+                        self.send(next, frames::keep_alive((next != self.sent).then_some(next))).await?;
+                    }
+                    for event in events {
+                        self.send(event.version, frames::change(event, self.values).ok_or(End::TooSlow)?)
+                            .await?;
                     }
                     self.after = next;
                 }
                 KeyChanges::Missed { version } => {
-                    self.send("missed", version, &WatchPosition { version }).await?;
+                    self.send(version, frames::position("missed", version)).await?;
                     self.after = version;
                 }
             }
@@ -221,20 +255,17 @@ impl Watch {
     }
 
     /// Sends an event. Times out if the client stalls, because the pending events hold memory.
-    async fn send(&mut self, name: &str, version: Version, data: &impl serde::Serialize) -> Result<(), End> {
-        match tokio::time::timeout(self.stall_max, self.reader.reserve()).await {
-            Ok(Ok(permit)) => permit.send(event(name, data).id(version.to_string())),
-            Ok(Err(_closed)) => return Err(End::Disconnected),
-            Err(_elapsed) => return Err(End::TooSlow),
-        }
+    async fn send(&mut self, version: Version, frame: Bytes) -> Result<(), End> {
+        let sent = tokio::time::timeout(self.stall_max, self.reader.send(frame)).await;
+        sent.map_err(|_| End::TooSlow)?.map_err(|_| End::Disconnected)?;
         self.sent = version;
         Ok(())
     }
 
-    /// `cut` has no id, so the client resumes after the last change that it received.
+    /// If the client does not read this either, the listener closes its connection.
     async fn finish(self, end: End) {
         if end == End::TooSlow {
-            let _gone = self.reader.send(event("cut", &WatchPosition { version: self.sent })).await;
+            let _gone = self.reader.send(frames::cut(self.sent)).await;
         }
     }
 }
@@ -247,8 +278,8 @@ mod tests {
     use tokio::sync::broadcast;
 
     #[tokio::test]
-    async fn a_reader_that_takes_nothing_is_cut_off_and_told_where_to_go_on() {
-        let node = NodeHandle::made_up(broadcast::channel(1).0, |_| {
+    async fn a_stalled_watcher_is_cut_off_and_told_where_to_resume() {
+        let node = NodeHandle::mock(broadcast::channel(1).0, |_| {
             let put = KeyHappened::Put { value: vec![b'v'; 1000].into(), expires_at: None };
             let event = |n| KeyEvent {
                 key: "k".parse().unwrap(),
@@ -261,9 +292,18 @@ mod tests {
         let (reader, events) = mpsc::channel(1);
         let after = Version::new(7);
         let (prefix, values, stall_max) = (String::new(), true, Duration::ZERO);
-        let mut watch = Watch { node, prefix, values, after, sent: after, stall_max, reader };
+        let mut watch = Watch {
+            node,
+            prefix,
+            values,
+            consistency: Consistency::Linearizable,
+            after,
+            sent: after,
+            stall_max,
+            reader,
+        };
         assert_eq!(watch.follow().await, Err(End::TooSlow));
-        let body = Sse::new(as_stream(events)).into_response().into_body();
+        let body = as_body(events);
         let ((), read) = tokio::join!(watch.finish(End::TooSlow), axum::body::to_bytes(body, 1 << 20));
         let expected =
             "event: watching\ndata: {\"version\":7}\nid: 7\n\nevent: cut\ndata: {\"version\":7}\n\n";

@@ -56,7 +56,7 @@ pub fn node(healthy: bool) -> NodeHandle {
         healthy,
         client: None,
     };
-    NodeHandle::made_up(events, move |request| cluster.answer(request))
+    NodeHandle::mock(events, move |request| cluster.answer(request))
 }
 
 fn error(code: ErrorCode, message: &str) -> RequestError {

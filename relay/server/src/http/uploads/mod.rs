@@ -4,12 +4,13 @@ mod open;
 mod spool;
 mod upload;
 
-pub use open::OpenUploads;
 #[cfg(test)]
-pub use spool::BYTES_MAX;
+pub use super::body::FILE_BYTES_MAX as BYTES_MAX;
+pub use open::OpenUploads;
+pub use upload::GAP_HINT;
 
 use super::access::{Access, path_text};
-use super::body::text;
+use super::body::{check_announced, text};
 use super::description::Binary;
 use super::documents::{self, AddParameters};
 use super::error::{ApiError, ApiResult};
@@ -20,8 +21,8 @@ use crate::api::AddedFile;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{FromRequestParts, State};
-use axum::http::StatusCode;
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
 use tokio::sync::oneshot;
@@ -73,13 +74,18 @@ pub async fn put(
     Name(name): Name,
     Query(parameters): Query<AddParameters>,
     part: Part,
+    headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Response> {
+    check_announced(&headers)?;
     let (node, key) = (access.node.clone(), IdempotencyKey::new("the name of an upload", &name)?);
+    let uploads = state.uploads.of(access.room.clone());
+    // The task that stores an open upload has its permit already.
+    let permit = if part.first > 0 && uploads.is_open(&name) { None } else { access.admit_upload()? };
     let store = move |parameters: AddParameters, file: File| async move {
+        let _permit = permit;
         documents::store(&node, parameters.check()?, &key, "uploads", file.into_stream()).await
     };
-    let uploads = state.uploads.of(access.room.clone());
     let upload = if part.first == 0 {
         parameters.clone().check()?;
         uploads.begin(&name, parameters, store)?

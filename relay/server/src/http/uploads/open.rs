@@ -1,11 +1,11 @@
 //! The registry of open uploads: starts, resumes and expires them.
 
 use super::spool::{self, Recovered, Spool};
-use super::upload::{File, Upload, may_pass, spool_error};
+use super::upload::{File, Upload, is_retryable, spool_error};
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
-use axum::http::{HeaderValue, StatusCode, header};
+use crate::quotas;
 use base::ids::{Hash, RoomName};
 use base::limits;
 use parking_lot::Mutex;
@@ -48,6 +48,10 @@ impl OpenUploads {
     /// Hashes the name, which is untrusted, together with the room.
     fn path(&self, name: &str) -> PathBuf {
         self.folder.join(Hash::of(format!("{} {name}", self.room).as_bytes()).to_string())
+    }
+
+    pub(super) fn is_open(&self, name: &str) -> bool {
+        self.all.lock().get(&self.path(name)).is_some_and(|upload| upload.is_open())
     }
 
     /// The durable length of an upload.
@@ -127,7 +131,7 @@ impl OpenUploads {
         tokio::spawn(async move {
             let stored = stored.await;
             result.send_replace(Some(stored.clone()));
-            if let Some(upload) = upload.upgrade().filter(|_| !may_pass(&stored)) {
+            if let Some(upload) = upload.upgrade().filter(|_| !is_retryable(&stored)) {
                 let finished = upload.on_disk(move |spool| spool.finish(stored.as_ref().ok()));
                 if let Err(error) = finished.await {
                     tracing::warn!(target: LOG, ?error, "cannot clean up after an upload");
@@ -165,9 +169,8 @@ fn check_number(all: &HashMap<PathBuf, Arc<Upload>>, path: &Path) -> ApiResult<(
     if all.contains_key(path) || all.values().filter(is_open).count() < limits::UPLOADS_MAX {
         return Ok(());
     }
-    let error = ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", "too many uploads are open");
-    let wait = HeaderValue::from_static("1");
-    Err(error.hint("finish some of them, or wait").header(header::RETRY_AFTER, wait))
+    quotas::UPLOADS.record("uploads");
+    Err(ApiError::busy("too many uploads are open").hint("finish some of them, or wait"))
 }
 
 fn unknown() -> ApiError {

@@ -15,9 +15,6 @@ use std::time::Duration;
 
 const LOG: &str = "relay::http::uploads::kept";
 
-/// The largest upload: twice the largest text, since some encodings need twice as many bytes.
-pub const BYTES_MAX: u64 = 32 << 30;
-
 /// How long an upload is kept after its most recent part.
 pub const RETENTION: Duration = Duration::from_secs(10 * 60);
 

@@ -1,7 +1,8 @@
 //! One upload. Requests append parts to the spool, while a storing task reads it and sends the text to the cluster.
 
-use super::spool::{self, BYTES_MAX, Spool};
+use super::spool::{self, Spool};
 use crate::api::AddedFile;
+use crate::http::body::check_file_length;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
 use axum::body::Bytes;
@@ -19,6 +20,9 @@ use tokio::io::AsyncReadExt as _;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
+
+/// Tells a gap from other conflicts. Released clients expect the code `conflict` for it, and released servers send these words.
+pub const GAP_HINT: &str = "resume at byte";
 
 /// The most body chunks in one write.
 const PIECES_AT_ONCE: usize = 16;
@@ -47,8 +51,8 @@ struct Arrived {
 }
 
 /// Whether storing failed for a reason that a retry may fix.
-pub fn may_pass(outcome: &ApiResult<AddedFile>) -> bool {
-    outcome.as_ref().is_err_and(ApiError::may_pass)
+pub fn is_retryable(outcome: &ApiResult<AddedFile>) -> bool {
+    outcome.as_ref().is_err_and(ApiError::is_retryable)
 }
 
 pub fn spool_error(error: &io::Error) -> ApiError {
@@ -60,14 +64,6 @@ pub fn spool_error(error: &io::Error) -> ApiError {
 fn had_its_last_part() -> ApiError {
     ApiError::new(StatusCode::CONFLICT, "conflict", "this upload is already complete")
         .hint("use a new upload name for each file")
-}
-
-fn check_length(bytes: u64) -> ApiResult<()> {
-    if bytes <= BYTES_MAX {
-        return Ok(());
-    }
-    let message = format!("a file in parts has up to {} GiB", BYTES_MAX >> 30);
-    Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message).hint("split it"))
 }
 
 impl Upload {
@@ -105,7 +101,7 @@ impl Upload {
 
     /// Whether the upload needs a new storing task.
     pub fn is_interrupted(&self) -> bool {
-        let result = self.outcome.lock().borrow().as_ref().map(may_pass);
+        let result = self.outcome.lock().borrow().as_ref().map(is_retryable);
         result.unwrap_or_else(|| self.is_orphaned())
     }
 
@@ -194,15 +190,16 @@ impl Upload {
         if part.first > here {
             let message =
                 format!("this part begins with byte {}, and only {here} bytes are here", part.first);
-            return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message)
-                .hint(format!("resume at byte {here}")));
+            return Err(
+                ApiError::new(StatusCode::CONFLICT, "conflict", message).hint(format!("{GAP_HINT} {here}"))
+            );
         }
         if part.total.is_some_and(|total| total < here) {
             return Err(ApiError::bad_request(format!(
                 "the total length is less than the {here} bytes already received"
             )));
         }
-        check_length(part.total.or(part.end).unwrap_or(0))?;
+        check_file_length(part.total.or(part.end).unwrap_or(0))?;
         let mut at = part.first;
         let mut text = pin!(text.ready_chunks(PIECES_AT_ONCE));
         while let Some(pieces) = text.next().await {
@@ -213,7 +210,7 @@ impl Upload {
             if part.end.is_some_and(|end| at > end) {
                 return Err(ApiError::bad_request("this part is longer than its Content-Range says"));
             }
-            check_length(at)?;
+            check_file_length(at)?;
             self.write(from, at, pieces).await?;
             broken.map_or(Ok(()), Err)?;
         }

@@ -1,0 +1,84 @@
+//! Commands that last follow a failover, whatever has happened to their relay.
+
+use std::process::Command;
+use testkit::cluster::PATIENCE;
+use testkit::machine::{self, Machine, SECRET, leader, start_all};
+use testkit::network::{is_inside, run_inside};
+use testkit::{Gate, Hold, Network, Process, Text, until, wordraft, wordraft_binary};
+
+async fn shows(watch: &mut Process, value: &str) {
+    watch.logged(value, |line| line.ends_with(value).then_some(())).await;
+}
+
+/// Starts a watch that shows its first line at once.
+async fn watch(link: &str) -> Process {
+    let mut command = Command::new("/bin/sh");
+    command
+        .args(["-c", r#"exec "$0" kv watch started --after 0 --relay "$1" >&2"#])
+        .arg(wordraft_binary())
+        .arg(link);
+    let mut watch = Process::start("watch", command);
+    shows(&mut watch, "= yes").await;
+    watch
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_watch_and_an_upload_leave_a_relay_that_hangs() {
+    let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
+    let gate = Gate::start(machines[0].address.port()).await;
+    let others = format!(",{},{}/r/lobby#{SECRET}", machines[1].address, machines[2].address);
+    let link = gate.link().replace("/r/lobby", &others);
+    let mut watch = watch(&link).await;
+    let text = Text::generate(6_000_000, 1);
+    gate.hold(Hold::After(gate.bytes() + 1_000_000));
+    let hang = async {
+        // If the first relay is slow to answer the probe, the upload begins at another.
+        gate.reached().await;
+        machines[0].process().pause();
+        machines[1].cluster().put("started", "again").await;
+    };
+    let arguments = ["count", "--csv", &text.name(), "--relay", &link];
+    let (counted, ()) = tokio::join!(wordraft(&arguments, b""), hang);
+    assert_eq!(counted.output(), text.csv());
+    shows(&mut watch, "= again").await;
+    assert_eq!(watch.log().iter().filter(|line| line.ends_with("= yes")).count(), 1);
+}
+
+#[tokio::test]
+async fn watches_end_without_a_leader_unless_they_are_stale() {
+    let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
+    let room = machines[0].room();
+    let mut stream = room.request(reqwest::Method::GET, "keys/events").send().await.unwrap();
+    machines[1..].iter_mut().for_each(|machine| machine.process().kill());
+    let ended = async { while stream.chunk().await.unwrap().is_some() {} };
+    tokio::time::timeout(PATIENCE, ended).await.expect("the stream ends");
+    for path in ["keys/changes?after=1&wait=1", "keys/events?after=1"] {
+        assert_eq!(room.get(path).await.unwrap().json()["error"]["code"], "no_quorum", "{path}");
+    }
+    assert_eq!(room.get("keys/changes?after=1&wait=1&consistency=stale").await.unwrap().status, 200);
+}
+
+#[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
+fn watches_reads_and_writes_leave_a_relay_that_is_cut_off() {
+    if !is_inside() {
+        return run_inside(watches_reads_and_writes_leave_a_relay_that_is_cut_off);
+    }
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
+        let network = Network::new();
+        let machines = start_all([2, 3, 4].map(|number| Machine::on(network.host(number)))).await;
+        leader(&machines).await;
+        let link = machine::link(&machines);
+        let mut watch = watch(&link).await;
+        machines[0].host().cut_from(&[machines[1].host().address, machines[2].host().address]);
+        // A write that the old leader has taken may time out.
+        let put = async || {
+            Some(wordraft(&["kv", "put", "started", "again", "--relay", &link], b"").await)
+                .filter(|put| put.code == Some(0))
+                .ok_or("failed")
+        };
+        until("a write", PATIENCE, put).await;
+        shows(&mut watch, "= again").await;
+        assert_eq!(wordraft(&["kv", "get", "started", "--relay", &link], b"").await.output(), "again");
+    });
+}

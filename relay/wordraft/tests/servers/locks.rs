@@ -1,0 +1,125 @@
+//! `wordraft lock`.
+
+use crate::disturbance::number;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use testkit::cluster::PATIENCE;
+use testkit::machine::{self, Machine, leader, start_all};
+use testkit::network::{is_inside, run_inside};
+use testkit::{Finished, Network, until, wordraft};
+
+/// Runs a line of the shell under the lock. `$0` is a file for it to write to.
+async fn locked(link: &str, options: &[&str], line: &str, file: &Path) -> Finished {
+    let command = ["--", "sh", "-c", line, file.to_str().unwrap()];
+    wordraft(&[&["lock", "job", "--relay", link], options, &command].concat(), b"").await
+}
+
+fn lines(file: &Path) -> Vec<String> {
+    std::fs::read_to_string(file).unwrap_or_default().lines().map(str::to_owned).collect()
+}
+
+async fn until_longer(file: &Path, count: usize) {
+    until("another line", PATIENCE, async || (lines(file).len() > count).then_some(()).ok_or("none")).await;
+}
+
+#[tokio::test]
+async fn the_command_gets_a_growing_token_and_gives_its_exit_code() {
+    let [machine] = start_all([Machine::local()]).await;
+    let mut tokens = Vec::new();
+    for (end, code) in [("exit 0", 0), ("exit 42", 42), ("kill -9 $$", 137)] {
+        let line = format!("echo $WORDRAFT_LOCK_TOKEN; {end}");
+        // Only a lock that was released can be taken again in time.
+        let run = locked(&machine.link(), &["--ttl", "1h", "--timeout", "2m"], &line, Path::new("sh")).await;
+        assert_eq!(run.code, Some(code), "{}", run.stderr);
+        tokens.push(String::from_utf8(run.stdout).unwrap().trim().parse::<u64>().unwrap());
+    }
+    assert!(tokens.is_sorted_by(|one, next| one < next), "{tokens:?}");
+    let missing = wordraft(&["lock", "job", "--relay", &machine.link(), "--", "/no/such/program"], b"").await;
+    assert!(missing.code == Some(1) && missing.stderr.contains("cannot be started"), "{missing:?}");
+    assert_eq!(machine.room().get("kv/job").await.unwrap().status, 404);
+}
+
+#[tokio::test]
+async fn others_wait_and_a_lost_lock_ends_the_command_with_its_children() {
+    let [machine] = start_all([Machine::local()]).await;
+    let (link, file) = (machine.link(), tempfile::NamedTempFile::new().unwrap());
+    // The child ignores SIGTERM, and would keep the command's output open, and this test waiting.
+    let holder =
+        locked(&link, &[], r#"(trap '' TERM; echo held >> "$0"; exec sleep 1000) & wait"#, file.path());
+    let intruder = async {
+        until_longer(file.path(), 0).await;
+        let late = locked(&link, &["--timeout", "1s"], r#"echo late >> "$0""#, file.path()).await;
+        assert_eq!(late.code, Some(6), "{late:?}");
+        machine.cluster().put("job", "taken").await;
+    };
+    let (holder, ()) =
+        tokio::time::timeout(PATIENCE, async { tokio::join!(holder, intruder) }).await.expect("an end");
+    assert!(holder.code == Some(5) && holder.stderr.contains("the lock was lost"), "{holder:?}");
+    assert_eq!(
+        (lines(file.path()), machine.cluster().get("job").await.as_str()),
+        (vec!["held".to_owned()], "taken")
+    );
+}
+
+/// `ROUNDS=50` for a long run.
+#[test]
+#[ignore = "needs user namespaces: cargo xtask test operations"]
+fn holders_never_overlap_while_leaders_fail() {
+    if !is_inside() {
+        return run_inside(holders_never_overlap_while_leaders_fail);
+    }
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
+        let network = Network::new();
+        let mut machines = start_all([2, 3, 4].map(|number| Machine::on(network.host(number)))).await;
+        let (file, is_done) = (tempfile::NamedTempFile::new().unwrap(), AtomicBool::new(false));
+        let all = machine::link(&machines);
+        // One that knows only a single relay loses the lock with it, and must end its command.
+        let links = [all.clone(), all, machines[0].link(), machines[1].link()];
+        let compete = async |link: &String| {
+            let line = r#"for n in $(seq 70); do echo $WORDRAFT_LOCK_TOKEN >> "$0"; sleep 0.05; done"#;
+            let mut lost = 0;
+            while !is_done.load(Ordering::Relaxed) {
+                let run = locked(link, &["--ttl", "3s", "--timeout", "10s"], line, file.path()).await;
+                assert!(matches!(run.code, Some(0 | 3 | 5 | 6)), "{run:?}");
+                lost += usize::from(run.code == Some(5));
+                tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+            }
+            lost
+        };
+        let disturb = async {
+            for round in 0..number("ROUNDS").unwrap_or(3) {
+                fail_leader(&mut machines, round, file.path()).await;
+            }
+            is_done.store(true, Ordering::Relaxed);
+        };
+        let (lost, ()) = tokio::join!(futures_util::future::join_all(links.iter().map(compete)), disturb);
+        // Each command writes all the time, so an overlap shows as an earlier token after a later one.
+        let mut tokens: Vec<u64> = lines(file.path()).iter().map(|line| line.parse().unwrap()).collect();
+        tokens.dedup();
+        println!("{} holders; locks lost by each client: {lost:?}", tokens.len());
+        assert!(tokens.len() > 3 && tokens.is_sorted(), "{tokens:?}");
+    });
+}
+
+/// The fault lasts until another holder has begun.
+async fn fail_leader(machines: &mut [Machine; 3], round: u64, file: &Path) {
+    let at = leader(machines).await;
+    machines.rotate_left(at);
+    let [victim, second, third] = machines;
+    until_longer(file, lines(file).len()).await;
+    let holder = lines(file).pop();
+    match round % 3 {
+        0 => victim.process().kill(),
+        1 => victim.process().pause(),
+        _ => victim.host().cut_from(&[second.host().address, third.host().address]),
+    }
+    until("the next holder", PATIENCE, async || {
+        (lines(file).pop() != holder).then_some(()).ok_or("the same")
+    })
+    .await;
+    match round % 3 {
+        0 => victim.restart(),
+        1 => victim.process().resume(),
+        _ => victim.host().cut_from(&[]),
+    }
+}
